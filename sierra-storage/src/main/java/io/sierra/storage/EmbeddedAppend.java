@@ -16,15 +16,15 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * An append of a program, with its answer. The answer has to arrive while the heap is full, too. So
- * its way has no lambda and no other code that the JVM links at the first use, which needs memory.
+ * An append to an embedded store. Its result must be delivered even if the heap is full, so the
+ * delivery path uses no lambdas or other code that allocates when the JVM first links it.
  */
 abstract sealed class EmbeddedAppend extends AppendRequest {
     final Thread caller = Thread.currentThread();
 
     private EmbeddedAppend(
             PartitionKey partitionKey, List<NewEvent> events, List<StreamCheck> checks) {
-        super(partitionKey, events, checks, Answers.INSTANCE);
+        super(partitionKey, events, checks, ResultSink.INSTANCE);
     }
 
     @Override
@@ -32,10 +32,10 @@ abstract sealed class EmbeddedAppend extends AppendRequest {
         return caller;
     }
 
-    /** Passes the result on to the caller. */
+    /** Delivers the result to the caller. */
     abstract void answer(AppendResult result);
 
-    private enum Answers implements AppendSink {
+    private enum ResultSink implements AppendSink {
         INSTANCE;
 
         @Override
@@ -47,7 +47,7 @@ abstract sealed class EmbeddedAppend extends AppendRequest {
         public void flush() {}
     }
 
-    /** An append for which the thread that has made it waits. */
+    /** An append whose caller blocks until the result arrives. */
     static final class Awaited extends EmbeddedAppend {
 
         @Published private volatile @Nullable AppendResult result;
@@ -66,7 +66,7 @@ abstract sealed class EmbeddedAppend extends AppendRequest {
             return result != null;
         }
 
-        /** Returns the answer when it is there. An interrupt does not end the wait, and stays. */
+        /** Waits uninterruptibly for the result, preserving the interrupt status. */
         AppendResult join() {
             boolean isInterrupted = false;
             AppendResult answer = result;
@@ -82,7 +82,7 @@ abstract sealed class EmbeddedAppend extends AppendRequest {
         }
     }
 
-    /** An append whose future completes in the common pool, never on the thread that writes. */
+    /** An append whose future completes in the common pool, never on the bucket thread. */
     static final class Async extends EmbeddedAppend implements Supplier<AppendResult> {
         final CompletableFuture<AppendResult> future = new CompletableFuture<>();
         private @Nullable AppendResult result;
@@ -99,7 +99,7 @@ abstract sealed class EmbeddedAppend extends AppendRequest {
                     future.completeAsync(this);
                     return;
                 } catch (OutOfMemoryError | RejectedExecutionException _) {
-                    LockSupport.parkNanos(EmbeddedWriters.NO_ROOM_NANOS);
+                    LockSupport.parkNanos(EmbeddedWritePath.RETRY_PAUSE_NANOS);
                 }
             }
         }

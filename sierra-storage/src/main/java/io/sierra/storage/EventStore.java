@@ -56,52 +56,48 @@ import java.util.random.RandomGeneratorFactory;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A store of events in a directory, for use inside a program. Open it, append transactions, read
- * them back:
+ * An event store that is embedded in an application. Open it, append transactions, and read them:
  *
  * {@snippet class="io.sierra.storage.EmbeddedExample" region="example"}
  *
- * <p>What a program has to know:
- *
  * <ul>
- *   <li>An append returns when its events are on the disk and visible. Appends of many threads
- *       share a sync; one thread gets as far with {@link #appendAsync(NewEvent) appendAsync}.
- *   <li>Any thread may append, read and {@link #close}, and may be interrupted meanwhile: the
- *       answer still comes, and it is true.
- *   <li>A directory is open once at a time, in one process: close the store before a reload.
- *   <li>An append that answers {@link Failure.WriteFailed} may be stored or not. After a disk error
- *       or an {@link OutOfMemoryError} its bucket takes no more until the store is opened again. If
- *       it then tells of a {@link LinkageError}, the program has to start again.
- *   <li>{@link StoreOptions#defaults} takes a sixth of the heap, 160 MiB at most.
+ *   <li>An append returns once its events are durable and visible. Concurrent appends share a sync;
+ *       a single thread gets the same benefit from {@link #appendAsync(NewEvent) appendAsync}.
+ *   <li>Any thread may append, read and {@link #close}. An interrupted call still completes and
+ *       returns the correct result.
+ *   <li>Only one instance can have a directory open, so close the store before a reload.
+ *   <li>An append that returns {@link Failure.WriteFailed} may or may not be stored. After a disk
+ *       error or an {@link OutOfMemoryError}, its bucket rejects appends until the store is
+ *       reopened. If the failure names a {@link LinkageError}, restart the application.
+ *   <li>{@link StoreOptions#defaults} uses a sixth of the heap, but at most 160 MiB.
  * </ul>
  *
- * <p>The indexes of sealed segments may be missing: somebody deleted them, or the process was
- * killed before they were written. They are then rebuilt, which takes as long as reading the
- * segments does, and {@link #open(Path, StoreOptions) open} waits for it unless {@link
- * StoreOptions#maxRebuildBytesAtOpen} says otherwise. Then the buckets concerned are {@link
- * Bucket.Loading}: appends to them are refused with {@link Failure.PartitionLoading}, reads fail
- * with a {@link PartitionLoadingException}, and both work as soon as it is done.
+ * <p>Indexes of sealed segments can be missing, because they were deleted or the process was killed
+ * before writing them. {@link #open(Path, StoreOptions) open} rebuilds them by reading the
+ * segments. If that exceeds {@link StoreOptions#maxRebuildBytesAtOpen}, the affected buckets are
+ * {@link Bucket.Loading} in the background. Until they finish, appends to them return {@link
+ * Failure.PartitionLoading} and reads throw a {@link PartitionLoadingException}.
  *
- * <p>An owner of a bucket's thread, such as a server, uses {@link #bucket} instead and must not
- * call {@link #append}, {@link #erase} or {@link #eraseWhatIsDue}: they start threads that write.
+ * <p>Code that runs its own bucket threads, such as a server, uses {@link #bucket} instead. It must
+ * not call {@link #append}, {@link #erase} or {@link #eraseWhatIsDue}, which start writer threads.
  */
 public final class EventStore implements AutoCloseable {
-    /** Term of everything that is written without a cluster. */
+    /** The term of all entries that a standalone store writes. */
     public static final long ALONE_TERM = 1;
 
     private final Device device;
     private final Partitioning partitioning;
     private final MappingCache mappings;
-    private final Background background;
+    private final BackgroundExecutors background;
     private final InstantSource clock;
     private final long eraseDelayMillis;
     private final List<Bucket> buckets = new ArrayList<>();
     private final StoreReader reader;
-    private final EmbeddedWriters writers;
+    private final EmbeddedWritePath writers;
 
     private final Object closing = new Object();
 
-    /** Not the store's monitor, which a program may hold while it waits for a bucket's thread. */
+    /** A private lock, because an application may hold the store's monitor during an append. */
     private final Object changingFeatures = new Object();
 
     @Published private volatile Format format;
@@ -113,18 +109,18 @@ public final class EventStore implements AutoCloseable {
                 return null;
             };
 
-    /** Whether a partition is out of service because it is damaged. Stays true. */
+    /** True once any partition has gone offline because of corruption. Never reset. */
     @Published private volatile boolean anyDamage;
 
     @Published private volatile DamageListener damageListener = DamageListener.NONE;
 
-    /** Features of the store, and the rule for keys that follows from them. */
+    /** The store's format features, and the partition key rule that they imply. */
     private record Format(Set<String> features, KeyRule keyRule) {}
 
-    /** Decision whether the store may have a feature that it lacks. */
+    /** Decides whether the store may enable a format feature. */
     @FunctionalInterface
     public interface NewFeature {
-        /** Adds the feature, or says why not; see {@link FeatureGate#allow}. */
+        /** Enables the feature, or returns why not. See {@link FeatureGate#allow}. */
         @Nullable Failure allow(String feature, boolean isNew) throws IOException;
     }
 
@@ -132,7 +128,7 @@ public final class EventStore implements AutoCloseable {
             Device device,
             StoreOptions options,
             SegmentLengths lengths,
-            Background background,
+            BackgroundExecutors background,
             InstantSource clock,
             long seed,
             RandomGenerator secrets,
@@ -146,7 +142,7 @@ public final class EventStore implements AutoCloseable {
         this.format = new Format(meta.features(), meta.keyRule());
         this.mappings = new MappingCache(device, options.maxMappings());
         this.background = background;
-        this.writers = new EmbeddedWriters(partitioning, buckets, background, clock);
+        this.writers = new EmbeddedWritePath(partitioning, buckets, background, clock);
         try {
             recoverBuckets(meta, options, lengths, seed, secrets, quorum);
             Bucket.load(buckets, options.maxRebuildBytesAtOpen());
@@ -160,8 +156,8 @@ public final class EventStore implements AutoCloseable {
     /**
      * Opens the store in a directory, or creates one.
      *
-     * @throws IOException if this process or another one has it open, if it was created with other
-     *     options, or if the disk fails
+     * @throws IOException if the store is already open, was created with other options, or the disk
+     *     fails
      */
     public static EventStore open(Path directory, StoreOptions options) throws IOException {
         return open(FileDevice.open(directory), options);
@@ -192,20 +188,20 @@ public final class EventStore implements AutoCloseable {
         return meta(directory).stream().mapToInt(MetaFile::bucketCount).findFirst();
     }
 
-    /** Opens the store on a device and closes the device with it, also if this fails. */
+    /** Opens the store on a device. The device is closed with the store, or if opening fails. */
     public static EventStore open(Device device, StoreOptions options) throws IOException {
         return open(device, options, InstantSource.system());
     }
 
-    /** Does the same with another clock than the system's. */
+    /** Like {@link #open(Device, StoreOptions)}, with a custom clock. */
     public static EventStore open(Device device, StoreOptions options, InstantSource clock)
             throws IOException {
-        return open(device, options, Background.threads(), clock, Quorum.ALONE);
+        return open(device, options, BackgroundExecutors.threads(), clock, Quorum.ALONE);
     }
 
-    /** Opens the store with a background of its own, which is closed with it. */
+    /** Opens the store with custom background executors, which are closed with the store. */
     static EventStore open(
-            Device device, StoreOptions options, Background background, Quorum quorum)
+            Device device, StoreOptions options, BackgroundExecutors background, Quorum quorum)
             throws IOException {
         return open(device, options, background, InstantSource.system(), quorum);
     }
@@ -213,7 +209,7 @@ public final class EventStore implements AutoCloseable {
     private static EventStore open(
             Device device,
             StoreOptions options,
-            Background background,
+            BackgroundExecutors background,
             InstantSource clock,
             Quorum quorum)
             throws IOException {
@@ -231,18 +227,23 @@ public final class EventStore implements AutoCloseable {
     }
 
     /**
-     * Opens a store whose partitions have replicas elsewhere. The owners of its buckets tell what
-     * is confirmed. From then on only programs that know of replicas can open it.
+     * Opens a replicated store, whose bucket threads decide when entries are committed. Afterwards,
+     * releases without replication refuse to open the store.
      */
     public static EventStore openReplica(Device device, StoreOptions options) throws IOException {
         return openReplica(device, options, InstantSource.system());
     }
 
-    /** Does the same with another clock than the system's. */
+    /** Like {@link #openReplica(Device, StoreOptions)}, with a custom clock. */
     public static EventStore openReplica(Device device, StoreOptions options, InstantSource clock)
             throws IOException {
         EventStore store =
-                open(device, options, Background.threads(), clock, /* quorum= */ (_, _) -> 0);
+                open(
+                        device,
+                        options,
+                        BackgroundExecutors.threads(),
+                        clock,
+                        /* quorum= */ (_, _) -> 0);
         try {
             store.addFeature(Features.REPLICAS);
             return store;
@@ -253,38 +254,32 @@ public final class EventStore implements AutoCloseable {
     }
 
     /**
-     * Opens the store with a given clock and seed of the ids that it makes.
+     * Opens a deterministic store for tests, with a custom clock and a seed for generated ids.
      *
-     * @param lengths length of a segment at which the next one is prepared, and at which it is
-     *     sealed at close
-     * @param background is closed with the store, also if this fails
+     * @param background is closed with the store, or if opening fails
      */
     static EventStore open(
             Device device,
             StoreOptions options,
             SegmentLengths lengths,
-            Background background,
+            BackgroundExecutors background,
             InstantSource clock,
             long seed)
             throws IOException {
         return open(device, options, lengths, background, clock, seed, Quorum.ALONE);
     }
 
-    /**
-     * The same for a store that is one of several replicas.
-     *
-     * @param quorum tells how far the store is confirmed
-     */
+    /** Opens a deterministic store for tests, in which {@code quorum} decides what is committed. */
     static EventStore open(
             Device device,
             StoreOptions options,
             SegmentLengths lengths,
-            Background background,
+            BackgroundExecutors background,
             InstantSource clock,
             long seed,
             Quorum quorum)
             throws IOException {
-        RandomGenerator secrets = new SplittableRandom(seed); // which are none in a test
+        RandomGenerator secrets = new SplittableRandom(seed); // predictable, for tests
         return open(device, options, lengths, background, clock, seed, secrets, quorum);
     }
 
@@ -292,7 +287,7 @@ public final class EventStore implements AutoCloseable {
             Device device,
             StoreOptions options,
             SegmentLengths lengths,
-            Background background,
+            BackgroundExecutors background,
             InstantSource clock,
             long seed,
             RandomGenerator secrets,
@@ -337,7 +332,7 @@ public final class EventStore implements AutoCloseable {
                         lengths,
                         background.allocation(),
                         clock,
-                        new Gate(),
+                        new StoreFeatureGate(),
                         secrets,
                         options.eraseDelayMillis());
         int count = partitioning.bucketCount();
@@ -360,13 +355,13 @@ public final class EventStore implements AutoCloseable {
                                     options.cacheBytes() / count,
                                     random,
                                     quorum,
-                                    new Damage())));
+                                    new DamageForwarder())));
         }
         background.runAll(recoveries);
         addRecovered(recoveries);
     }
 
-    /** Keeps the recovered buckets, to be closed, also if others could not be recovered. */
+    /** Adds all recovered buckets, so that they get closed, and then throws the first failure. */
     private void addRecovered(List<FutureTask<Bucket>> recoveries) throws IOException {
         Throwable failure = null;
         for (FutureTask<Bucket> recovery : recoveries) {
@@ -380,9 +375,9 @@ public final class EventStore implements AutoCloseable {
         }
     }
 
-    /** Does work with files on another thread, where no interrupt of the caller closes them. */
-    private static <T extends @Nullable Object> T result(Background background, Callable<T> work)
-            throws IOException {
+    /** Runs file I/O on another thread, so that an interrupt of the caller cannot close files. */
+    private static <T extends @Nullable Object> T result(
+            BackgroundExecutors background, Callable<T> work) throws IOException {
         FutureTask<T> task = new FutureTask<>(work);
         background.runAll(List.of(task));
         if (task.state() == Future.State.SUCCESS) {
@@ -400,13 +395,13 @@ public final class EventStore implements AutoCloseable {
         };
     }
 
-    /** Sets the listener to damage that is found from now on. */
+    /** Sets the listener for corruption that is found from now on. */
     public void onDamage(DamageListener listener) {
         damageListener = listener;
     }
 
-    /** Damage of all buckets, from the first recovery on. */
-    private final class Damage implements DamageListener {
+    /** Forwards the corruption reports of all buckets to the current listener. */
+    private final class DamageForwarder implements DamageListener {
         @Override
         public void onPartitionFailed(int partitionId) {
             anyDamage = true;
@@ -433,38 +428,35 @@ public final class EventStore implements AutoCloseable {
     }
 
     /**
-     * Settings that the store was created with.
+     * Returns the settings that the store was created with.
      *
-     * @throws IOException if the file that says so cannot be read
+     * @throws IOException if {@code meta.json} cannot be read
      */
     public MetaFile meta() throws IOException {
         return MetaFile.read(device);
     }
 
-    /** Time from an order to erase events until files are written again without them. */
+    /** Returns the delay between a tombstone and the compaction that applies it. */
     public long eraseDelayMillis() {
         return eraseDelayMillis;
     }
 
-    /** Features that a program has to know to work with the store, see {@link Features}. */
+    /** Returns the format features that a release must support to open this store. */
     public Set<String> features() {
         return format.features;
     }
 
-    /**
-     * Stores the features that programs have to know from now on. To be called before anything is
-     * stored that others would misread.
-     */
+    /** Persists the store's format features. Call this before writing data that needs them. */
     public void setFeatures(Set<String> changed) throws IOException {
         synchronized (changingFeatures) {
-            if (!changed.equals(features())) { // a start has to work on a full disk
+            if (!changed.equals(features())) { // no needless write: the disk may be full
                 meta().with(changed).write(device);
                 format = new Format(Set.copyOf(changed), Features.keyRule(changed));
             }
         }
     }
 
-    /** Adds one more feature. */
+    /** Enables a format feature and persists it. */
     public void addFeature(String feature) throws IOException {
         synchronized (changingFeatures) {
             Set<String> more = new TreeSet<>(features());
@@ -473,12 +465,12 @@ public final class EventStore implements AutoCloseable {
         }
     }
 
-    /** Sets the decision on features that the store lacks and needs. */
+    /** Sets the callback that decides whether a needed format feature may be enabled. */
     public void onNewFeature(NewFeature decision) {
         newFeature = decision;
     }
 
-    private final class Gate implements FeatureGate {
+    private final class StoreFeatureGate implements FeatureGate {
         @Override
         public boolean has(String feature) {
             return features().contains(feature);
@@ -486,22 +478,19 @@ public final class EventStore implements AutoCloseable {
 
         @Override
         public @Nullable Failure allow(String feature, boolean isNew) throws IOException {
-            // A node of several has a feature before the others have confirmed it. Only here it
-            // shows that an append is a takeover; the other features were judged on their way.
+            // In a cluster, a node can have a feature before its peers have agreed to it. Other
+            // features were checked when the append was routed, but a takeover only shows here.
             boolean isDecided = has(feature) && !feature.equals(Features.TAKEOVERS);
             return isDecided ? null : newFeature.allow(feature, isNew);
         }
     }
 
-    /** Rule by which streams have their partition keys. */
+    /** Returns the rule that derives a stream's default partition key. */
     public KeyRule keyRule() {
         return format.keyRule;
     }
 
-    /**
-     * Partition key of a stream that was not given another one: what {@link #append(PartitionKey,
-     * List)} needs. Streams with a common tag have a common key, see {@link KeyRule#TAG}.
-     */
+    /** Returns a stream's default partition key, which a {@link KeyRule#TAG tag} can share. */
     public PartitionKey partitionKeyOf(StreamId streamId) {
         return keyRule().keyOf(streamId);
     }
@@ -511,41 +500,41 @@ public final class EventStore implements AutoCloseable {
         return partitioning;
     }
 
-    /** The directory, for people. */
+    /** Returns the data directory's path, for messages. */
     public String directory() {
         return device.describe("");
     }
 
     /**
-     * Appends a transaction: all events or none, in the partition of the key. An interrupt does not
-     * end the wait for the answer, and is there after it.
+     * Atomically appends a transaction to the partition of the key. Waits uninterruptibly, and
+     * preserves the interrupt status.
      *
-     * @param events at least one. What they hold belongs to the store until the answer
-     * @return where the events stand, or why nothing was written
+     * @param events at least one event. Do not modify their arrays until the call returns
+     * @return the positions of the events, or why nothing was written
      */
     public AppendResult append(PartitionKey partitionKey, List<NewEvent> events) {
         List<NewEvent> own = List.copyOf(events);
-        Failure refusal = refusal(partitionKey, own);
-        return refusal == null
+        Failure rejection = validate(partitionKey, own);
+        return rejection == null
                 ? writers.append(partitionKey, own, /* checks= */ List.of())
-                : new AppendResult.Refused(refusal);
+                : new AppendResult.Refused(rejection);
     }
 
     /**
-     * Does the same for callers that have many appends under way, whose results come in the common
-     * pool. Appends of one caller to one partition are stored in the order of these calls. If some
-     * ten thousand wait already, the call itself waits for room.
+     * Appends a transaction asynchronously; the future completes in the common pool. One thread's
+     * appends to a partition are stored in call order. Blocks while about 16,000 appends are
+     * queued.
      */
     public CompletableFuture<AppendResult> appendAsync(
             PartitionKey partitionKey, List<NewEvent> events) {
         List<NewEvent> own = List.copyOf(events);
-        Failure refusal = refusal(partitionKey, own);
-        return refusal == null
+        Failure rejection = validate(partitionKey, own);
+        return rejection == null
                 ? writers.appendAsync(partitionKey, own)
-                : CompletableFuture.completedFuture(new AppendResult.Refused(refusal));
+                : CompletableFuture.completedFuture(new AppendResult.Refused(rejection));
     }
 
-    private @Nullable Failure refusal(PartitionKey partitionKey, List<NewEvent> events) {
+    private @Nullable Failure validate(PartitionKey partitionKey, List<NewEvent> events) {
         for (NewEvent event : events) {
             requireFields(event);
             String problem = keyRule().problemWith(event.streamId(), partitionKey);
@@ -558,7 +547,7 @@ public final class EventStore implements AutoCloseable {
         return state instanceof Bucket.Open ? null : state.failureOf(partitionId);
     }
 
-    /** Throws on the caller's thread what would fail a whole bucket on the thread that writes. */
+    /** Throws in the caller, because a null field on the bucket thread would fail the bucket. */
     private static void requireFields(NewEvent event) {
         Objects.requireNonNull(event.streamId(), "an event needs a streamId");
         Objects.requireNonNull(event.name(), "an event needs a name");
@@ -567,7 +556,7 @@ public final class EventStore implements AutoCloseable {
         Objects.requireNonNull(event.metadata(), "an event needs metadata, which may be empty");
     }
 
-    /** Appends one event as {@link #append(NewEvent)} does, without waiting for the answer. */
+    /** Like {@link #append(NewEvent)}, without waiting for the result. */
     public CompletableFuture<AppendResult> appendAsync(NewEvent event) {
         return appendAsync(partitionKeyOf(event.streamId()), List.of(event));
     }
@@ -578,20 +567,20 @@ public final class EventStore implements AutoCloseable {
     }
 
     /**
-     * Erases metadata and payload of a stream's events for good. Readers see them no more when this
-     * returns: the events stay in their places, with another name and without contents. The bytes
-     * leave the files after {@link StoreOptions#eraseDelayMillis}, in the background of appends and
-     * of {@link #eraseWhatIsDue}.
+     * Permanently erases the metadata and payload of a stream's events. When this method returns,
+     * readers see the events at their positions, but empty and renamed. Compaction removes the
+     * bytes after {@link StoreOptions#eraseDelayMillis}, once an append or {@link #eraseWhatIsDue}
+     * has started the bucket threads.
      *
      * @param firstVersion inclusive
-     * @param lastVersion inclusive; what is appended later stays
+     * @param lastVersion inclusive; events that are appended later are not affected
      * @return number of events in that range
-     * @throws IOException if the order to erase them could not be stored
+     * @throws IOException if the tombstone could not be stored
      */
     public long erase(StreamId streamId, long firstVersion, long lastVersion) throws IOException {
         PartitionKey key = partitionKeyOf(streamId);
         int partitionId = partitioning.partitionOf(key);
-        requireService(partitionId);
+        requireOnline(partitionId);
         return appendTombstone(
                 () ->
                         EraseOrder.of(
@@ -608,12 +597,12 @@ public final class EventStore implements AutoCloseable {
     }
 
     /**
-     * Takes the oldest events of a stream away altogether. Readers pass over them when this
-     * returns; versions go on. Their room comes back after one to two {@link
-     * StoreOptions#eraseDelayMillis}. Releases that know no expiry refuse the store afterwards.
+     * Removes the oldest events of a stream. When this method returns, readers skip the events;
+     * versions are not reused. The disk space is freed after one to two {@link
+     * StoreOptions#eraseDelayMillis}. Releases without expiry refuse to open the store afterwards.
      *
-     * @param beforeVersion first one that stays
-     * @return number of events that went
+     * @param beforeVersion the first version to keep
+     * @return number of removed events
      * @throws IOException if the tombstone could not be stored
      * @throws IllegalArgumentException if the stream is reserved for the server
      */
@@ -658,7 +647,7 @@ public final class EventStore implements AutoCloseable {
             throw new IllegalArgumentException(
                     "stream " + streamId + " is reserved for the server");
         }
-        requireService(partitioning.partitionOf(key));
+        requireOnline(partitioning.partitionOf(key));
         return new StreamTrim(streamId, key, /* id= */ null);
     }
 
@@ -680,13 +669,13 @@ public final class EventStore implements AutoCloseable {
     }
 
     /**
-     * Goes on with erasures that are due, in the background. To be called now and then by a program
-     * that has not appended since it opened the store; otherwise that happens once a second.
+     * Starts any due compaction in the background. Call this periodically if the application has
+     * not appended since opening the store; after an append it runs once a second anyway.
      *
      * @throws IOException if the store is closed, or a bucket has failed
      */
     public void eraseWhatIsDue() throws IOException {
-        if (!writers.look()) {
+        if (!writers.runMaintenance()) {
             throw new IOException("the store is closed");
         }
         for (Bucket bucket : buckets) {
@@ -698,9 +687,9 @@ public final class EventStore implements AutoCloseable {
     }
 
     /**
-     * How far erasures are carried out.
+     * Returns the progress of compaction.
      *
-     * @param streamId whose erasures count; null for all
+     * @param streamId restricts the status to this stream's tombstones; null for all streams
      */
     public EraseStatus eraseStatus(@Nullable StreamId streamId) {
         EraseStatus all = EraseStatus.NOTHING;
@@ -713,21 +702,20 @@ public final class EventStore implements AutoCloseable {
     }
 
     /**
-     * Looks an event up; true if there is one and {@code visitor} was called with it.
+     * Passes the event with this id to the visitor. Returns false if there is no such event.
      *
-     * @throws IOException if it was not found, but a partition may have lost it
+     * @throws IOException if the event was not found, but an offline partition may have lost it
      */
     public boolean get(EventId id, EventVisitor visitor) throws IOException {
         return reader.get(id, visitor);
     }
 
     /**
-     * Visits the events of a stream under the key of {@link #partitionKeyOf}.
+     * Visits up to {@code count} events of a stream that has its default partition key.
      *
      * @param firstVersion inclusive
      * @param lastVersion inclusive
-     * @param count most events to visit
-     * @return whether there are more up to {@code lastVersion}
+     * @return true if more events remain up to {@code lastVersion}
      */
     public boolean scanStream(
             StreamId streamId,
@@ -738,44 +726,41 @@ public final class EventStore implements AutoCloseable {
             throws IOException {
         PartitionKey key = partitionKeyOf(streamId);
         int partitionId = partitioning.partitionOf(key);
-        requireService(partitionId);
+        requireOnline(partitionId);
         long watermark = reader.watermark(partitionId);
         return reader.scanStream(
                 streamId, key, firstVersion, lastVersion, count, watermark, visitor);
     }
 
     /**
-     * Visits the events of a stream under the key of {@link #partitionKeyOf}, forwards or
+     * Visits up to {@code count} events of a stream that has its default partition key, forwards or
      * backwards.
      *
-     * @param versions that are wanted
-     * @param count most events to visit
-     * @return version to go on at, or {@link ScanRange#NO_MORE}
+     * @return the version at which to continue, or {@link ScanRange#NO_MORE}
      */
     public long scanStream(StreamId streamId, ScanRange versions, long count, EventVisitor visitor)
             throws IOException {
         PartitionKey key = partitionKeyOf(streamId);
         int partitionId = partitioning.partitionOf(key);
-        requireService(partitionId);
+        requireOnline(partitionId);
         long watermark = reader.watermark(partitionId);
         return reader.scanStream(streamId, key, versions, count, watermark, visitor);
     }
 
-    /** Version of the last event of a stream under the key of {@link #partitionKeyOf}, or -1. */
+    /** Returns the last version of a stream that has its default partition key, or -1 if none. */
     public long streamVersion(StreamId streamId) throws IOException {
         PartitionKey key = partitionKeyOf(streamId);
         int partitionId = partitioning.partitionOf(key);
-        requireService(partitionId);
+        requireOnline(partitionId);
         return reader.streamVersion(streamId, key, reader.watermark(partitionId));
     }
 
     /**
-     * Visits the events of a partition.
+     * Visits up to {@code count} events of a partition.
      *
      * @param firstSequence inclusive
      * @param lastSequence inclusive
-     * @param count most events to visit
-     * @return whether there are more up to {@code lastSequence}
+     * @return true if more events remain up to {@code lastSequence}
      */
     public boolean scanPartition(
             int partitionId,
@@ -784,7 +769,7 @@ public final class EventStore implements AutoCloseable {
             long count,
             EventVisitor visitor)
             throws IOException {
-        requireService(partitionId);
+        requireOnline(partitionId);
         return reader.scanPartition(
                 partitionId,
                 firstSequence,
@@ -795,22 +780,20 @@ public final class EventStore implements AutoCloseable {
     }
 
     /**
-     * Visits the events of a partition, forwards or backwards.
+     * Visits up to {@code count} events of a partition, forwards or backwards.
      *
-     * @param sequences that are wanted
-     * @param count most events to visit
-     * @return sequence to go on at, or {@link ScanRange#NO_MORE}
+     * @return the sequence at which to continue, or {@link ScanRange#NO_MORE}
      */
     public long scanPartition(
             int partitionId, ScanRange sequences, long count, EventVisitor visitor)
             throws IOException {
-        requireService(partitionId);
+        requireOnline(partitionId);
         return reader.scanPartition(
                 partitionId, sequences, count, reader.watermark(partitionId), visitor);
     }
 
-    /** Refuses a damaged partition: its rest must not be taken for all of it. */
-    private void requireService(int partitionId) throws IOException {
+    /** Throws if the partition is offline, so that its surviving events do not appear complete. */
+    private void requireOnline(int partitionId) throws IOException {
         String damage = bucketOf(partitionId).damageOf(partitionId);
         if (damage != null) {
             throw new PartitionFailedException(partitionId, damage, null);
@@ -818,42 +801,41 @@ public final class EventStore implements AutoCloseable {
     }
 
     /**
-     * All reads, with keys and watermarks given by the caller. The caller also asks for damage:
-     * reads of a partition that is out of service see the events before the damage.
+     * Returns the low-level reader, to which the caller passes keys and watermarks. The caller must
+     * check {@link #failureOf}: an offline partition returns only the events before its corruption.
      */
     public EventReader reader() {
         return reader;
     }
 
-    /** Reason why a partition is not served, or null. */
+    /** Returns why the partition cannot be served, or null if it can. */
     public @Nullable Failure failureOf(int partitionId) {
         return bucketOf(partitionId).state().failureOf(partitionId);
     }
 
     /**
-     * The bucket with this id, for the thread that owns it.
+     * Returns a bucket's store, for use by that bucket's thread.
      *
-     * @throws IllegalStateException if it is not open
+     * @throws IllegalStateException if the bucket is not open
      */
     public BucketStore bucket(int bucketId) {
         return buckets.get(bucketId).store();
     }
 
-    /** All buckets by their ids, open or not. */
+    /** Returns all buckets in any state, indexed by id. */
     public List<Bucket> buckets() {
         return Collections.unmodifiableList(buckets);
     }
 
-    /** Findings of the recovery of a bucket; empty if everything was as it should be. */
+    /** Returns messages about the truncations and corruption found by a bucket's recovery. */
     public List<String> recoveryFindings(int bucketId) {
         return buckets.get(bucketId).findings();
     }
 
     /**
-     * Takes a partition out of service for good: entries of it in a sealed segment are lost. May be
-     * called from any thread.
+     * Takes a partition offline until a repair, because it has lost sealed entries. Any thread.
      *
-     * @throws IOException if that could not be written down for the next start
+     * @throws IOException if the corruption could not be recorded for the next startup
      */
     public void reportDamage(int partitionId, String damage) throws IOException {
         Bucket bucket = bucketOf(partitionId);
@@ -863,16 +845,15 @@ public final class EventStore implements AutoCloseable {
         notes.save();
     }
 
-    /** Counters of the mapped files. */
+    /** Returns statistics of the memory-mapped files. */
     public MappingCache.Counters mappings() {
         return mappings.counters();
     }
 
     /**
-     * Closes the store and, if it is empty, gives it another layout. The next program that opens it
-     * finds a new store.
+     * Closes an empty store and recreates it with another partition count and segment size.
      *
-     * @throws IOException also if it is not empty; then it is closed and stays as it is
+     * @throws IOException also if the store is not empty; it is then closed but unchanged
      */
     public void closeWithLayout(int partitionCount, long segmentSizeBytes) throws IOException {
         writers.close();
@@ -885,7 +866,7 @@ public final class EventStore implements AutoCloseable {
                                 + " already contains events, so its partition count, bucket count"
                                 + " and segment size cannot change");
             }
-            delete("buckets"); // first: buckets that are missing are made again
+            delete("buckets"); // first, because missing buckets are recreated on open
             device.syncDirectory("");
             MetaFile.create(
                     device,
@@ -907,10 +888,7 @@ public final class EventStore implements AutoCloseable {
         }
     }
 
-    /**
-     * Answers the appends that were accepted, makes everything durable and closes the files. Later
-     * appends are refused, and later reads fail.
-     */
+    /** Completes accepted appends, syncs and closes the files. Later appends and reads fail. */
     @Override
     public void close() throws IOException {
         synchronized (closing) {
@@ -927,13 +905,13 @@ public final class EventStore implements AutoCloseable {
     }
 
     private void closeFiles() throws IOException {
-        buckets.forEach(Bucket::stopLoading); // no useless work while others are closed
+        buckets.forEach(Bucket::stopLoading); // so that none loads while others close
         Throwable failure = null;
         for (Bucket bucket : buckets) {
             try {
                 bucket.close();
             } catch (IOException | RuntimeException | Error e) {
-                failure = e; // the others must not be at work when the directory is free
+                failure = e; // keep closing: no bucket may run once the lock is released
             }
         }
         background.close();

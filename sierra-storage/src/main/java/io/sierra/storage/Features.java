@@ -14,53 +14,51 @@ import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Names of the features that a program has to know to work with a store. {@code meta.json} lists
- * them from format version 3 on. A program that does not know one of them refuses the store.
+ * Names of the format features that a store can use. From format version 3 on, {@code meta.json}
+ * lists them, and a release refuses to open a store with a feature that it does not know.
  */
 public final class Features {
-    /** There are frames that only replicas have. */
+    /** The store contains replication frames. */
     public static final String REPLICAS = "replicas";
 
-    /** A tag in the name of a stream decides about its partition key, see {@link KeyRule#TAG}. */
+    /** A tag in a stream's name determines its partition key, see {@link KeyRule#TAG}. */
     public static final String TAGS = "tags";
 
-    /** There are ids of streams that {@linkplain StreamId#isLong are long}. */
+    /** The store contains {@linkplain StreamId#isLong long} stream ids. */
     public static final String LONG_IDS = "long_ids";
 
-    /** Some events are erased, or were ordered to be. */
+    /** The store contains erased events, or tombstones that erase events. */
     public static final String ERASURES = "erasures";
 
-    /** The server has taken one of its streams over from a stray key; older programs stop there. */
+    /** The server has taken over a system stream that a client wrote to with another key. */
     public static final String TAKEOVERS = "takeovers";
 
-    /** Some events have expired, or there are orders or rules for that. */
+    /** The store contains expired events, trim or prefix tombstones, or retention policies. */
     public static final String EXPIRED = "expired";
 
-    /** Features that this program knows. */
+    /** The features that this release supports. */
     public static final Set<String> KNOWN =
             Set.of(REPLICAS, TAGS, LONG_IDS, ERASURES, TAKEOVERS, EXPIRED);
 
-    /** Features known to programs that read no list yet. */
+    /** The features that format version 2, which has no feature list, can express. */
     public static final Set<String> UNLISTED = Set.of(REPLICAS);
 
-    /** Features of a store that is made now. */
+    /** The features that a new store starts with. */
     public static final Set<String> OF_NEW_STORES = Set.of(TAGS);
 
     private Features() {}
 
-    /** Rule by which streams of a store with these features have their partition keys. */
+    /** Returns the partition key rule of a store with these features. */
     static KeyRule keyRule(Set<String> features) {
         return features.contains(TAGS) ? KeyRule.TAG : KeyRule.NAME;
     }
 
-    /**
-     * Whether a store with these features may have orders to erase events or to let them expire.
-     */
+    /** Returns true if a store with these features may contain tombstones. */
     public static boolean hasOrders(Set<String> features) {
         return features.contains(ERASURES) || features.contains(EXPIRED);
     }
 
-    /** Feature without which a transaction must not be stored; null if all releases read it. */
+    /** Returns the feature that a transaction needs, or null if every release can read it. */
     public static @Nullable String neededBy(
             int partitionId, PartitionKey key, List<NewEvent> events) {
         if (events.size() == 1 && Erasure.isOrder(partitionId, key, events.getFirst())) {
@@ -77,11 +75,7 @@ public final class Features {
         return null;
     }
 
-    /**
-     * Refuses a store that has unknown features.
-     *
-     * @param file that lists them, for people
-     */
+    /** Throws unless this release supports all the features that {@code file} lists. */
     public static void requireKnown(Collection<String> features, String file) throws IOException {
         Set<String> unknown = new TreeSet<>(features);
         unknown.removeAll(KNOWN);

@@ -29,11 +29,11 @@ import java.util.TreeSet;
 import java.util.UUID;
 
 /**
- * {@code meta.json}: settings that a store was created with and that never change, because they
- * decide in which partition and file an event is looked for. Manifests of backups and the output of
- * {@code stats} have the same fields, by data binding.
+ * The contents of {@code meta.json}: the settings that a store was created with. They never change,
+ * because they determine which partition and file holds an event. Backup manifests and the output
+ * of {@code stats} serialize the same fields.
  *
- * @param storeId goes into every checksum of its frames
+ * @param storeId seeds the checksum of every frame in the store
  * @param listedFeatures empty before format version 3, see {@link #features}
  */
 public record MetaFile(
@@ -51,10 +51,10 @@ public record MetaFile(
 
     private static final int FORMAT_VERSION = 1;
 
-    /** There are frames that only replicas have. */
+    /** Format version of a store whose only feature is replication. */
     private static final int FORMAT_VERSION_WITH_REPLICAS = 2;
 
-    /** There is a list of features. */
+    /** The first format version that has a list of features. */
     public static final int FORMAT_VERSION_WITH_LIST = 3;
 
     private static final int VERSION_WITH_TIME = 7;
@@ -67,14 +67,14 @@ public record MetaFile(
     private static final String SEGMENT_SIZE_FIELD = "segment_size_bytes";
     private static final String FEATURES_FIELD = "features";
 
-    /** Parses without data binding, which takes longer to load than a start takes for all files. */
+    /** Uses the streaming parser, because loading data binding would dominate startup time. */
     private static final JsonFactory JSON = new JsonFactory();
 
     public MetaFile {
         listedFeatures = Collections.unmodifiableSet(new TreeSet<>(listedFeatures));
     }
 
-    /** File of a store without a list of features. */
+    /** Creates the metadata of a store without a feature list. */
     public MetaFile(
             int formatVersion,
             UUID storeId,
@@ -84,7 +84,7 @@ public record MetaFile(
         this(formatVersion, storeId, partitionCount, bucketCount, segmentSizeBytes, Set.of());
     }
 
-    /** Problem of a store that has buckets and no such file, for people. */
+    /** Returns the error message for a store that has buckets but no {@code meta.json}. */
     public static String missing(Device device) {
         return device.describe(PATH)
                 + " is missing, but the directory contains buckets: restore the file from a backup"
@@ -92,10 +92,9 @@ public record MetaFile(
     }
 
     /**
-     * Reads the file of an existing store and compares it with the options, or writes it for a new
-     * one.
+     * Reads an existing store's file and checks it against the options, or creates a new file.
      *
-     * @throws IOException if the store was created with other options, or by a newer version
+     * @throws IOException if the store was created with other options, or by a newer release
      */
     static MetaFile openOrCreate(Device device, StoreOptions options) throws IOException {
         if (device.exists(PATH)) {
@@ -109,7 +108,7 @@ public record MetaFile(
         return create(device, options.partitioning(), options.segmentSizeBytes());
     }
 
-    /** Writes the file of a new store, in the place of any other. */
+    /** Writes the file for a new store, replacing any existing file. */
     static MetaFile create(Device device, Partitioning partitioning, long segmentSizeBytes)
             throws IOException {
         MetaFile meta =
@@ -127,7 +126,7 @@ public record MetaFile(
     /**
      * Reads the file of an existing store.
      *
-     * @throws IOException if there is none, if it is damaged, or of another format version
+     * @throws IOException if the file is missing or corrupt, or has an unsupported format version
      */
     public static MetaFile read(Device device) throws IOException {
         try (DeviceFile file = device.openForReading(PATH)) {
@@ -166,9 +165,9 @@ public record MetaFile(
     }
 
     /**
-     * The same; empty if there is no such file or it is damaged.
+     * Like {@link #read}, but returns empty if the file is missing or corrupt.
      *
-     * @throws IOException if it is of another format version
+     * @throws IOException if the file has an unsupported format version
      */
     public static Optional<MetaFile> readIfUndamaged(Device device) throws IOException {
         try {
@@ -178,20 +177,17 @@ public record MetaFile(
         }
     }
 
-    /** Features that a program has to know to work with the store, see {@link Features}. */
+    /** Returns the format features that a release must support to open the store. */
     public Set<String> features() {
         return formatVersion == FORMAT_VERSION_WITH_REPLICAS ? Features.UNLISTED : listedFeatures;
     }
 
-    /** Rule by which its streams have their partition keys. */
+    /** Returns the rule that derives a stream's default partition key. */
     public KeyRule keyRule() {
         return Features.keyRule(features());
     }
 
-    /**
-     * This file with these features, in the oldest format that can hold them: programs that know no
-     * later one can still open the store.
-     */
+    /** Returns a copy with these features, in the oldest format version that can express them. */
     public MetaFile with(Set<String> features) {
         boolean isListed = !Features.UNLISTED.containsAll(features);
         return new MetaFile(
@@ -205,7 +201,7 @@ public record MetaFile(
                 isListed ? features : Set.of());
     }
 
-    /** This file with one more feature. */
+    /** Returns a copy with one more feature. */
     public MetaFile withAlso(String feature) {
         Set<String> more = new TreeSet<>(features());
         more.add(feature);
@@ -213,8 +209,8 @@ public record MetaFile(
     }
 
     /**
-     * Id that holds a time, as all have since servers have users. It marks older stores without a
-     * field that older releases would refuse.
+     * Generates a version 7 UUID. The UUID version identifies stores created since servers have had
+     * users, without adding a field that older releases would reject.
      */
     private static UUID newStoreId() {
         SecureRandom random = new SecureRandom();
@@ -222,7 +218,7 @@ public record MetaFile(
                 .toUuid();
     }
 
-    /** Id of the store that a cluster's backups are made for: always the same. */
+    /** Derives the store id that a cluster's backups use. The result is deterministic. */
     public static UUID storeIdOfCluster(UUID clusterId) {
         long versionBits = 0xF000L;
         return new UUID(
@@ -232,8 +228,8 @@ public record MetaFile(
     }
 
     /**
-     * File of a store that is made of the events of another one, not of its files. Its segments are
-     * others, so it has an id of its own, which is always the same.
+     * Returns the metadata for a store that is rebuilt from another store's events. Its segments
+     * differ from the source's, so it gets its own id, derived from the source's id.
      */
     public static MetaFile ofEvents(
             UUID source, int partitionCount, int bucketCount, long segmentSizeBytes) {
@@ -250,7 +246,7 @@ public record MetaFile(
         return new UUID(source.getMostSignificantBits(), source.getLeastSignificantBits() ^ 1);
     }
 
-    /** Whether the store was made by a release whose servers have users. */
+    /** Returns true if the store was created by a release that supports users. */
     public boolean madeSinceUsers() {
         return storeId.version() == VERSION_WITH_TIME;
     }
@@ -261,10 +257,10 @@ public record MetaFile(
     }
 
     /**
-     * Reads one flat object and nothing else. Version and features are checked as soon as they are
-     * read: further fields of another version are no damage.
+     * Parses one flat JSON object. The version and features are checked as soon as they are read,
+     * so that unknown fields of a newer format are not reported as corruption.
      *
-     * @param features is filled with those that are listed
+     * @param features receives the listed features
      */
     private static Map<String, String> fields(JsonParser json, Device device, Set<String> features)
             throws IOException {
@@ -296,7 +292,7 @@ public record MetaFile(
         return fields;
     }
 
-    /** The numbers and the id in {@code fields}, which have to be these five. */
+    /** Converts the parsed fields. Throws if a field is missing or unknown. */
     private static MetaFile of(Map<String, String> fields, Set<String> features) {
         MetaFile meta =
                 new MetaFile(
@@ -330,7 +326,7 @@ public record MetaFile(
                 cause);
     }
 
-    /** The file exists but is damaged. */
+    /** The file exists but is corrupt. */
     private static final class DamagedException extends IOException {
         private static final long serialVersionUID = 1;
 
@@ -339,7 +335,7 @@ public record MetaFile(
         }
     }
 
-    /** Makes a store of a directory that has its buckets already. */
+    /** Atomically writes {@code meta.json}, which turns a directory of buckets into a store. */
     public void write(Device device) throws IOException {
         StringWriter text = new StringWriter();
         try (JsonGenerator json = JSON.createGenerator(text).useDefaultPrettyPrinter()) {

@@ -4,21 +4,19 @@ import io.sierra.protocol.id.Partitioning;
 import io.sierra.storage.segment.FrameEncoder;
 
 /**
- * Layout of a store, and limits of the memory that it uses.
+ * The layout and memory limits of a store.
  *
- * @param partitioning fixed for the store's life
- * @param segmentSizeBytes size that a segment may grow to, {@value #MIN_SEGMENT_BYTES} to {@value
- *     #MAX_SEGMENT_BYTES}; fixed for the store's life
- * @param cacheBytes for the ends of streams that writers keep at hand
- * @param indexBytes heap that indexes of new events may take until they are written, all buckets
- *     together. With less of it, or more buckets, segments are shorter. Filters of the newest
- *     streams take an eighth as much again, 16 MiB at most
- * @param maxMappings files of segments and indexes that may be mapped at a time
- * @param maxRebuildBytesAtOpen bytes of segments that opening the store may read to rebuild missing
- *     indexes, 0 or more. More than that is read in the background, and the buckets concerned are
- *     not served until then
- * @param eraseDelayMillis time from an order to erase events until files are written again without
- *     them, 0 or more: each file is written once for all orders of that time
+ * @param partitioning fixed when the store is created
+ * @param segmentSizeBytes maximum size of a segment, {@value #MIN_SEGMENT_BYTES} to {@value
+ *     #MAX_SEGMENT_BYTES}; fixed when the store is created
+ * @param cacheBytes size of the writers' stream head caches
+ * @param indexBytes heap for the in-memory indexes of all buckets. Less heap, or more buckets,
+ *     makes segments shorter. Filters of recent streams take another eighth, at most 16 MiB
+ * @param maxMappings maximum number of memory-mapped segment and index files
+ * @param maxRebuildBytesAtOpen segment bytes that opening may read to rebuild missing indexes, 0 or
+ *     more. A larger rebuild runs in the background, and its buckets are unavailable meanwhile
+ * @param eraseDelayMillis delay between a tombstone and its compaction, 0 or more. Each file is
+ *     rewritten once for all tombstones of that period
  */
 public record StoreOptions(
         Partitioning partitioning,
@@ -28,25 +26,22 @@ public record StoreOptions(
         int maxMappings,
         long maxRebuildBytesAtOpen,
         long eraseDelayMillis) {
-    /** Smallest segment. */
     public static final long MIN_SEGMENT_BYTES = 131_072;
 
-    /** Largest segment. */
     public static final long MAX_SEGMENT_BYTES = 10L << 30;
 
     private static final long DEFAULT_SEGMENT_BYTES = 256L << 20;
     private static final long DEFAULT_CACHE_BYTES = 32L << 20;
     private static final long DEFAULT_INDEX_BYTES = 128L << 20;
 
-    /** Divisors of the heap: the defaults above suit a gigabyte, and a smaller heap gets less. */
-    private static final int CACHE_PART = 32;
+    /** On heaps below 1 GiB, the defaults are the heap size divided by these numbers. */
+    private static final int CACHE_DIVISOR = 32;
 
-    private static final int INDEX_PART = 8;
+    private static final int INDEX_DIVISOR = 8;
 
-    /** A quarter of what Linux gives a process unless told otherwise (vm.max_map_count). */
+    /** A quarter of Linux's default limit per process (vm.max_map_count). */
     private static final int DEFAULT_MAX_MAPPINGS = 16_384;
 
-    /** Default of {@link #eraseDelayMillis}. */
     public static final long DEFAULT_ERASE_DELAY_MILLIS = 3_600_000;
 
     public StoreOptions {
@@ -72,7 +67,7 @@ public record StoreOptions(
         }
     }
 
-    /** Options with the default of {@link #eraseDelayMillis}. */
+    /** Creates options with the default {@link #eraseDelayMillis}. */
     public StoreOptions(
             Partitioning partitioning,
             long segmentSizeBytes,
@@ -91,21 +86,21 @@ public record StoreOptions(
     }
 
     /**
-     * 32 partitions in 4 buckets, segments of 256 MiB; open when everything is served. Cache and
-     * indexes take up to 160 MiB, and no more than a sixth of the heap.
+     * Returns the defaults: 32 partitions in 4 buckets, 256 MiB segments, and no background
+     * loading. The cache and indexes take a sixth of the heap, but at most 160 MiB.
      */
     public static StoreOptions defaults() {
         long heapBytes = Runtime.getRuntime().maxMemory();
         return new StoreOptions(
                 new Partitioning(32, 4),
                 DEFAULT_SEGMENT_BYTES,
-                Math.min(DEFAULT_CACHE_BYTES, heapBytes / CACHE_PART),
-                Math.min(DEFAULT_INDEX_BYTES, heapBytes / INDEX_PART),
+                Math.min(DEFAULT_CACHE_BYTES, heapBytes / CACHE_DIVISOR),
+                Math.min(DEFAULT_INDEX_BYTES, heapBytes / INDEX_DIVISOR),
                 DEFAULT_MAX_MAPPINGS,
                 Long.MAX_VALUE);
     }
 
-    /** These options with other partitions and buckets. */
+    /** Returns a copy with other partition and bucket counts. */
     public StoreOptions withPartitioning(int partitionCount, int bucketCount) {
         return new StoreOptions(
                 new Partitioning(partitionCount, bucketCount),
@@ -117,7 +112,7 @@ public record StoreOptions(
                 eraseDelayMillis);
     }
 
-    /** These options with segments of another size. */
+    /** Returns a copy with another {@link #segmentSizeBytes}. */
     public StoreOptions withSegmentSizeBytes(long bytes) {
         return new StoreOptions(
                 partitioning,
@@ -129,7 +124,7 @@ public record StoreOptions(
                 eraseDelayMillis);
     }
 
-    /** These options with another cache. */
+    /** Returns a copy with another {@link #cacheBytes}. */
     public StoreOptions withCacheBytes(long bytes) {
         return new StoreOptions(
                 partitioning,
@@ -141,7 +136,7 @@ public record StoreOptions(
                 eraseDelayMillis);
     }
 
-    /** These options with another limit of what indexes take on the heap. */
+    /** Returns a copy with another {@link #indexBytes}. */
     public StoreOptions withIndexBytes(long bytes) {
         return new StoreOptions(
                 partitioning,
@@ -153,7 +148,7 @@ public record StoreOptions(
                 eraseDelayMillis);
     }
 
-    /** These options with another limit of mapped files. */
+    /** Returns a copy with another {@link #maxMappings}. */
     public StoreOptions withMaxMappings(int mappings) {
         return new StoreOptions(
                 partitioning,
@@ -165,7 +160,7 @@ public record StoreOptions(
                 eraseDelayMillis);
     }
 
-    /** These options with another limit of what opening may wait for. */
+    /** Returns a copy with another {@link #maxRebuildBytesAtOpen}. */
     public StoreOptions withMaxRebuildBytesAtOpen(long bytes) {
         return new StoreOptions(
                 partitioning,
@@ -177,7 +172,7 @@ public record StoreOptions(
                 eraseDelayMillis);
     }
 
-    /** These options with another time until files are written again without erased events. */
+    /** Returns a copy with another {@link #eraseDelayMillis}. */
     public StoreOptions withEraseDelayMillis(long millis) {
         return new StoreOptions(
                 partitioning,

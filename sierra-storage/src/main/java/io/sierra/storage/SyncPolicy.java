@@ -1,11 +1,11 @@
 package io.sierra.storage;
 
-/** Time at which an append is durable, compared with its acknowledgement. */
+/** When an append is synced to disk, relative to its acknowledgement. */
 public enum SyncPolicy {
-    /** Before: acknowledged means on disk. */
+    /** Sync before acknowledging, so that every acknowledged append is durable. */
     ALWAYS,
-    /** At most some milliseconds after; a power loss takes what was acknowledged since. */
+    /** Sync periodically. A power loss drops the appends acknowledged since the last sync. */
     INTERVAL,
-    /** When the operating system likes; a power loss takes seconds. */
+    /** Leave syncing to the operating system. A power loss can drop seconds of appends. */
     OS
 }

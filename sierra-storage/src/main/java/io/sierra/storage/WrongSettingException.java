@@ -2,16 +2,15 @@ package io.sierra.storage;
 
 import java.io.IOException;
 
-/** A setting does not fit what it names. Another try fails as well, until somebody changes it. */
+/** Thrown for a configuration error. A retry fails in the same way until the setting changes. */
 public final class WrongSettingException extends IOException {
     private static final long serialVersionUID = 1;
 
-    /** The message names the setting or the file. */
+    /** The message should name the setting or the file. */
     public WrongSettingException(String message) {
         super(message);
     }
 
-    /** The same with the exception that showed it. */
     public WrongSettingException(String message, Throwable cause) {
         super(message, cause);
     }

@@ -1,6 +1,6 @@
 /**
- * The storage engine: a store of events in segment files, usable on its own through {@link
- * EventStore}, which opens the buckets and their background threads.
+ * The storage engine, which keeps events in segment files. Start with {@link EventStore}: it opens
+ * the buckets, and can be embedded in an application without the server.
  */
 @NullMarked
 package io.sierra.storage;

@@ -12,8 +12,8 @@ import java.util.concurrent.Executor;
  * Background of a store that is written on the threads of a test, by {@link EventStore#append} and
  * directly through its buckets.
  */
-final class CallerWrites implements Background {
-    private final Background threads = Background.threads();
+final class CallerWrites implements BackgroundExecutors {
+    private final BackgroundExecutors threads = BackgroundExecutors.threads();
     private final long startNanos = System.nanoTime();
     private Runnable handOver = () -> {};
 
@@ -40,7 +40,7 @@ final class CallerWrites implements Background {
     }
 
     @Override
-    public synchronized void goOn(BucketAgent agent) {
+    public synchronized void runInline(BucketAgent agent) {
         handOver.run();
         agent.doWork(startNanos);
         handOver.run();

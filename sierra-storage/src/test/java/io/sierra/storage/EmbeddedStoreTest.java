@@ -184,9 +184,9 @@ final class EmbeddedStoreTest {
     }
 
     /** Background whose caller reaches the end of its stack when the first thread runs. */
-    private static Background overflowingAtFirstStart(List<Thread> threads) {
-        Background real = Background.threads();
-        return new Background() {
+    private static BackgroundExecutors overflowingAtFirstStart(List<Thread> threads) {
+        BackgroundExecutors real = BackgroundExecutors.threads();
+        return new BackgroundExecutors() {
             @Override
             public List<Thread> threadsFor(List<BucketAgent> agents) {
                 List<Thread> made = agents.stream().map(this::threadFor).toList();

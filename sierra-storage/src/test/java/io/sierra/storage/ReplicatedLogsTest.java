@@ -44,7 +44,7 @@ final class ReplicatedLogsTest {
                         disk,
                         OPTIONS,
                         SegmentLengths.DEFAULT,
-                        Background.threads(),
+                        BackgroundExecutors.threads(),
                         InstantSource.system(),
                         /* seed= */ 1,
                         (_, _) -> 0);

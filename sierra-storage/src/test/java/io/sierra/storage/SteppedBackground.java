@@ -8,7 +8,7 @@ import java.util.concurrent.Executor;
 import java.util.random.RandomGenerator;
 
 /** Background work that goes on only when it is told to, in the caller's thread. */
-final class SteppedBackground implements Background {
+final class SteppedBackground implements BackgroundExecutors {
     private final ManualExecutor allocation = new ManualExecutor();
     private final ManualExecutor sealing = new ManualExecutor();
     private final ManualExecutor merging = new ManualExecutor();
@@ -92,7 +92,7 @@ final class SteppedBackground implements Background {
 
     /** Carries out what the agent was given, at a time at which nothing else is due. */
     @Override
-    public void goOn(BucketAgent agent) {
+    public void runInline(BucketAgent agent) {
         do {
             agent.doWork(startNanos);
         } while (agent.waitsForArchive());

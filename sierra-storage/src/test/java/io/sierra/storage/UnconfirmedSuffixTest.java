@@ -49,7 +49,7 @@ final class UnconfirmedSuffixTest {
                     device,
                     OPTIONS,
                     SegmentLengths.DEFAULT,
-                    Background.threads(),
+                    BackgroundExecutors.threads(),
                     InstantSource.system(),
                     seed++,
                     (id, durable) -> id == CUT_OFF ? confirmed.getOrDefault(id, 0L) : durable);

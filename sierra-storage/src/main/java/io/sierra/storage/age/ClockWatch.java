@@ -16,34 +16,30 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Notices that a clock has jumped by more than a day between two looks, also across a restart. The
- * clock is in doubt from then on, until an operator confirms the time. A node that was off for so
- * long cannot tell that from a jump. Any thread.
+ * Detects that the clock has jumped by more than a day between two checks, even across a restart.
+ * The clock is then untrusted until an operator confirms the time. A node that was down for more
+ * than a day looks the same as a jump. Thread-safe.
  */
 public final class ClockWatch {
     private static final Logger LOG = LoggerFactory.getLogger(ClockWatch.class);
 
-    /** Largest step of the clock that is no jump. */
+    /** The largest change between two checks that does not count as a jump. */
     public static final Duration MAX_STEP = Duration.ofDays(1);
 
-    /** Longest time for which the file lacks the last look. */
+    /** Maximum interval at which the time of the last check is saved. */
     private static final long SAVE_MILLIS = TimeUnit.MINUTES.toMillis(10);
 
     private final Device device;
     private final InstantSource clock;
     private final Supplier<List<Integer>> segments;
 
-    /** Null until the first look: most stores have no rule that needs a clock. */
-    private @Nullable ClockNotes notes;
+    /** Null until the first check, because most stores have no time-based retention policy. */
+    private @Nullable ClockStateFile notes;
 
     private long savedMillis;
     @Published private volatile long shownJumpMillis;
 
-    /**
-     * Prepares the watch; reads no file yet.
-     *
-     * @param segments number of those that each bucket has
-     */
+    /** Reads no file yet. {@code segments} supplies the segment count of each bucket. */
     ClockWatch(Device device, InstantSource clock, Supplier<List<Integer>> segments) {
         this.device = device;
         this.clock = clock;
@@ -51,30 +47,34 @@ public final class ClockWatch {
     }
 
     /**
-     * Notes the last look of a store that is not open, such as a restored one.
+     * Sets the time of the last clock check in a closed store, such as a restored store.
      *
-     * @param segments number of those that each bucket had then
+     * @param segments the segment count of each bucket at that time
      */
     public static void noteLook(Device device, Instant time, List<Integer> segments)
             throws IOException {
-        new ClockNotes(time.toEpochMilli(), /* jumpMillis= */ 0, segments, List.of()).write(device);
+        new ClockStateFile(time.toEpochMilli(), /* jumpMillis= */ 0, segments, List.of())
+                .write(device);
     }
 
-    /** Reads the clock, and compares it with the last look. */
-    synchronized ClockNotes look() throws IOException {
-        ClockNotes last = notes();
-        List<Integer> begun = segments.get(); // first: they have begun before a jump that is unseen
+    /** Reads the clock, and compares it with the previous check. */
+    synchronized ClockStateFile check() throws IOException {
+        ClockStateFile last = notes();
+        List<Integer> segmentCounts =
+                segments.get(); // before the clock, so these predate any undetected jump
         long now = clock.millis();
-        long step = last.lookMillis() == ClockNotes.NO_LOOK ? 0 : now - last.lookMillis();
+        long step =
+                last.checkedMillis() == ClockStateFile.UNCHECKED ? 0 : now - last.checkedMillis();
         long jump =
                 last.jumpMillis() == 0 && Math.abs(step) > MAX_STEP.toMillis()
                         ? step
                         : last.jumpMillis();
-        ClockNotes next =
-                new ClockNotes(now, jump, jump == 0 ? begun : last.segments(), last.doubts());
+        ClockStateFile next =
+                new ClockStateFile(
+                        now, jump, jump == 0 ? segmentCounts : last.segments(), last.untrusted());
         notes = next;
         if (jump != last.jumpMillis()
-                || last.lookMillis() == ClockNotes.NO_LOOK
+                || last.checkedMillis() == ClockStateFile.UNCHECKED
                 || !next.segments().equals(last.segments())
                 || Math.abs(now - savedMillis) >= SAVE_MILLIS) {
             savedMillis = now;
@@ -93,53 +93,61 @@ public final class ClockWatch {
         return next;
     }
 
-    private ClockNotes notes() throws IOException {
-        ClockNotes known = notes;
+    private ClockStateFile notes() throws IOException {
+        ClockStateFile known = notes;
         if (known == null) {
             int bucketCount = segments.get().size();
             try {
-                known = ClockNotes.read(device, bucketCount);
+                known = ClockStateFile.read(device, bucketCount);
             } catch (IllegalArgumentException e) {
-                LOG.warn("{} is corrupt: {}", device.describe(ClockNotes.PATH), e.getMessage());
-                // As a look in 1970: the clock and all segments are in doubt.
-                known = new ClockNotes(0, 0, ClockNotes.none(bucketCount).segments(), List.of());
+                LOG.warn("{} is corrupt: {}", device.describe(ClockStateFile.PATH), e.getMessage());
+                // Act as if the last check was in 1970, so the clock and all segments are
+                // untrusted.
+                known =
+                        new ClockStateFile(
+                                0, 0, ClockStateFile.none(bucketCount).segments(), List.of());
             }
             notes = known;
         }
         return known;
     }
 
-    /** Goes on after a failure: the next start finds an older look, and so doubts sooner. */
-    private void trySave(ClockNotes changed) {
+    /** Only logs a failure. A stale saved time just makes startup suspect a jump sooner. */
+    private void trySave(ClockStateFile changed) {
         try {
             changed.write(device);
         } catch (IOException e) {
-            LOG.warn("{} cannot be written: {}", device.describe(ClockNotes.PATH), e.toString());
+            LOG.warn(
+                    "{} cannot be written: {}", device.describe(ClockStateFile.PATH), e.toString());
         }
     }
 
-    /** Ends the watch until the next look, which compares with nothing. A doubt stays. */
+    /** Suspends jump detection until the next check. An already detected jump stays unconfirmed. */
     public synchronized void pause() throws IOException {
-        ClockNotes last = notes();
-        if (last.lookMillis() != ClockNotes.NO_LOOK) {
+        ClockStateFile last = notes();
+        if (last.checkedMillis() != ClockStateFile.UNCHECKED) {
             notes =
-                    new ClockNotes(
-                            ClockNotes.NO_LOOK, last.jumpMillis(), last.segments(), last.doubts());
+                    new ClockStateFile(
+                            ClockStateFile.UNCHECKED,
+                            last.jumpMillis(),
+                            last.segments(),
+                            last.untrusted());
             trySave(notes);
         }
         shownJumpMillis = 0;
     }
 
     /**
-     * Ends a doubt. Segments that were begun during it count as begun now.
+     * Confirms the clock after a jump. Segments created since the jump count as created now.
      *
-     * @param operatorMillis the time as an operator knows it
-     * @param wasWrong whether the clock was wrong before the jump: all segments count as begun now
-     * @throws IllegalArgumentException if the clock is more than a day from that time
+     * @param operatorMillis the current time according to the operator
+     * @param wasWrong true if the clock was wrong before the jump, so that all segments count as
+     *     created now
+     * @throws IllegalArgumentException if the clock is more than a day from {@code operatorMillis}
      */
     public synchronized void confirm(long operatorMillis, boolean wasWrong) throws IOException {
-        ClockNotes last = look();
-        long now = last.lookMillis();
+        ClockStateFile last = check();
+        long now = last.checkedMillis();
         if (Math.abs(now - operatorMillis) > MAX_STEP.toMillis()) {
             throw new IllegalArgumentException(
                     "the clock of this node shows %s, which is more than a day from %s: correct the clock first"
@@ -150,20 +158,21 @@ public final class ClockWatch {
         if (last.jumpMillis() == 0 && !wasWrong) {
             return;
         }
-        List<Integer> begun = segments.get();
-        List<ClockNotes.Doubt> doubts = new ArrayList<>(wasWrong ? List.of() : last.doubts());
-        List<Integer> first = wasWrong ? Collections.nCopies(begun.size(), 0) : last.segments();
-        doubts.add(new ClockNotes.Doubt(now, first, begun));
-        ClockNotes next = new ClockNotes(now, /* jumpMillis= */ 0, begun, doubts);
+        List<Integer> segmentCounts = segments.get();
+        List<ClockStateFile.UntrustedRange> untrusted =
+                new ArrayList<>(wasWrong ? List.of() : last.untrusted());
+        List<Integer> first =
+                wasWrong ? Collections.nCopies(segmentCounts.size(), 0) : last.segments();
+        untrusted.add(new ClockStateFile.UntrustedRange(now, first, segmentCounts));
+        ClockStateFile next =
+                new ClockStateFile(now, /* jumpMillis= */ 0, segmentCounts, untrusted);
         next.write(device);
         notes = next;
         shownJumpMillis = 0;
         LOG.info("the clock was confirmed: {}", Instant.ofEpochMilli(now));
     }
 
-    /**
-     * The jump that waits for an operator, negative if it went back; 0 if none does. Never blocks.
-     */
+    /** Returns the unconfirmed clock jump (negative if backwards), or 0. Never blocks. */
     public long jumpMillis() {
         return shownJumpMillis;
     }

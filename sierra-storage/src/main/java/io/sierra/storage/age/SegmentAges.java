@@ -23,41 +23,36 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Tells which events are older than some days: those before a segment that was begun so long ago.
- * The times of the events do not count, since clients choose them. Any thread.
+ * Determines which events are older than a given age: those that precede a segment created that
+ * long ago. Event timestamps are ignored, because clients can choose them. Thread-safe.
  *
- * <p>A segment that was begun while the clock was behind seems older than it is. So these tell
- * nothing, and their events wait for a later one:
+ * <p>A segment that was created while the clock was slow seems older than it is. The following
+ * segments are therefore ignored, and their events age with a later segment:
  *
  * <ul>
- *   <li>a segment with an earlier time than one before it;
- *   <li>segments before a year in which none was begun: the clock may have been set then.
+ *   <li>a segment whose creation time is earlier than that of a previous segment;
+ *   <li>segments before a year without new segments, since the clock may have been corrected then.
  * </ul>
  *
- * <p>Segments that were begun after a jump count from its confirmation, see {@link ClockWatch}.
+ * <p>Segments created after a clock jump age from its confirmation, see {@link ClockWatch}.
  */
 public final class SegmentAges {
     private static final long DAY_MILLIS = TimeUnit.DAYS.toMillis(1);
     private static final long MAX_GAP_MILLIS = 366 * DAY_MILLIS;
 
-    /** Age at which a segment without events ends, so that a quiet bucket has no such gap. */
+    /** Age at which even an empty segment is rolled, to avoid a year-long gap when idle. */
     private static final long MAX_EMPTY_MILLIS = 100 * DAY_MILLIS;
 
     private final EventStore store;
     private final Device device;
     private final ClockWatch watch;
 
-    /** Times in the headers, which may be in an archive. */
+    /** Caches the creation times from segment headers, which may be in cold storage. */
     private final Map<SegmentId, Long> headerMillis = new ConcurrentHashMap<>();
 
-    private record Begin(SegmentId segment, long millis) {}
+    private record SegmentStart(SegmentId segment, long millis) {}
 
-    /**
-     * Prepares the answers; reads no file yet.
-     *
-     * @param device of the store
-     * @param clock of the store
-     */
+    /** Reads no file yet. The device and the clock must be those of the store. */
     public SegmentAges(EventStore store, Device device, InstantSource clock) {
         this.store = store;
         this.device = device;
@@ -79,18 +74,18 @@ public final class SegmentAges {
     }
 
     /**
-     * Looks at the clock, and has each open segment ended that has events and is a day old. To be
-     * called often while there are rules by age.
+     * Checks the clock, and rolls each open segment that has events and is a day old. Call this
+     * frequently while any retention policy is based on age.
      *
-     * @return the time, since the Unix epoch
+     * @return the current time in milliseconds since the Unix epoch
      */
     public long look() throws IOException {
-        long now = watch.look().lookMillis();
+        long now = watch.check().checkedMillis();
         for (Bucket bucket : store.buckets()) {
             if (bucket.state() instanceof Bucket.Open(BucketStore open)) {
                 SegmentId last = open.archive().segment(segmentsOf(bucket) - 1);
-                Long begun = headerMillis(last);
-                long age = begun == null ? 0 : Math.abs(now - begun);
+                Long createdMillis = headerMillis(last);
+                long age = createdMillis == null ? 0 : Math.abs(now - createdMillis);
                 if (age >= MAX_EMPTY_MILLIS || (age >= DAY_MILLIS && hasEvents(open, last))) {
                     open.endSegmentSoon(last.segmentNumber());
                 }
@@ -115,24 +110,22 @@ public final class SegmentAges {
         return false;
     }
 
-    /**
-     * Exclusive end of a partition's sequences that this store has had for so long; 0 while its
-     * clock is in doubt.
-     */
+    /** Returns the sequence below which events have this age; 0 if the clock is untrusted. */
     public long agedEnd(int partitionId, Duration age) throws IOException {
-        ClockNotes notes = watch.look();
+        ClockStateFile notes = watch.check();
         if (notes.jumpMillis() != 0 || store.failureOf(partitionId) != null) {
             return 0;
         }
-        long now = notes.lookMillis();
+        long now = notes.checkedMillis();
         long later = now;
-        for (Begin begin : beginsOf(store.partitioning().bucketOf(partitionId), notes).reversed()) {
-            if (later - begin.millis > MAX_GAP_MILLIS) {
+        for (SegmentStart start :
+                startsOf(store.partitioning().bucketOf(partitionId), notes).reversed()) {
+            if (later - start.millis > MAX_GAP_MILLIS) {
                 break;
             }
-            later = begin.millis;
+            later = start.millis;
             List<Checkpoint.Position> positions =
-                    now - begin.millis >= age.toMillis() ? checkpointOf(begin.segment) : null;
+                    now - start.millis >= age.toMillis() ? checkpointOf(start.segment) : null;
             if (positions != null) {
                 return endIn(positions, partitionId);
             }
@@ -140,24 +133,24 @@ public final class SegmentAges {
         return 0;
     }
 
-    /** Segments whose times are in order and not in the future, oldest first. */
-    private List<Begin> beginsOf(int bucketId, ClockNotes notes) throws IOException {
+    /** Returns the segments whose creation times ascend and are not in the future, oldest first. */
+    private List<SegmentStart> startsOf(int bucketId, ClockStateFile notes) throws IOException {
         BucketStore bucket = store.bucket(bucketId);
-        List<Begin> begins = new ArrayList<>();
+        List<SegmentStart> starts = new ArrayList<>();
         int segments = bucket.status().segments();
         for (int number = 0; number < segments; number++) {
             SegmentId segment = bucket.archive().segment(number);
             Long header = headerMillis(segment);
             long millis = header == null ? Long.MAX_VALUE : notes.beginOf(bucketId, number, header);
-            if (millis <= notes.lookMillis()
-                    && (begins.isEmpty() || millis >= begins.getLast().millis)) {
-                begins.add(new Begin(segment, millis));
+            if (millis <= notes.checkedMillis()
+                    && (starts.isEmpty() || millis >= starts.getLast().millis)) {
+                starts.add(new SegmentStart(segment, millis));
             }
         }
-        return begins;
+        return starts;
     }
 
-    /** Time in the header of a segment; null if that is damaged. */
+    /** Returns the creation time in a segment's header, or null if the header is corrupt. */
     private @Nullable Long headerMillis(SegmentId segment) throws IOException {
         Long millis = headerMillis.get(segment);
         if (millis == null) {
@@ -173,7 +166,7 @@ public final class SegmentAges {
         return millis;
     }
 
-    /** Positions at which a segment has begun; null if they are damaged. */
+    /** Returns the positions in a segment's checkpoint, or null if the checkpoint is corrupt. */
     private @Nullable List<Checkpoint.Position> checkpointOf(SegmentId segment) throws IOException {
         try (FrameSearch search =
                 new FrameSearch(segment, device.openForReading(segment.dataFile()))) {

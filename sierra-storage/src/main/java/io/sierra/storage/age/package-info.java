@@ -1,4 +1,4 @@
-/** How old the events of a store are, by its segments and by a clock that may be wrong. */
+/** Event age for time-based retention, safe against clock jumps. Start with {@link SegmentAges}. */
 @NullMarked
 package io.sierra.storage.age;
 

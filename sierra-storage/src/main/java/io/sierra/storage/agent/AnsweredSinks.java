@@ -6,18 +6,18 @@ import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** Passes results to their sinks, and wakes each sink once for a batch. */
+/** Delivers append results to their sinks, and flushes each sink only once per batch. */
 @OwnedBy(OwnedBy.Role.BUCKET)
 public final class AnsweredSinks {
-    /** Room that is there before it is needed: an answer must not fail for lack of memory. */
-    private static final int USUAL_NUMBER = 16;
+    /** Preallocated capacity, so that delivering a result does not fail on a full heap. */
+    private static final int INITIAL_CAPACITY = 16;
 
-    /** Sinks that have got results and are not woken yet. */
-    private final List<AppendSink> sinks = new ArrayList<>(USUAL_NUMBER);
+    /** Sinks that have received results since the last flush. */
+    private final List<AppendSink> sinks = new ArrayList<>(INITIAL_CAPACITY);
 
     private @Nullable AppendSink lastSink;
 
-    /** Passes a result, which its sink may not look at before the next {@link #flush}. */
+    /** Delivers a result. The sink may defer processing it until the next {@link #flush}. */
     public void answer(AppendRequest request, AppendResult result) {
         AppendSink sink = request.sink();
         sink.completed(request, result);
@@ -27,9 +27,9 @@ public final class AnsweredSinks {
         lastSink = sink;
     }
 
-    /** Wakes the sinks that have got results since the last call. */
+    /** Flushes the sinks that have received results since the last call. */
     public void flush() {
-        for (int i = 0; i < sinks.size(); i++) { // a lambda would need memory at its first use
+        for (int i = 0; i < sinks.size(); i++) { // a lambda would allocate on first use
             sinks.get(i).flush();
         }
         sinks.clear();

@@ -9,8 +9,8 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * An append on its way to the bucket that owns its partition and back to whoever asked, who extends
- * it with what the answer needs. A mailbox accepts it once.
+ * An append that is sent to its bucket's thread. Callers subclass it to attach the context that
+ * their reply needs. A request may be accepted by a mailbox only once.
  */
 public abstract non-sealed class AppendRequest extends MailboxEntry implements NewTransaction {
     private final PartitionKey partitionKey;
@@ -18,16 +18,15 @@ public abstract non-sealed class AppendRequest extends MailboxEntry implements N
     private final List<StreamCheck> checks;
     private final AppendSink sink;
 
-    /** Result of {@code stage}, which counts once its batch is confirmed; the bucket's thread. */
+    /** The result of {@code stage}, valid once the batch is committed. Bucket thread only. */
     @Nullable AppendResult staged;
 
     /**
      * Creates a request.
      *
-     * @param partitionKey key of all streams
-     * @param events at least one
-     * @param checks conditions on other streams
-     * @param sink receiver of the result
+     * @param events at least one event
+     * @param checks preconditions on other streams
+     * @param sink receives the result
      */
     protected AppendRequest(
             PartitionKey partitionKey,
@@ -60,15 +59,11 @@ public abstract non-sealed class AppendRequest extends MailboxEntry implements N
         return false;
     }
 
-    /**
-     * Identifies the caller. Its appends to one partition are stored in the order in which they
-     * were offered.
-     */
+    /** Identifies the caller. One caller's appends to a partition are stored in offer order. */
     public Object origin() {
         return sink;
     }
 
-    /** Receiver of the result. */
     public final AppendSink sink() {
         return sink;
     }

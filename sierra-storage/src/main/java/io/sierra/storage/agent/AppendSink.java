@@ -2,15 +2,12 @@ package io.sierra.storage.agent;
 
 import io.sierra.protocol.reply.AppendResult;
 
-/**
- * Takes the results of appends on behalf of those who wait for them. Called by the threads of
- * several buckets; never blocks and never throws.
- */
+/** Receives append results from any bucket thread. Implementations must not block or throw. */
 public interface AppendSink {
 
-    /** Takes the result of a request; called exactly once for each accepted one. */
+    /** Receives the result of a request. Called exactly once for each accepted request. */
     void completed(AppendRequest request, AppendResult result);
 
-    /** Wakes whoever waits: a thread has reported the last result of its batch. */
+    /** Called after the last result of a batch, so that the sink can wake waiting callers. */
     void flush();
 }

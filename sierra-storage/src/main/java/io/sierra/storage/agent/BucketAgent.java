@@ -21,38 +21,36 @@ import java.util.function.IntConsumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Thread that owns one or more buckets: takes appends from its mailbox, decides and writes them as
- * one batch, syncs once for the batch, and only then confirms and answers (group commit: while one
- * batch is syncing the next one gathers, so no timer is needed to make batches, and a lone client
- * never waits for one).
+ * The writer thread of one or more buckets in a standalone store. It drains appends from its
+ * mailbox, validates and writes them as a batch, syncs once, and then commits and replies. The next
+ * batch collects during the sync (group commit), so no timer delays a single client.
  */
 @OwnedBy(OwnedBy.Role.BUCKET)
 public final class BucketAgent implements Runnable {
-    /** Appends that may wait: some tens of milliseconds of work. */
+    /** Maximum number of queued appends, which is some tens of milliseconds of work. */
     static final int MAILBOX_CAPACITY = 16_384;
 
-    /** Appends in one batch: bounds the time that the first one waits for the last. */
+    /** Maximum number of appends per batch, which bounds how long the first append waits. */
     static final int DRAIN_LIMIT = 4_096;
 
-    /** Appends whose memory is prefetched together, before they are decided one by one. */
-    private static final int GROUP = 32;
+    /** Number of appends whose index data is prefetched together. */
+    private static final int PREFETCH_GROUP = 32;
 
-    /** Tasks that run before the next appends. */
+    /** Maximum number of tasks that run between two batches. */
     private static final int TASK_LIMIT = 16;
 
-    /** Idle time after which a bucket notes how far it is durable. */
+    /** Idle time after which a bucket writes a durable-end marker. */
     private static final long IDLE_NANOS = TimeUnit.SECONDS.toNanos(1);
 
-    /** Interval at which the agent checks whether the files are still there. */
-    private static final long LOOK_NANOS = TimeUnit.SECONDS.toNanos(1);
+    private static final long MAINTENANCE_INTERVAL_NANOS = TimeUnit.SECONDS.toNanos(1);
 
-    /** Time in which a thread of the same process that has got its answer may be back. */
+    /** How long the thread spins after a single embedded append, expecting the caller's next. */
     private static final long LINGER_NANOS = TimeUnit.MICROSECONDS.toNanos(50);
 
-    /** Time between two attempts of an append that waits for the archive. */
+    /** Retry interval of an append that waits for cold storage. */
     private static final long ARCHIVE_RETRY_NANOS = TimeUnit.MILLISECONDS.toNanos(2);
 
-    /** Free heap that tells a program which runs well from one that is running out of it. */
+    /** Free heap that an embedded store requires before it does an optional write. */
     private static final int SPARE_BYTES = 500_000;
 
     private final Partitioning partitioning;
@@ -67,44 +65,39 @@ public final class BucketAgent implements Runnable {
     private final Consumer<Throwable> onError;
     private final Mailbox mailbox = new Mailbox(MAILBOX_CAPACITY);
     private final Consumer<AppendRequest> take = this::take;
-    private final BucketTask lookAt = this::lookAt;
-    private final List<AppendRequest> group = new ArrayList<>(GROUP);
+    private final BucketTask maintain = this::maintain;
+    private final List<AppendRequest> group = new ArrayList<>(PREFETCH_GROUP);
 
     private final AnsweredSinks sinks = new AnsweredSinks();
-    private final ArchiveWaits archiveWaits;
+    private final ArchiveWaitQueue archiveWaits;
 
-    /** Array that nobody needs; without this field its allocation could be left out. */
+    /** Keeps the JIT from eliminating the allocation in {@link #hasSpareMemory}. */
     @SuppressWarnings("unused")
     private byte @Nullable [] spareMemory;
 
     private long nowMillis;
     private long lastSyncNanos = System.nanoTime();
     private long lastWorkNanos = lastSyncNanos;
-    private long lastLookNanos = lastSyncNanos;
+    private long lastMaintenanceNanos = lastSyncNanos;
 
-    /**
-     * Whether all buckets have noted their durable end since the last batch. After a start one may
-     * have no frame that tells it.
-     */
+    /** True if all buckets have written a durable-end marker since startup and the last batch. */
     private boolean durableEndNoted;
 
     /**
-     * Ways to write.
+     * The agent's settings.
      *
      * @param syncIntervalNanos used if the policy is {@link SyncPolicy#INTERVAL}
-     * @param isEmbedded whether the callers are threads of a program. Then each write first checks
-     *     that the files are still there, not only one in a second, and the agent stays awake for a
-     *     moment after a single append
+     * @param isEmbedded true for an embedded store. The agent then checks the files before each
+     *     write instead of once a second, and spins briefly after a single append
      */
     public record Options(SyncPolicy syncPolicy, long syncIntervalNanos, boolean isEmbedded) {}
 
     /**
-     * Creates an agent of these buckets, of which some may still be loading.
+     * Creates an agent for the given buckets, some of which may still be loading.
      *
-     * @param onBatch receives the id of a bucket when a batch of it is visible and answered, and
-     *     when it has failed
-     * @param onError receives what was thrown while a bucket was writing. If it returns, that
-     *     bucket takes no more writes. It must not throw
+     * @param onBatch receives a bucket's id after each completed batch, and when the bucket fails
+     * @param onError receives an unexpected exception, after which the affected bucket accepts no
+     *     more writes. Must not throw
      */
     public BucketAgent(
             Partitioning partitioning,
@@ -117,16 +110,14 @@ public final class BucketAgent implements Runnable {
         this.batches = buckets.stream().map(BucketBatch::new).toList();
         this.batchesById = new @Nullable BucketBatch[partitioning.bucketCount()];
         batches.forEach(batch -> batchesById[batch.bucket().bucketId()] = batch);
-        this.archiveWaits = new ArchiveWaits(partitioning);
+        this.archiveWaits = new ArchiveWaitQueue(partitioning);
         this.options = options;
         this.clock = clock;
         this.onBatch = onBatch;
         this.onError = onError;
     }
 
-    /**
-     * Hands an append to the agent, for a bucket that is open; null if it was accepted. Any thread.
-     */
+    /** Queues an append for an open bucket. Returns null if it was accepted. Any thread. */
     public @Nullable Failure offer(AppendRequest request) {
         if (mailbox.offer(request)) {
             return null;
@@ -139,10 +130,7 @@ public final class BucketAgent implements Runnable {
         return new Failure.MailboxFull(bucket.bucketId());
     }
 
-    /**
-     * Looks at once for files that are gone and for erasures that are due, before later appends.
-     * Any thread, before {@link #close}.
-     */
+    /** Runs maintenance ahead of later appends. Any thread, but not after {@link #close}. */
     public CompletableFuture<Void> look() {
         CompletableFuture<Void> done = new CompletableFuture<>();
         mailbox.execute(() -> {
@@ -155,25 +143,23 @@ public final class BucketAgent implements Runnable {
         return done;
     }
 
-    /** Number of appends that wait. Any thread. */
+    /** Returns the number of queued appends. Any thread. */
     public int queued() {
         return mailbox.size();
     }
 
-    /**
-     * Whether an append waits for the archive, so that {@link #doWork} must be called again soon.
-     */
+    /** Returns true if an append waits for cold storage, so {@link #doWork} must run again soon. */
     public boolean waitsForArchive() {
         return !archiveWaits.isEmpty();
     }
 
-    /** Ends {@link #run} once everything that was accepted is answered. Any thread. */
+    /** Makes {@link #run} return once all accepted appends have completed. Any thread. */
     public void close() {
         mailbox.close();
-        mailbox.execute(() -> {}); // keeps a thread that is about to sleep from doing so
+        mailbox.execute(() -> {}); // keeps the thread from parking after the wake-up
     }
 
-    /** The duty cycle, until {@link #close}. */
+    /** Processes batches until {@link #close}. */
     @Override
     public void run() {
         while (true) {
@@ -189,43 +175,43 @@ public final class BucketAgent implements Runnable {
                     linger();
                 }
             } catch (RuntimeException | Error e) {
-                onError.accept(e); // and whoever waits gets an answer in the next round
+                onError.accept(e); // waiting callers get their results in the next round
             }
         }
     }
 
-    /** Spares a lone caller the time that it takes to wake this thread. */
+    /** Spins briefly, so that a single caller's next append need not wake this thread. */
     @SuppressWarnings("ThreadPriorityCheck") // Nothing relies on the yield.
     private void linger() {
         long start = System.nanoTime();
         while (mailbox.isEmpty() && System.nanoTime() - start < LINGER_NANOS) {
-            Thread.yield(); // the caller may need this very processor
+            Thread.yield(); // the caller may need this CPU
         }
     }
 
-    /** Processes one batch, and tasks that are due; returns the number of appends and tasks. */
+    /** Processes one batch and any due tasks. Returns the number of appends and tasks processed. */
     public int doWork(long nowNanos) {
         nowMillis = clock.millis();
         int tasks = mailbox.runTasks(TASK_LIMIT);
         int appends = archiveWaits.isEmpty() ? 0 : retryArchiveWaits();
         appends += drainMailbox();
-        for (int i = 0; i < batches.size(); i++) { // an idle round needs no memory
+        for (int i = 0; i < batches.size(); i++) { // indexed loop: an idle round must not allocate
             BucketBatch batch = batches.get(i);
             if (!batch.isEmpty()) {
                 commit(batch);
-                batch.answer(sinks); // they need not wait for the next bucket's sync
+                batch.answer(sinks); // reply before the next bucket's sync
                 onBatch.accept(batch.bucket().bucketId());
             }
         }
-        onTime(nowNanos, appends > 0);
+        runTimers(nowNanos, appends > 0);
         return tasks + appends;
     }
 
-    /** Takes a few requests at a time, whose memory is prefetched together. */
+    /** Drains and stages requests in small groups, prefetching for each group. */
     private int drainMailbox() {
         int drained = 0;
-        group.clear(); // what an error has left there is answered as not written, and stays so
-        while (mailbox.drain(take, Math.min(GROUP, DRAIN_LIMIT - drained)) > 0) {
+        group.clear(); // leftovers from an error were reported as failed; never stage them
+        while (mailbox.drain(take, Math.min(PREFETCH_GROUP, DRAIN_LIMIT - drained)) > 0) {
             if (group.size() > 1) {
                 prefetch();
             }
@@ -238,7 +224,7 @@ public final class BucketAgent implements Runnable {
         return drained;
     }
 
-    /** Needs no memory: a request that was taken gets its answer, whatever fails. */
+    /** Does not allocate, so that a dequeued request always gets a result. */
     private void take(AppendRequest request) {
         batchOf(request).add(request);
         group.add(request);
@@ -254,7 +240,7 @@ public final class BucketAgent implements Runnable {
                 fail(store, e);
             }
         }
-        for (int i = 0; i < batches.size(); i++) { // an iterator would need memory
+        for (int i = 0; i < batches.size(); i++) { // an iterator would allocate
             if (batches.get(i).bucket().state() instanceof Bucket.Open(BucketStore store)) {
                 try {
                     store.prefetch();
@@ -287,9 +273,7 @@ public final class BucketAgent implements Runnable {
         return new BucketStore.Leader(EventStore.ALONE_TERM, nowMillis, /* refusesNew= */ null);
     }
 
-    /**
-     * Moves the appends that need not wait any longer into their batches, and returns their number.
-     */
+    /** Retries the appends that wait for cold storage. Returns how many joined a batch. */
     private int retryArchiveWaits() {
         if (!batches.stream().allMatch(BucketBatch::isEmpty)) {
             return 0; // after an error, a waiting append may still be linked into its old batch
@@ -313,7 +297,7 @@ public final class BucketAgent implements Runnable {
         return staged[0];
     }
 
-    /** Makes a batch durable and then visible: alone this node is the quorum. */
+    /** Writes, syncs and commits a batch. A standalone node needs no further quorum. */
     private void commit(BucketBatch batch) {
         BucketStore store = batch.store();
         try {
@@ -327,27 +311,27 @@ public final class BucketAgent implements Runnable {
             store.drainStaged(store::confirm);
             store.endBatch();
         } catch (IOException e) {
-            // The bucket has noted and logged it: failure() answers for the batch.
+            // The bucket has recorded and logged the error; failure() supplies the batch's result.
             assert store.failure() != null : e;
         } catch (RuntimeException | Error e) {
             fail(store, e);
         }
     }
 
-    /** Stops the writes of a bucket after an error that may have left something half-done. */
+    /** Stops a bucket's writes after an unexpected error that may have left inconsistent state. */
     private void fail(BucketStore store, Throwable error) {
         store.fail(error);
         onError.accept(error);
     }
 
-    private void onTime(long nowNanos, boolean worked) {
+    private void runTimers(long nowNanos, boolean worked) {
         if (worked) {
             lastWorkNanos = nowNanos;
             durableEndNoted = false;
         }
-        if (nowNanos - lastLookNanos >= LOOK_NANOS) {
-            lastLookNanos = nowNanos;
-            forEachBucket(lookAt);
+        if (nowNanos - lastMaintenanceNanos >= MAINTENANCE_INTERVAL_NANOS) {
+            lastMaintenanceNanos = nowNanos;
+            forEachBucket(maintain);
         }
         if (options.syncPolicy == SyncPolicy.INTERVAL
                 && nowNanos - lastSyncNanos >= options.syncIntervalNanos) {
@@ -362,14 +346,14 @@ public final class BucketAgent implements Runnable {
         }
     }
 
-    /** Does no needless work in a program, whose heap may be full just now. */
-    private void lookAt(BucketStore store) throws IOException {
+    /** An embedded store skips maintenance unless it has tombstones, as the heap may be full. */
+    private void maintain(BucketStore store) throws IOException {
         if (!options.isEmbedded || store.hasErasures()) {
             store.runMaintenance();
         }
     }
 
-    /** Whether a write that can wait may begin: a full heap would cost the program its bucket. */
+    /** Returns true if an optional write may start. Running out of memory would fail the bucket. */
     private boolean hasSpareMemory() {
         try {
             spareMemory = options.isEmbedded ? new byte[SPARE_BYTES] : null;
@@ -402,7 +386,7 @@ public final class BucketAgent implements Runnable {
         }
     }
 
-    /** Time to sleep if nothing comes: the last write may have to be synced before. */
+    /** Returns how long to sleep when idle, which is short if a sync or a retry is pending. */
     long idleTimeoutNanos(long nowNanos) {
         if (!archiveWaits.isEmpty()) {
             return ARCHIVE_RETRY_NANOS;

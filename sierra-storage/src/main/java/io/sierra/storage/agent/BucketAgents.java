@@ -10,16 +10,16 @@ import java.util.function.Consumer;
 import java.util.function.IntConsumer;
 import org.jspecify.annotations.Nullable;
 
-/** Agents that share the buckets of a store without replicas evenly. */
+/** Distributes the buckets of a standalone store evenly over several {@link BucketAgent}s. */
 public final class BucketAgents {
     private final Partitioning partitioning;
     private final List<BucketAgent> agents;
 
     /**
-     * Creates agents, each of which needs a thread.
+     * Creates the agents, each of which needs a thread.
      *
-     * @param buckets of the store, all of them
-     * @param count number of agents; divides that of the buckets
+     * @param buckets all buckets of the store
+     * @param count number of agents; must divide the number of buckets
      */
     public BucketAgents(
             Partitioning partitioning,
@@ -41,7 +41,7 @@ public final class BucketAgents {
         this.agents = List.copyOf(all);
     }
 
-    /** Most agents, up to {@code limit}, that divide the buckets evenly. */
+    /** Returns the largest agent count up to {@code limit} that divides the bucket count. */
     public static int sharing(int buckets, int limit) {
         int count = Math.min(limit, buckets);
         while (buckets % count != 0) {
@@ -51,30 +51,29 @@ public final class BucketAgents {
     }
 
     /**
-     * Number of agents that suits so many processors: more of them sync smaller batches more often,
-     * and those who ask need the processors too.
+     * Returns the best agent count for a number of processors. More agents would sync smaller
+     * batches more often, and take processors from the callers.
      */
     public static int suiting(int processors) {
         return Math.max(1, processors / 2);
     }
 
-    /** All agents. */
     public List<BucketAgent> all() {
         return agents;
     }
 
-    /** Agent that owns a bucket. */
+    /** Returns the agent that owns the bucket. */
     public BucketAgent of(int bucketId) {
         return agents.get(bucketId % agents.size());
     }
 
-    /** Hands an append over, see {@link BucketAgent#offer}. */
+    /** Queues an append with its bucket's agent, see {@link BucketAgent#offer}. */
     public @Nullable Failure offer(AppendRequest request) {
         int partitionId = partitioning.partitionOf(request.partitionKey());
         return of(partitioning.bucketOf(partitionId)).offer(request);
     }
 
-    /** Lets all of them end, see {@link BucketAgent#close}. */
+    /** Closes all agents, see {@link BucketAgent#close}. */
     public void close() {
         agents.forEach(BucketAgent::close);
     }

@@ -7,12 +7,12 @@ import io.sierra.storage.bucket.BucketStore;
 import io.sierra.storage.concurrent.OwnedBy;
 import org.jspecify.annotations.Nullable;
 
-/** Part of a batch for one bucket: a chain of requests, each with its result. */
+/** One bucket's share of a batch: a linked list of requests with their staged results. */
 @OwnedBy(OwnedBy.Role.BUCKET)
 final class BucketBatch {
     private final Bucket bucket;
 
-    /** Answer after an error that has come before the request's turn, or has left no memory. */
+    /** Preallocated result for a request that an error prevented from being staged or answered. */
     private final AppendResult.Refused unfinished;
 
     private @Nullable AppendRequest first;
@@ -31,7 +31,7 @@ final class BucketBatch {
         return bucket;
     }
 
-    /** Store of the bucket, which is open if there are requests for it. */
+    /** Returns the bucket's store. The bucket is open whenever it has requests. */
     BucketStore store() {
         return bucket.store();
     }
@@ -50,9 +50,9 @@ final class BucketBatch {
     }
 
     /**
-     * Answers all requests except those in {@link ArchiveWaits}. Refusals have waited, too: they
-     * may rest on an append of the batch. After an error the rest stays in the batch, for the next
-     * call.
+     * Delivers the results of all requests except those in {@link ArchiveWaitQueue}. Rejections
+     * wait until now because they may depend on an append of the batch. After an exception, the
+     * remaining requests stay in the batch for the next call.
      */
     void answer(AnsweredSinks sinks) {
         for (AppendRequest request = first; request != null; request = first) {

@@ -11,12 +11,12 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Queue of a bucket's thread, which sleeps while it is empty. It holds appends up to its capacity,
- * and tasks, whose number their senders have to bound.
+ * The queue of a bucket thread (the owner), which sleeps while the queue is empty. Appends are
+ * bounded by the capacity; tasks must be bounded by their senders.
  *
- * <p>The requests are a chain, the newest first, and a single exchange of that one adds a request.
- * So a sender that runs out of stack or memory has either added it or not, and {@link #close} comes
- * after all that were accepted.
+ * <p>Requests form a linked stack, and a single compare-and-set adds one. A sender that runs out of
+ * stack or memory therefore never leaves a request half added, and {@link #close} is ordered after
+ * all accepted requests.
  */
 public final class Mailbox {
     private final int capacity;
@@ -24,23 +24,22 @@ public final class Mailbox {
     private final End end = new End();
     private final Queue<Runnable> tasks = new ConcurrentLinkedQueue<>();
 
-    /** Oldest request that the owner has taken out of the chain and not handed on. */
+    /** Head of the FIFO list of requests that the owner has unlinked but not yet consumed. */
     private @Nullable AppendRequest oldestTaken;
 
-    /** Number of these. */
+    /** Length of the list at {@link #oldestTaken}. */
     private final Counter taken = new Counter();
 
     @Published private volatile @Nullable Thread sleeper;
 
-    /** Newest entry of a closed mailbox: nothing can be added to it. */
+    /** Sentinel on top of a closed mailbox's stack, which prevents further additions. */
     static final class End extends MailboxEntry {}
 
-    /** Creates a mailbox for so many appends. */
     public Mailbox(int capacity) {
         this.capacity = capacity;
     }
 
-    /** Adds a request and wakes the owner; false if the mailbox is full or closed. Any thread. */
+    /** Adds a request and wakes the owner. Returns false if full or closed. Any thread. */
     public boolean offer(AppendRequest request) {
         MailboxEntry last;
         do {
@@ -62,7 +61,7 @@ public final class Mailbox {
         wakeUp();
     }
 
-    /** Takes no more requests, and asks the owner to end once it is empty. Any thread. */
+    /** Rejects further requests, and wakes the owner so that it can drain and exit. Any thread. */
     public synchronized void close() {
         MailboxEntry last = newest.get();
         while (last != end) {
@@ -73,14 +72,14 @@ public final class Mailbox {
         wakeUp();
     }
 
-    /** Whether {@link #close} was called. Any thread. */
+    /** Returns true if {@link #close} was called. Any thread. */
     public boolean isClosed() {
         return newest.get() == end;
     }
 
     private void wakeUp() {
-        // The owner sets the sleeper and then checks the queue; here it is the other way round.
-        // With a fence on both sides one of them sees the other.
+        // The owner sets the sleeper and then checks the queue; a sender does the reverse. With a
+        // fence on both sides, at least one of them sees the other's write.
         VarHandle.fullFence();
         Thread thread = sleeper;
         if (thread != null) {
@@ -88,7 +87,7 @@ public final class Mailbox {
         }
     }
 
-    /** Takes at most {@code limit} requests; the owner only. */
+    /** Passes up to {@code limit} requests to the consumer, oldest first. Owner only. */
     public int drain(Consumer<AppendRequest> consumer, int limit) {
         int count = 0;
         while (count < limit) {
@@ -115,7 +114,7 @@ public final class Mailbox {
         return request;
     }
 
-    /** Takes all requests out of the chain and turns it round. */
+    /** Unlinks the whole stack and reverses it into FIFO order. */
     private void takeAll() {
         MailboxEntry last = newest.get();
         while (last != end && !newest.compareAndSet(last, null)) {
@@ -138,7 +137,7 @@ public final class Mailbox {
         }
     }
 
-    /** Runs at most {@code limit} tasks; the owner only. */
+    /** Runs up to {@code limit} tasks. Owner only. */
     public int runTasks(int limit) {
         int count = 0;
         for (Runnable task = tasks.poll(); task != null; task = tasks.poll()) {
@@ -150,18 +149,18 @@ public final class Mailbox {
         return count;
     }
 
-    /** Whether there is nothing to do; the owner only. */
+    /** Returns true if no request or task is queued. Owner only. */
     public boolean isEmpty() {
         return size() == 0 && tasks.isEmpty();
     }
 
-    /** Number of requests that wait. Any thread. */
+    /** Returns the number of queued requests. Any thread. */
     public int size() {
         MailboxEntry last = newest.get();
         return (int) taken.get() + (last == null ? 0 : last.number);
     }
 
-    /** Sleeps until there is something to do, a wake-up, or the end of the time; the owner only. */
+    /** Parks until work arrives, the mailbox is closed, or the timeout passes. Owner only. */
     public void await(long timeoutNanos) {
         sleeper = Thread.currentThread();
         VarHandle.fullFence();

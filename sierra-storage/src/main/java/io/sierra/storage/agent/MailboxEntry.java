@@ -2,11 +2,11 @@ package io.sierra.storage.agent;
 
 import org.jspecify.annotations.Nullable;
 
-/** Link of a chain of requests: a request is in one chain at a time, so no chain needs memory. */
+/** A node of an intrusive list. A request is in one list at a time, so queuing never allocates. */
 abstract sealed class MailboxEntry permits AppendRequest, Mailbox.End {
-    /** Neighbour in the chain: the older request in a {@link Mailbox}, the younger one after it. */
+    /** The next older request in a {@link Mailbox}'s stack, or the next newer one once unlinked. */
     @Nullable AppendRequest next;
 
-    /** Number of requests in the mailbox up to this one. */
+    /** Depth of the mailbox's stack, including this entry. */
     int number;
 }

@@ -1,4 +1,4 @@
-/** The threads that own buckets: mailbox, duty cycle, group commit. */
+/** The bucket threads and their mailboxes. Start with {@link BucketAgent}, the group commit. */
 @NullMarked
 package io.sierra.storage.agent;
 

@@ -10,7 +10,7 @@ import io.sierra.protocol.reply.Failure;
 import io.sierra.protocol.version.CurrentVersion;
 import io.sierra.protocol.version.ExpectedVersion;
 import io.sierra.storage.Features;
-import io.sierra.storage.bucket.StreamHeads.StreamEnd;
+import io.sierra.storage.bucket.StreamHeadCache.StreamHead;
 import io.sierra.storage.concurrent.OwnedBy;
 import io.sierra.storage.read.StreamKey;
 import java.io.IOException;
@@ -30,7 +30,7 @@ final class AppendValidator {
     private static final long MAX_TIMESTAMP_MILLIS = Long.MAX_VALUE / BucketStore.NANOS_PER_MILLI;
 
     private final int bucketId;
-    private final StreamHeads heads;
+    private final StreamHeadCache heads;
     private final XaddRules xadd;
     private final FeatureGate features;
     private final RandomGenerator random;
@@ -38,7 +38,7 @@ final class AppendValidator {
 
     AppendValidator(
             int bucketId,
-            StreamHeads heads,
+            StreamHeadCache heads,
             FeatureGate features,
             RandomGenerator random,
             long maxTransactionBytes) {
@@ -51,10 +51,10 @@ final class AppendValidator {
     }
 
     /** Validates the events and stream checks in order, filling in the transaction's arrays. */
-    @Nullable Failure validateAndAssign(Transaction transaction, long nowMillis)
+    @Nullable Failure validateAndAssign(StagedTransaction transaction, long nowMillis)
             throws IOException {
-        Map<StreamKey, StreamEnd> earlier =
-                transaction.restsOnItself() ? new HashMap<>() : Map.of();
+        Map<StreamKey, StreamHead> earlier =
+                transaction.hasInternalDependencies() ? new HashMap<>() : Map.of();
         PartitionKey key = transaction.partitionKey();
         int partitionId = transaction.partitionId();
         for (int i = 0; i < transaction.size(); i++) {
@@ -64,7 +64,7 @@ final class AppendValidator {
             }
             NewEvent event = transaction.events().get(i);
             StreamKey stream = transaction.streams[i];
-            StreamEnd head = earlier.get(stream);
+            StreamHead head = earlier.get(stream);
             if (head == null) {
                 head = heads.find(partitionId, event.streamId(), stream, key);
             }
@@ -88,8 +88,8 @@ final class AppendValidator {
             transaction.ids[i] = id != null ? id : EventId.generate(nowMillis, key.hash(), random);
             transaction.streamVersions[i] = head == null ? 0 : head.streamVersion() + 1;
             transaction.timestampsNanos[i] = millis * BucketStore.NANOS_PER_MILLI;
-            if (transaction.restsOnItself()) {
-                earlier.put(stream, new StreamEnd(transaction.streamVersions[i], key, 0, millis));
+            if (transaction.hasInternalDependencies()) {
+                earlier.put(stream, new StreamHead(transaction.streamVersions[i], key, 0, millis));
             }
         }
         Failure failure = validateChecksBefore(transaction, transaction.size(), earlier);
@@ -116,7 +116,7 @@ final class AppendValidator {
 
     /** Validates the stream checks that directly precede the event with the given index. */
     private @Nullable Failure validateChecksBefore(
-            Transaction transaction, int event, Map<StreamKey, StreamEnd> earlier)
+            StagedTransaction transaction, int event, Map<StreamKey, StreamHead> earlier)
             throws IOException {
         PartitionKey key = transaction.partitionKey();
         int partitionId = transaction.partitionId();
@@ -124,13 +124,13 @@ final class AppendValidator {
         StreamCheck check = transaction.nextCheck(event);
         while (check != null && failure == null) {
             StreamKey stream = StreamKey.of(check.streamId(), partitionId);
-            StreamEnd head = earlier.get(stream);
+            StreamHead head = earlier.get(stream);
             if (head == null) {
                 head = heads.find(partitionId, check.streamId(), stream, key);
             }
             // A tombstone has its own partition key, but may check a stream with any key.
             PartitionKey streamKey =
-                    head != null && transaction.isErasure() ? head.partitionKey() : key;
+                    head != null && transaction.isTombstone() ? head.partitionKey() : key;
             failure =
                     validateVersion(
                             partitionId,
@@ -144,7 +144,7 @@ final class AppendValidator {
     }
 
     private @Nullable Failure validateEvent(
-            int partitionId, NewEvent event, PartitionKey key, @Nullable StreamEnd head)
+            int partitionId, NewEvent event, PartitionKey key, @Nullable StreamHead head)
             throws IOException {
         if (event.name().length > NewEvent.MAX_NAME_LENGTH_BYTES) {
             return new Failure.InvalidArgument(
@@ -177,7 +177,7 @@ final class AppendValidator {
             StreamId stream,
             ExpectedVersion expected,
             PartitionKey key,
-            @Nullable StreamEnd head)
+            @Nullable StreamHead head)
             throws IOException {
         CurrentVersion current = CurrentVersion.EMPTY;
         if (head != null && head.partitionKey().equals(key)) {

@@ -10,9 +10,10 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * Notes of files in an archive that may have no link: one is being written or is in its grace
- * period, or its link is being replaced. Only a noted file is ever deleted there. Each note is a
- * file in {@code buckets/N/archiving}, named after the segment, that holds the target.
+ * Intent records for files in cold storage that may have no link: the file is being written or in
+ * its grace period, or its link is being replaced. Only a file with such a note is ever deleted.
+ * Each note is a file in {@code buckets/N/archiving} that is named after the segment and holds the
+ * link target.
  */
 public final class ArchiveNotes {
     private static final String SUFFIX = ".note";
@@ -36,10 +37,7 @@ public final class ArchiveNotes {
                         SUFFIX);
     }
 
-    /**
-     * Notes the archived file of a segment, if it has one. To be called before the link is
-     * replaced.
-     */
+    /** Writes a note for the segment's archived file, if any. Call before replacing the link. */
     public static void beforeReplacing(Device device, SegmentId segment) throws IOException {
         Optional<String> target = device.linkTarget(segment.dataFile());
         if (target.isPresent()) {
@@ -58,7 +56,7 @@ public final class ArchiveNotes {
         device.syncDirectory(directoryOf(segment.bucketId()));
     }
 
-    /** Noted files of a segment. */
+    /** Returns the archived files for which the segment has notes. */
     static List<ArchivedFile> of(Device device, SegmentId segment) throws IOException {
         String directory = directoryOf(segment.bucketId());
         List<ArchivedFile> found = new ArrayList<>();
@@ -80,7 +78,7 @@ public final class ArchiveNotes {
                 .toList();
     }
 
-    /** Puts a link in the place of a segment's file, at one stroke and durably. */
+    /** Atomically and durably replaces the segment's data file with a link to the archived file. */
     static void link(Device device, SegmentId segment, ArchivedFile file) throws IOException {
         String directory = directoryOf(segment.bucketId());
         String path = directory + "/" + prefixOf(segment) + "link";
@@ -91,7 +89,7 @@ public final class ArchiveNotes {
         syncLink(device, segment);
     }
 
-    /** Makes it durable whether a segment's file is a link, wherever its successor came from. */
+    /** Syncs all directories from which a rename may have replaced the segment's data file. */
     static void syncLink(Device device, SegmentId segment) throws IOException {
         device.syncDirectory(segment.directory());
         device.syncDirectory(directoryOf(segment.bucketId()));

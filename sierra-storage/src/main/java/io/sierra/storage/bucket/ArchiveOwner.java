@@ -10,23 +10,24 @@ import java.nio.charset.StandardCharsets;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The data directory that a directory in an archive belongs to. No other one deletes there: a copy
- * of a data directory has the same links, and the original still needs their targets. Nothing tells
- * a copy from a store that has moved, so an operator does, by deleting the owner's file.
+ * Records which data directory owns a directory in cold storage. Only the owner deletes files
+ * there, because a copied data directory has the same links as the original, which still needs
+ * their targets. A copy cannot be told from a moved store, so after a move the operator deletes the
+ * owner file.
  */
 final class ArchiveOwner {
     private ArchiveOwner() {}
 
-    /** The text of the owner's file for a store. */
+    /** Returns the contents of the owner file that identifies the given store. */
     static String of(Device store) throws IOException {
         return store.identityOf(ArchiveOwnerFile.IDENTIFIED) + "\n";
     }
 
     /**
-     * Returns if a directory belongs to a store. One that belongs to none does from now on; if two
-     * threads find that at once, one may fail and has to try again.
+     * Throws unless the store owns the directory, and claims a directory that has no owner. If two
+     * threads claim it concurrently, one may fail and must retry.
      *
-     * @param remedy for a copy of the owner
+     * @param remedy advice in the error message, for a server that runs on a copy of the owner
      */
     static void require(Device store, Device directory, String remedy) throws IOException {
         String ours = of(store);
@@ -46,7 +47,7 @@ final class ArchiveOwner {
         }
     }
 
-    /** Null if there is none, or a crash has cut its file. */
+    /** Returns null if the owner file is missing or was truncated by a crash. */
     private static @Nullable String read(Device directory) throws IOException {
         if (!directory.exists(ArchiveOwnerFile.NAME)) {
             return null;

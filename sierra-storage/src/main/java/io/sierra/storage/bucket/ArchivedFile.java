@@ -15,22 +15,22 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * The copy of a segment's file in an archive. It is written once, from front to back, under a name
- * that is never used again: object stores can neither rename nor change a file.
+ * The copy of a segment's data file in cold storage. The copy is written once, sequentially, under
+ * a name that is never reused, because object stores can neither rename nor modify a file.
  *
  * <pre>
- * ARCHIVE/STORE_ID-HASH/data-directory                     its {@link ArchiveOwner}
+ * ARCHIVE/STORE_ID-HASH/data-directory                     the {@link ArchiveOwner}
  * ARCHIVE/STORE_ID-HASH/BUCKET-SEGMENT-LENGTH-RANDOM.evts  a copy
  * </pre>
  *
- * @param target of the link that leads to it
+ * @param target path of the copy, as stored in the segment's link
  */
 record ArchivedFile(String target) {
     private static final int CHUNK_BYTES = 1 << 20;
     private static final Pattern NAME =
             Pattern.compile("\\d{5}-\\d{10}-(\\d{1,18})-\\p{XDigit}{16}\\.evts");
 
-    /** Chooses the name of a new copy, and makes the store's directory in the archive. */
+    /** Chooses a name for a new copy, and creates the store's directory in cold storage. */
     static ArchivedFile in(Device archive, BucketFiles files, SegmentId segment, long lengthBytes)
             throws IOException {
         int owner = ArchiveOwner.of(files.device()).hashCode();
@@ -56,7 +56,6 @@ record ArchivedFile(String target) {
         return target.substring(nameStart());
     }
 
-    /** Path of its directory. */
     String directoryPath() {
         return target.substring(0, Math.max(1, nameStart() - 1));
     }
@@ -65,7 +64,7 @@ record ArchivedFile(String target) {
         return directoryPath().equals(other.directoryPath());
     }
 
-    /** Creates its directory, unless that belongs to another archive. */
+    /** Creates this file's directory, unless the directory lies outside the given archive. */
     void createDirectoryIn(Device archive) throws IOException {
         String directory = new ArchivedFile(directoryPath()).name();
         if (archive.describe(directory).equals(directoryPath())) {
@@ -73,44 +72,42 @@ record ArchivedFile(String target) {
         }
     }
 
-    /** Its directory, which an empty mount point lacks: so no file is taken for deleted there. */
+    /** Opens this file's directory. Throws on an empty mount point, which only hides files. */
     private Device directory(Device store) throws IOException {
         return store.outside(directoryPath());
     }
 
-    /** Length that its name tells, so that nobody asks the archive; 0 if it was named by hand. */
+    /** Returns the length encoded in the file name, without I/O; 0 if the name is nonstandard. */
     long lengthBytes() {
         Matcher name = NAME.matcher(name());
         return name.matches() ? Long.parseLong(name.group(1)) : 0;
     }
 
-    /** Whether a segment's link leads to it, also if the archive has been moved since. */
+    /** Returns true if the segment links to a file of this name, in any directory. */
     boolean isLinkedIn(Device store, SegmentId segment) throws IOException {
         return store.linkTarget(segment.dataFile())
                 .filter(found -> new ArchivedFile(found).name().equals(name()))
                 .isPresent();
     }
 
-    /** Writes it. Rests as long as it works, which leaves the store's disk to appends. */
+    /** Copies the source to this file. Idles half of the time, to leave the disk to appends. */
     void write(Device store, DeviceFile source, BooleanSupplier isCancelled) throws IOException {
         long length = source.size();
         try (Arena arena = Arena.ofShared();
                 DeviceFile copy = directory(store).create(name())) {
             ByteBuffer chunk = newChunk(arena);
             for (long offset = 0; offset < length; offset += CHUNK_BYTES) {
-                requireWanted(isCancelled);
+                checkNotCancelled(isCancelled);
                 long start = System.nanoTime();
                 source.read(chunk.clear(), offset);
                 copy.write(chunk.flip(), offset);
                 LockSupport.parkNanos(System.nanoTime() - start);
             }
-            copy.sync(); // only now: a sync may end the upload to an object store
+            copy.sync(); // only at the end: a sync may complete an object store upload
         }
     }
 
-    /**
-     * Whether it is there with just these bytes, read past the system's cache if that is possible.
-     */
+    /** Returns true if this file exists and equals the source. Bypasses the cache if possible. */
     boolean isCopyOf(Device store, DeviceFile source, BooleanSupplier isCancelled)
             throws IOException {
         long length = source.size();
@@ -121,7 +118,7 @@ record ArchivedFile(String target) {
             ByteBuffer theirs = newChunk(arena);
             boolean isSame = copy.size() == length;
             for (long offset = 0; isSame && offset < length; offset += CHUNK_BYTES) {
-                requireWanted(isCancelled);
+                checkNotCancelled(isCancelled);
                 source.read(ours.clear(), offset);
                 copy.read(theirs.clear(), offset);
                 isSame = ours.flip().equals(theirs.flip());
@@ -133,8 +130,8 @@ record ArchivedFile(String target) {
     }
 
     /**
-     * Checks its length and reads its first block through a segment's link. A mount may answer
-     * anything but a read from its cache.
+     * Checks this file's length and reads its first block through the segment's link. A mount may
+     * serve anything except a read from its cache.
      */
     void probe(Device store, SegmentId segment) throws IOException {
         try (Arena arena = Arena.ofShared();
@@ -157,14 +154,14 @@ record ArchivedFile(String target) {
         return arena.allocate(CHUNK_BYTES, Device.MAX_BLOCK_BYTES).asByteBuffer();
     }
 
-    private void requireWanted(BooleanSupplier isCancelled) throws IOException {
+    private void checkNotCancelled(BooleanSupplier isCancelled) throws IOException {
         if (isCancelled.getAsBoolean()) {
             throw new IOException(
                     target + ": copying was canceled and will resume at the next startup");
         }
     }
 
-    /** Makes its bytes and its name durable, whoever has written it. */
+    /** Makes this file's contents and name durable, even if an earlier process wrote the file. */
     void sync(Device store) throws IOException {
         Device directory = directory(store);
         try (DeviceFile copy = directory.openForReading(name())) {
@@ -174,9 +171,9 @@ record ArchivedFile(String target) {
     }
 
     /**
-     * Returns if a store may delete it. One that was named by hand has no owner.
+     * Throws unless the store may delete this file. A file with a nonstandard name has no owner.
      *
-     * @param remedy for a copy of its {@link ArchiveOwner}
+     * @param remedy see {@link ArchiveOwner#require}
      */
     void requireOwner(Device store, String remedy) throws IOException {
         if (NAME.matcher(name()).matches()) {
@@ -184,7 +181,7 @@ record ArchivedFile(String target) {
         }
     }
 
-    /** Deletes it for good. Only for its {@linkplain #requireOwner owner}. */
+    /** Durably deletes this file. The caller must have checked {@link #requireOwner}. */
     void delete(Device store) throws IOException {
         Device directory = directory(store);
         directory.delete(name());

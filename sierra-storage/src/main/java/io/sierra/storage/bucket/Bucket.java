@@ -22,14 +22,12 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * A bucket of a store that is in use: open, or still loading.
+ * The lifecycle of one bucket of an open store: loading, open or failed. Thread-safe.
  *
- * <p>A sealed segment without its index may have lost entries, and only reading it tells. The
- * bucket answers nothing while an index that look-ups use is missing: {@link BucketStore} and
- * readers exist only when all of these do and their losses are known. The other buckets serve
- * meanwhile. A segment that a run covers needs its own index only when the run has to be rebuilt.
- *
- * <p>May be used from any thread.
+ * <p>A sealed segment without an index may have lost entries, and only reading the segment reveals
+ * that. The bucket therefore serves nothing until every index that lookups need exists. Other
+ * buckets are served meanwhile. A segment that is covered by an index run needs its own index only
+ * when the run must be rebuilt.
  */
 public final class Bucket implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(Bucket.class);
@@ -40,7 +38,7 @@ public final class Bucket implements AutoCloseable {
     private final Map<Integer, PartitionLog> logs;
     private final DamageNotes notes;
 
-    /** Recovered parts; null if the recovery met an error that it does not know. */
+    /** Null if recovery failed with an unexpected exception. */
     private final @Nullable RecoveredBucket recovered;
 
     private final BackgroundTask loading;
@@ -52,19 +50,18 @@ public final class Bucket implements AutoCloseable {
 
     /** Operations that a bucket allows in its current state. */
     public sealed interface State {
-        /** Reason why a partition of it is not served, or null. */
+        /** Returns why the given partition cannot be served, or null if it can. */
         @Nullable Failure failureOf(int partitionId);
 
         /**
-         * Reader of the bucket.
+         * Returns the reader for a partition of this bucket.
          *
-         * @param partitionId partition to be read
-         * @throws IOException if it is not open
+         * @throws IOException if the bucket is not open
          */
         BucketReader reader(int partitionId) throws IOException;
     }
 
-    /** State of a bucket that is served, except for damaged partitions. */
+    /** State of a bucket that serves all its partitions, except those that are offline. */
     public record Open(BucketStore store) implements State {
         @Override
         public @Nullable Failure failureOf(int partitionId) {
@@ -94,7 +91,7 @@ public final class Bucket implements AutoCloseable {
             return plannedBytes;
         }
 
-        /** Number of these bytes that have been read. */
+        /** Number of segment bytes read so far; at most {@link #plannedBytes}. */
         public long readBytes() {
             return Math.min(readBytes.get(), plannedBytes);
         }
@@ -105,9 +102,7 @@ public final class Bucket implements AutoCloseable {
             return (int) Math.min(percent, ALL_PERCENT - 1);
         }
 
-        /**
-         * Counts all planned bytes as read. There were fewer: files may be longer than their data.
-         */
+        /** Completes the count. The estimate is too high if files are longer than their data. */
         private void onDone() {
             readBytes.add(plannedBytes - readBytes.get());
         }
@@ -123,7 +118,7 @@ public final class Bucket implements AutoCloseable {
         }
     }
 
-    /** State after missing indexes could not be rebuilt, which is tried again from time to time. */
+    /** State after missing indexes could not be rebuilt. The rebuild is retried periodically. */
     public record Failed(String reason) implements State {
         @Override
         public Failure failureOf(int partitionId) {
@@ -147,7 +142,7 @@ public final class Bucket implements AutoCloseable {
         findings = recovered.findings();
     }
 
-    /** Creates a bucket that could not be recovered, beside others that are served. */
+    /** Creates a bucket in the {@link Failed} state, so that the other buckets can still open. */
     Bucket(
             int bucketId,
             Map<Integer, PartitionLog> logs,
@@ -187,25 +182,24 @@ public final class Bucket implements AutoCloseable {
         return state;
     }
 
-    /** Progress with missing indexes, also when that is over. */
+    /** Returns the progress of the index rebuild, even after the rebuild has finished. */
     public Loading progress() {
         return progress;
     }
 
-    /** 0-based id of the bucket. */
     public int bucketId() {
         return bucketId;
     }
 
-    /** Number of segments it had when it was recovered, the open one included. */
+    /** Returns the number of segments at recovery, including the open segment. */
     public int recoveredSegments() {
         return recovered == null ? 0 : recovered.segments();
     }
 
     /**
-     * The bucket, which is open.
+     * Returns the store of this bucket.
      *
-     * @throws IllegalStateException if it is not
+     * @throws IllegalStateException if the bucket is not open
      */
     public BucketStore store() {
         if (state instanceof Open(BucketStore store)) {
@@ -214,7 +208,7 @@ public final class Bucket implements AutoCloseable {
         throw new IllegalStateException("bucket " + bucketId() + " is not open: " + state);
     }
 
-    /** Reason why a partition is out of service, or null; loading is no damage. */
+    /** Returns why a partition is offline, or null if it is online or still loading. */
     public @Nullable String damageOf(int partitionId) {
         return switch (state) {
             case Open(BucketStore store) -> store.damageOf(partitionId);
@@ -223,12 +217,12 @@ public final class Bucket implements AutoCloseable {
         };
     }
 
-    /** Confirmed end of a partition of this bucket; known before the bucket is open. */
+    /** Returns a partition's watermark, which is known even before the bucket is open. */
     public Watermark watermark(int partitionId) {
         return Objects.requireNonNull(logs.get(partitionId)).watermark();
     }
 
-    /** Whether nothing was ever written to it, as far as its recovery has seen. */
+    /** Returns true if recovery succeeded and no partition of this bucket has a log entry. */
     public boolean isEmpty() {
         return recovered != null && logs.values().stream().allMatch(log -> log.lastLogIndex() == 0);
     }
@@ -238,26 +232,26 @@ public final class Bucket implements AutoCloseable {
         return backPressure;
     }
 
-    /** Notes of damage in sealed segments. */
+    /** Returns the persistent record of corruption in this bucket. */
     public DamageNotes notes() {
         return notes;
     }
 
-    /** Known cuts and damage, in words for people; empty if everything is as it should be. */
+    /** Returns messages about the truncations and corruption found by recovery, if any. */
     public List<String> findings() {
         return findings;
     }
 
-    /** Sets an action that runs when the bucket has opened, or has failed to. */
+    /** Sets a callback that runs when background loading succeeds or fails. */
     public void onChange(Runnable action) {
         onChange = action;
     }
 
     /**
-     * Rebuilds missing indexes and opens the buckets: at once if no more than {@code maxBytes} have
-     * to be read for all of them, else those that lack indexes later, in the background.
+     * Rebuilds missing indexes and opens the buckets. If the rebuild must read more than {@code
+     * maxBytes} in total, the buckets that lack indexes load in the background.
      *
-     * @throws IOException if a segment cannot be read or an index not be written
+     * @throws IOException if a segment cannot be read or an index cannot be written
      */
     public static void load(List<Bucket> buckets, long maxBytes) throws IOException {
         long planned = 0;
@@ -275,7 +269,7 @@ public final class Bucket implements AutoCloseable {
         later.forEach(Bucket::loadInBackground);
     }
 
-    /** Opens the bucket. An error that nobody expected there does not keep others from opening. */
+    /** Opens the bucket. An unexpected exception fails only this bucket. */
     private void loadNow() throws IOException {
         if (recovered == null) {
             return;
@@ -284,7 +278,7 @@ public final class Bucket implements AutoCloseable {
             load(recovered);
         } catch (UnreachableException e) {
             state = new Failed("a file is unavailable: " + e.getMessage());
-            loading.request(); // until the file is back
+            loading.request(); // retries until the file is available
         } catch (RuntimeException e) {
             LOG.error("bucket {} cannot be opened and is offline", bucketId, e);
             state = new Failed("the bucket cannot be opened: " + e);
@@ -295,7 +289,7 @@ public final class Bucket implements AutoCloseable {
         BucketStore store = recovered.open(progress.readBytes::add, backPressure);
         findings = recovered.findings();
         progress.onDone();
-        state = new Open(store); // damage is known by now
+        state = new Open(store); // all corruption has been reported by now
     }
 
     private void loadInBackground() {
@@ -310,7 +304,7 @@ public final class Bucket implements AutoCloseable {
 
     private boolean tryToLoad() throws IOException {
         if (state instanceof Open || recovered == null) {
-            return false; // only the listener has failed
+            return false; // a retry after the callback threw
         }
         long start = System.nanoTime();
         try {
@@ -327,7 +321,7 @@ public final class Bucket implements AutoCloseable {
 
     private void onFailure(Throwable failure) {
         if (loading.isClosed()) {
-            return; // it was cancelled
+            return; // loading was cancelled
         }
         String what =
                 failure instanceof UnreachableException
@@ -337,15 +331,15 @@ public final class Bucket implements AutoCloseable {
         onChange.run();
     }
 
-    /** Cancels loading, if it is under way, without waiting for its end. */
+    /** Cancels loading, if it is in progress, without waiting for it to stop. */
     public void stopLoading() {
-        loading.stop(); // before it is cancelled
+        loading.stop(); // first, so that the cancellation is not treated as a failure
         if (!(state instanceof Open) && recovered != null) {
             recovered.cancel();
         }
     }
 
-    /** Ends loading, or makes everything durable; closes the files. */
+    /** Stops loading, syncs the log if the bucket is open, and closes the files. */
     @Override
     public void close() throws IOException {
         stopLoading();

@@ -21,31 +21,31 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Moves sealed segments of a bucket to an archive, and knows which ones are there: their {@code
- * data.evts} is a link. Indexes stay in the store. May be used from any thread.
+ * Moves a bucket's sealed segments to cold storage (the archive), and tracks which segments are
+ * there: their {@code data.evts} is a link. Indexes stay in the data directory. Thread-safe.
  *
  * <pre>
- * step                                    after a crash
- * the name of the copy is noted           the note goes
- * the copy is written and verified        it is verified again, and deleted if it differs
- * the grace period passes                 the same, and the grace period starts again
- * the copy is verified again              the same
- * a link takes the place of the file      one of them is there, both are whole
- * the note goes
+ * step                                after a crash
+ * write a note that names the copy    the note is deleted
+ * write and verify the copy           the copy is verified again, and deleted if it differs
+ * wait for the grace period           likewise, and the grace period restarts
+ * verify the copy again               likewise
+ * replace the local file by a link    either the file or the link exists; both are complete
+ * delete the note
  * </pre>
  *
  * <p>The grace period is for mounts that acknowledge a write before they have uploaded it.
  *
- * <p>Whoever replaces a link {@linkplain ArchiveNotes#beforeReplacing notes} its target first,
- * which is deleted by the same rule, and only by its {@link ArchiveOwner}.
+ * <p>Code that replaces a link first {@linkplain ArchiveNotes#beforeReplacing notes} its target.
+ * The target is then deleted like any other noted file, and only by its {@link ArchiveOwner}.
  */
 public final class BucketArchive {
     private static final Logger LOG = LoggerFactory.getLogger(BucketArchive.class);
 
-    /** Pause between two looks whether a wait is still wanted. */
-    private static final long LOOK_MILLIS = 100;
+    /** Interval at which a waiting thread checks for cancellation. */
+    private static final long POLL_MILLIS = 100;
 
-    /** Remedy for a copy of a data directory that has the links of the original. */
+    /** Advice for a copied data directory that still has the links of the original. */
     private static final String COPY_WITHOUT_LINKS =
             "stop the server and make the copy again with cp -rL";
 
@@ -53,20 +53,20 @@ public final class BucketArchive {
     private final BucketFiles files;
     private final Device device;
 
-    /** Archived files, by the numbers of their segments. */
+    /** Archived files by segment number. */
     private final ConcurrentNavigableMap<Integer, ArchivedFile> archived =
             new ConcurrentSkipListMap<>();
 
-    /** Segments whose file somebody is about to replace; under the lock. */
-    private final Set<Integer> held = new HashSet<>();
+    /** Segments that are locked by a {@link Hold}. Guarded by {@code this}. */
+    private final Set<Integer> lockedSegments = new HashSet<>();
 
-    /** Copies in their grace period, by segment number. Changed with the segment's {@link Hold}. */
+    /** Copies in their grace period, by segment number. Guarded by the segment's {@link Hold}. */
     private final Map<Integer, PendingCopy> pending = new ConcurrentHashMap<>();
 
-    /** Watches the owner of a {@link Hold} once its work involves the archive. */
+    /** Watches the thread that has a {@link Hold}, once that thread accesses cold storage. */
     private final StallDetector stalls = new StallDetector(() -> timing().nowNanos());
 
-    /** The segment at which {@link #probeNext} continues. Only for its thread. */
+    /** The segment at which {@link #probeNext} continues. Confined to the probing thread. */
     private int nextToProbe;
 
     private final AtomicBoolean hasReplaced = new AtomicBoolean();
@@ -76,51 +76,51 @@ public final class BucketArchive {
 
     @Published private volatile boolean closed;
 
-    /** The archive that segments are moved to. */
+    /** The cold storage directory that segments are moved to. */
     @FunctionalInterface
     public interface Destination {
         /**
-         * Its directory.
+         * Opens the directory.
          *
-         * @throws IOException if it is not there now
+         * @throws IOException if the directory is currently unavailable
          */
         Device open() throws IOException;
     }
 
     private record Setup(@Nullable Destination destination, ArchiveTiming timing) {}
 
-    /** A verified copy that is not linked yet. */
+    /** A verified copy that has not replaced the local file yet. */
     private record PendingCopy(ArchivedFile file, long verifiedAtNanos) {}
 
-    /** The right to replace a segment's file. */
+    /** An exclusive lock on replacing one segment's data file. */
     interface Hold extends AutoCloseable {
         @Override
         void close();
     }
 
-    /** Finds the links among the sealed segments, without a look at the archive. */
+    /** Finds the sealed segments that are links, without accessing cold storage. */
     BucketArchive(int bucketId, BucketFiles files, int openSegment) throws IOException {
         this.bucketId = bucketId;
         this.files = files;
         this.device = files.device();
         for (int number = 0; number < openSegment; number++) {
-            lookAtLink(files.segment(bucketId, number));
+            refreshLink(files.segment(bucketId, number));
         }
     }
 
-    private void lookAtLink(SegmentId segment) throws IOException {
+    private void refreshLink(SegmentId segment) throws IOException {
         device.linkTarget(segment.dataFile())
                 .ifPresentOrElse(
                         target -> archived.put(segment.segmentNumber(), new ArchivedFile(target)),
                         () -> archived.remove(segment.segmentNumber()));
     }
 
-    /** Sets the archive; without one nothing is moved. */
+    /** Sets the cold storage directory. No segment is moved until one is set. */
     public void moveTo(Destination archive) {
         configure(archive, timing());
     }
 
-    /** Sets the archive, or null for none, and the grace period. */
+    /** Sets the cold storage directory (null disables moving) and the grace period. */
     public void configure(@Nullable Destination archive, ArchiveTiming timing) {
         setup = new Setup(archive, timing);
     }
@@ -129,27 +129,26 @@ public final class BucketArchive {
         return setup.timing();
     }
 
-    /** Detects a copy or a compaction that hangs in the archive. */
+    /** Returns the detector for copies and compactions that hang in cold storage. */
     public StallDetector stalls() {
         return stalls;
     }
 
-    /** Whether a segment has a verified copy in the archive that is not linked yet. */
+    /** Returns true if the segment has a verified copy that is still in its grace period. */
     public boolean isPending(int segmentNumber) {
         return pending.containsKey(segmentNumber);
     }
 
-    /** A segment of the bucket. */
     public SegmentId segment(int segmentNumber) {
         return files.segment(bucketId, segmentNumber);
     }
 
-    /** Whether a segment is in an archive. */
+    /** Returns true if the segment is in cold storage. */
     public boolean has(int segmentNumber) {
         return !archived.isEmpty() && archived.containsKey(segmentNumber);
     }
 
-    /** Number of the first segment behind all archived ones. */
+    /** Returns the highest archived segment number plus one, or 0 if none is archived. */
     int end() {
         Map.Entry<Integer, ArchivedFile> last = archived.lastEntry();
         return last == null ? 0 : last.getKey() + 1;
@@ -160,19 +159,19 @@ public final class BucketArchive {
         return archived.size();
     }
 
-    /** Length of their files. */
+    /** Total size of the archived segments. */
     public long lengthBytes() {
         return archived.values().stream().mapToLong(ArchivedFile::lengthBytes).sum();
     }
 
-    /** Waits until nobody else is about to replace a segment's file. */
+    /** Locks a segment for replacing its data file, waiting for any current holder. */
     synchronized Hold hold(int segmentNumber, BooleanSupplier isCancelled) throws IOException {
-        while (!held.add(segmentNumber)) {
+        while (!lockedSegments.add(segmentNumber)) {
             if (isCancelled.getAsBoolean()) {
                 throw new IOException("the store is closed");
             }
             try {
-                wait(LOOK_MILLIS);
+                wait(POLL_MILLIS);
             } catch (InterruptedException e) {
                 Thread.currentThread().interrupt();
                 throw new IOException("interrupted", e);
@@ -186,15 +185,15 @@ public final class BucketArchive {
 
     private synchronized void release(int segmentNumber) {
         stalls.end();
-        held.remove(segmentNumber);
+        lockedSegments.remove(segmentNumber);
         notifyAll();
     }
 
     /**
-     * Copies a sealed segment to the archive. The first {@link #settle} after the grace period
-     * replaces the local file by a link; without a grace period this method does.
+     * Copies a sealed segment to cold storage. The first {@link #settle} after the grace period
+     * replaces the local file with a link; without a grace period, this method does so.
      *
-     * @throws IOException if that has failed; the segment can be read as before
+     * @throws IOException if the move failed; the segment remains readable
      */
     public void move(int segmentNumber, BooleanSupplier isCancelled) throws IOException {
         try (Hold _ = hold(segmentNumber, isCancelled)) {
@@ -226,16 +225,16 @@ public final class BucketArchive {
                                     + " failed verification: the data read back differs from the"
                                     + " data written");
                 }
-                var _ = archive.open(); // else all this may have gone into an empty mount point
+                var _ = archive.open(); // throws if the copy went to an empty mount point
             } catch (IOException e) {
-                discardAfter(e, segment, copy); // a full archive needs the room
+                discardAfter(e, segment, copy); // frees the space if cold storage is full
                 throw e;
             }
         }
         onVerified(segment, copy);
     }
 
-    /** Starts the grace period of a copy that was just verified, or links it if that is over. */
+    /** Starts the grace period of a verified copy, or links the copy if the period has passed. */
     private void onVerified(SegmentId segment, ArchivedFile copy) throws IOException {
         int number = segment.segmentNumber();
         pending.putIfAbsent(number, new PendingCopy(copy, timing().nowNanos()));
@@ -276,19 +275,17 @@ public final class BucketArchive {
         try {
             change(() -> ArchiveNotes.link(device, segment, copy));
         } finally {
-            files.mappings().invalidate(segment.dataFile()); // the disk gets its room back
+            files.mappings().invalidate(segment.dataFile()); // releases the disk space
             hasReplaced.set(true);
         }
-        lookAtLink(segment);
+        refreshLink(segment);
     }
 
     private interface Change {
         void make() throws IOException;
     }
 
-    /**
-     * Changes the store's directory, unless the archive has held this thread up beyond its close.
-     */
+    /** Modifies the data directory, unless the store was closed while cold storage was hanging. */
     private synchronized void change(Change change) throws IOException {
         if (closed) {
             throw new IOException("the store is closed");
@@ -298,8 +295,8 @@ public final class BucketArchive {
     }
 
     /**
-     * Links the copies whose grace period is over, and finishes what a crash, a failure or a repair
-     * has left. Copies in their grace period are not read.
+     * Links the copies whose grace period has passed, and cleans up after a crash, a failure or a
+     * repair. Copies in their grace period are not read.
      */
     public void settle(BooleanSupplier isCancelled) throws IOException {
         for (int number : ArchiveNotes.segments(device, bucketId)) {
@@ -322,22 +319,22 @@ public final class BucketArchive {
 
     /** Verifies or deletes each noted file of a segment, even during its grace period. */
     private void settle(SegmentId segment, BooleanSupplier isCancelled) throws IOException {
-        lookAtLink(segment);
+        refreshLink(segment);
         if (!device.exists(segment.dataFile())) {
             pending.remove(segment.segmentNumber());
-            return; // a noted file may be all that is left of it
+            return; // a noted file may be the only remaining copy
         }
         for (ArchivedFile copy : ArchiveNotes.of(device, segment)) {
             stalls.begin();
-            ArchiveNotes.syncLink(device, segment); // or a link may come back without its target
+            ArchiveNotes.syncLink(device, segment); // or a crash could restore a dangling link
             if (copy.isLinkedIn(device, segment)) {
                 removeNote(segment, copy);
                 continue;
             }
             requireOwnerOfNoted(segment, copy);
             boolean isDuplicate = isPending(segment.segmentNumber()) && !isPending(segment, copy);
-            if (!isDuplicate && isWhole(copy, segment, stalls.reporting(isCancelled))) {
-                onVerified(segment, copy); // a snapshot of this store may have linked it already
+            if (!isDuplicate && isComplete(copy, segment, stalls.reporting(isCancelled))) {
+                onVerified(segment, copy); // a snapshot of this store may already link to it
             } else {
                 copy.delete(device);
                 removeNote(segment, copy);
@@ -360,22 +357,22 @@ public final class BucketArchive {
         }
     }
 
-    /** Whether a file is a durable copy of a segment that is still in the store. */
-    private boolean isWhole(ArchivedFile copy, SegmentId segment, BooleanSupplier isCancelled)
+    /** Returns true if the copy is durable and equals the segment's local file. */
+    private boolean isComplete(ArchivedFile copy, SegmentId segment, BooleanSupplier isCancelled)
             throws IOException {
         if (has(segment.segmentNumber())) {
             return false;
         }
         try (DeviceFile source = device.openForReading(segment.dataFile())) {
-            boolean isWhole = copy.isCopyOf(device, source.stored(), isCancelled);
-            if (isWhole) {
+            boolean isComplete = copy.isCopyOf(device, source.stored(), isCancelled);
+            if (isComplete) {
                 copy.sync(device);
             }
-            return isWhole;
+            return isComplete;
         }
     }
 
-    /** Fails if archived files belong to another data directory, which may delete them. */
+    /** Throws if any archived file belongs to another data directory, which may delete it. */
     public void requireOwner() throws IOException {
         Set<String> directories = new HashSet<>();
         for (ArchivedFile file : archived.values()) {
@@ -386,8 +383,8 @@ public final class BucketArchive {
     }
 
     /**
-     * Reads the start of one archived file, the next one at each call. A file that fails is tried
-     * again by the next call. For one thread.
+     * Reads the start of one archived file, round robin. After a failure, the next call probes the
+     * same file again. Not thread-safe.
      *
      * @throws IOException if the file is missing, unreadable or of the wrong length
      */
@@ -401,18 +398,15 @@ public final class BucketArchive {
         try {
             next.getValue().probe(device, segment);
         } catch (IOException e) {
-            if (next.getValue().isLinkedIn(device, segment)) { // else a compaction has replaced it
+            if (next.getValue()
+                    .isLinkedIn(device, segment)) { // else compaction has replaced the file
                 throw e;
             }
         }
         nextToProbe = next.getKey() + 1;
     }
 
-    /**
-     * To be called before a segment is written again.
-     *
-     * @throws IOException if its old file could not be deleted afterwards
-     */
+    /** Throws if a compaction of the segment would not be allowed to delete its archived file. */
     void beforeErasing(int segmentNumber) throws IOException {
         ArchivedFile file = archived.get(segmentNumber);
         if (file != null) {
@@ -421,11 +415,11 @@ public final class BucketArchive {
     }
 
     /**
-     * Deletes from the archive what an erasure has replaced, including a copy in its grace period.
-     * Copies the new file of an archived segment at once: a long stream would else bring all of the
-     * archive back. With the segment's {@link Hold}.
+     * Deletes the archived files that a compaction has replaced, including a copy in its grace
+     * period. Archives the new file immediately, or erasing a long stream would bring every segment
+     * back to the local disk. The caller has the segment's {@link Hold}.
      *
-     * @throws IOException if erased bytes may still be in the archive
+     * @throws IOException if erased bytes may remain in cold storage
      */
     void afterErasing(SegmentId segment, BooleanSupplier isCancelled) throws IOException {
         boolean wasArchived = has(segment.segmentNumber());
@@ -439,7 +433,7 @@ public final class BucketArchive {
         }
     }
 
-    /** Has archived files opened anew by the next read: those of a lost mount may stay stale. */
+    /** Makes the next reads reopen archived files, whose handles go stale if a mount is lost. */
     public void forgetFiles() {
         archived.keySet()
                 .forEach(number ->
@@ -447,12 +441,12 @@ public final class BucketArchive {
         hasReplaced.set(true);
     }
 
-    /** Whether a file was replaced since the last call: whoever has it open has to let it go. */
+    /** Returns true if a data file was replaced since the last call, so open handles are stale. */
     boolean takeReplaced() {
         return hasReplaced.get() && hasReplaced.getAndSet(false);
     }
 
-    /** Changes nothing in the store from now on. */
+    /** Prevents any further change to the data directory. */
     synchronized void close() {
         closed = true;
     }

@@ -23,15 +23,15 @@ import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Access to the segment files of a bucket, and creation of new ones.
+ * Opens and creates the segment files of a store's buckets.
  *
- * @param storeId from meta.json; a segment of another store is refused
- * @param segmentSizeBytes size that a segment's file may grow to
- * @param lengths from which on a next segment is prepared, or begun though there is room left
- * @param background allocates room ahead of the writer
- * @param features asked before anything is written that older programs cannot read
- * @param secrets makes numbers that nobody can guess; for several threads
- * @param eraseDelayMillis time from an order to erase events until files are written again
+ * @param storeId from meta.json; segments of another store are rejected
+ * @param segmentSizeBytes maximum size of a segment file
+ * @param lengths thresholds for preparing and rolling segments
+ * @param background runs the preallocation of disk space
+ * @param features consulted before writing anything that older releases cannot read
+ * @param secrets thread-safe source of unpredictable numbers
+ * @param eraseDelayMillis delay between a tombstone and the compaction that applies it
  */
 public record BucketFiles(
         Device device,
@@ -45,33 +45,32 @@ public record BucketFiles(
         RandomGenerator secrets,
         long eraseDelayMillis) {
 
-    /** A segment of this store. */
     SegmentId segment(int bucketId, int segmentNumber) {
         return new SegmentId(bucketId, segmentNumber, SegmentId.saltOf(storeId));
     }
 
-    /** End of a sealed segment; null if the next one has no file. */
+    /** Returns the end of a sealed segment, or null if the next segment has no file. */
     @Nullable SegmentEnd endOf(SegmentId segment) throws IOException {
         return SegmentEnd.of(device, segment, storeId);
     }
 
-    /** Search for a few frames, which does not begin by reading the zeros at the file's end. */
-    FrameSearch lookInto(SegmentId segment) throws IOException {
+    /** Opens a segment to read a few frames, without first scanning its trailing zeros. */
+    FrameSearch openForLookup(SegmentId segment) throws IOException {
         return new FrameSearch(segment, device.openForReading(segment.dataFile()));
     }
 
-    /** Search for the frames of a segment that has no writer. */
+    /** Opens a segment that is not being written, to scan its frames. */
     FrameSearch search(SegmentId segment) throws IOException {
         return FrameSearch.inQuietFile(segment, device.openForReading(segment.dataFile()));
     }
 
     /**
-     * Creates a segment that holds a header and a checkpoint, both durable, name included. A file
-     * that a crash or an error left behind in the middle of this is replaced.
+     * Durably creates a segment with a header and a checkpoint. Replaces a partial file that a
+     * crash or an error left behind.
      *
-     * @param previousDataEnd end of the frames in the segment before; 0 if there is none
-     * @param carriedBytes length of the frames that are written next, after the checkpoint
-     * @param spare file that is used for it, if it is ready
+     * @param previousDataEnd end of the frames in the previous segment; 0 if there is none
+     * @param carriedBytes length of the frames that will follow the checkpoint
+     * @param spare preallocated file, which is used if it is ready
      * @param reserve provides the space on a full disk; null if the reserve must not be used
      */
     SegmentWriter create(
@@ -81,7 +80,7 @@ public record BucketFiles(
             long carriedBytes,
             SpareSegment spare,
             ByteBuffer batch,
-            @Nullable Reserve reserve)
+            @Nullable DiskReserve reserve)
             throws IOException {
         String path = segment.dataFile();
         device.createDirectories(segment.directory());
@@ -126,18 +125,17 @@ public record BucketFiles(
         }
     }
 
-    /** Makes a file for the next segment of a bucket in the background. */
     SpareSegment spare(int bucketId) {
         return new SpareSegment(device, bucketId, segmentSizeBytes, background);
     }
 
-    /** Whether {@link #create} would find room. */
-    boolean hasRoomForSegment() throws IOException {
-        return SegmentAllocator.hasRoom(
+    /** Returns true if the disk has enough free space for {@link #create}. */
+    boolean hasSpaceForSegment() throws IOException {
+        return SegmentAllocator.hasSpace(
                 device, Math.min(segmentSizeBytes, SegmentAllocator.STEP_BYTES));
     }
 
-    /** Continues an existing segment at {@code end}, from where on its file is zero. */
+    /** Opens a segment for appending at {@code end}. The file holds only zeros after that. */
     SegmentWriter resume(SegmentId segment, long end, ByteBuffer batch) throws IOException {
         String path = segment.dataFile();
         DeviceFile file = device.open(path);
@@ -155,8 +153,8 @@ public record BucketFiles(
                 device, mappings, path, allocatedEnd, segmentSizeBytes, background);
     }
 
-    /** Cuts the allocated and unused room of an ended segment. */
-    void giveBackRoom(SegmentId segment, long dataEnd) throws IOException {
+    /** Truncates the unused preallocated space of a sealed segment. */
+    void releaseUnusedSpace(SegmentId segment, long dataEnd) throws IOException {
         try (DeviceFile file = device.open(segment.dataFile())) {
             file.setSize(dataEnd);
         }

@@ -14,11 +14,11 @@ import java.util.Map;
 import java.util.random.RandomGenerator;
 
 /**
- * Opens a bucket in two steps: {@link #recover} finds its last segment and reads only that one
- * ({@link LastSegmentRecovery}), which is quick; {@link RecoveredBucket#open} rebuilds missing
- * indexes of sealed segments, which is not.
+ * Recovers a bucket at startup, in two steps. {@link #recover} reads only the last segment ({@link
+ * LastSegmentRecovery}), which is fast. {@link RecoveredBucket#open} then rebuilds missing indexes
+ * of sealed segments, which can be slow.
  *
- * <p>docs/internals/recovery.md has the rules: each finding and its treatment.
+ * <p>docs/internals/recovery.md lists what recovery can find and how it handles each case.
  */
 public final class BucketRecovery {
     private final int bucketId;
@@ -29,7 +29,7 @@ public final class BucketRecovery {
     private final Quorum quorum;
     private final DamageListener damageListener;
     private final DamageNotes notes;
-    private final LastSegment lastSegment;
+    private final LastSegmentFinder lastSegment;
     private final SpareSegment spare;
     private final Map<Integer, PartitionLog> logs = new HashMap<>();
     private final List<String> findings = new ArrayList<>();
@@ -56,20 +56,19 @@ public final class BucketRecovery {
             logs.put(id, new PartitionLog(id, damageListener::onPartitionFailed));
         }
         this.notes = DamageNotes.read(files.device(), bucketId, logs.keySet());
-        this.lastSegment = new LastSegment(files, bucketId, logs.size(), notes);
+        this.lastSegment = new LastSegmentFinder(files, bucketId, logs.size(), notes);
         this.spare = files.spare(bucketId);
     }
 
     /**
-     * Recovers a bucket, or creates it. Everything in its last segment is made durable.
+     * Recovers or creates a bucket, and makes its last segment durable.
      *
-     * @param cacheBytes for the ends of streams
-     * @param random makes ids
-     * @param quorum tells what is confirmed by that; the rest stays an unconfirmed suffix
-     * @param damageListener of the bucket
-     * @return the bucket, {@link Bucket.Loading} its indexes, or {@link Bucket.Failed} after an
-     *     error that nobody expected: other buckets go on without it
-     * @throws IOException if the device fails; not for damaged contents
+     * @param cacheBytes size of the stream head cache
+     * @param random source of generated ids
+     * @param quorum decides which durable entries are committed; the rest stay uncommitted
+     * @return the bucket in the state {@link Bucket.Loading}, or {@link Bucket.Failed} after an
+     *     unexpected exception, so that other buckets can still open
+     * @throws IOException if the device fails, but not for corrupt contents
      */
     public static Bucket recover(
             int bucketId,
@@ -102,7 +101,7 @@ public final class BucketRecovery {
         SpareSegment.deleteStale(files.device(), bucketId);
         int last = lastSegment.find();
         notes.damages().forEach(this::fail);
-        SealedSegments sealed = new SealedSegments(files, bucketId, logs, notes);
+        SealedSegmentReplayer sealed = new SealedSegmentReplayer(files, bucketId, logs, notes);
         sealed.reportMissing(last);
         IndexRecovery indexes =
                 IndexRecovery.begin(
@@ -130,7 +129,7 @@ public final class BucketRecovery {
                                     /* reserve= */ null)
                             : files.resume(segment, recovery.recover(lastSegment), batch);
             OpenIndex openIndex = recovery.index();
-            long notedEnd = recovery.isEndNoted() ? writer.writtenEnd() : 0;
+            long markedDurableEnd = recovery.isEndNoted() ? writer.writtenEnd() : 0;
             logs.values().forEach(log -> confirm(log, openIndex));
             logs.values().forEach(log -> log.watermark().handOver());
             return new RecoveredBucket(
@@ -138,7 +137,7 @@ public final class BucketRecovery {
                     partitioning,
                     files,
                     new RecoveredBucket.Parts(
-                            logs, notes, indexes, openIndex, writer, spare, notedEnd),
+                            logs, notes, indexes, openIndex, writer, spare, markedDurableEnd),
                     damageListener,
                     cacheBytes,
                     random,

@@ -4,16 +4,16 @@ import io.sierra.storage.index.IndexStatus;
 import org.jspecify.annotations.Nullable;
 
 /**
- * State of a bucket for operators.
+ * The state of a bucket, for monitoring.
  *
- * @param failure why it takes no more writes until restart, or null
- * @param readOnly why appends are refused until the cause is gone, or null; no restart is needed
- * @param segments number of them, the open one included
- * @param openSegmentBytes exclusive end of the frames in the open one
- * @param syncs since the start
- * @param writtenBytes since the start
- * @param headHits stream ends that the writer found in its cache
- * @param headMisses stream ends that it looked up in the indexes
+ * @param failure why the bucket rejects writes until a restart, or null
+ * @param readOnly why appends are rejected temporarily, or null
+ * @param segments number of segments, including the open segment
+ * @param openSegmentBytes length of the data in the open segment
+ * @param syncs number of log syncs since startup
+ * @param writtenBytes bytes written since startup
+ * @param headHits stream head lookups that hit the cache
+ * @param headMisses stream head lookups that went to the indexes
  */
 public record BucketStatus(
         int bucketId,

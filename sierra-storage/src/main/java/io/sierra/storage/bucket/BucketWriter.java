@@ -29,38 +29,35 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Writes the log of a bucket, segment after segment: gathers frames, writes and syncs them
- * together, and begins the next segment when one has ended. After a failed write or sync nobody
- * knows what the disk has, and nothing more is written.
+ * Writes a bucket's log: buffers frames, writes and syncs them in batches, and rolls to a new
+ * segment when the open segment is full. After a failed write or sync the state of the disk is
+ * unknown, so nothing more is written.
  *
- * <p>All methods belong to the bucket's thread except where they say otherwise.
+ * <p>Methods must be called on the bucket thread, unless they are marked "Any thread".
  */
 @OwnedBy(OwnedBy.Role.BUCKET)
 final class BucketWriter implements AutoCloseable {
-    /** Most sealed indexes that may wait in memory for their files. */
+    /** Maximum number of sealed indexes that may wait in memory to be written to disk. */
     private static final int MAX_PENDING_SEALS = 4;
 
     /**
-     * Divisor of the longest frame that gives the limit for all entries that wait for a quorum:
-     * they are carried from segment to segment. The rest is for frames that end the wait, such as
-     * promises. A partition without waiting entries may still add one that is longer than its
-     * share, up to {@link #WAITING_QUARTERS}.
+     * Uncommitted entries are copied to each new segment, so their total size is limited to the
+     * maximum frame size divided by this number. The remainder is left for frames that restore a
+     * quorum, such as promises.
      */
-    private static final int WAITING_PART = 2;
+    private static final int UNCOMMITTED_DIVISOR = 2;
 
-    /** Quarters of the longest frame, see {@link #WAITING_PART}. */
-    private static final int WAITING_QUARTERS = 3;
+    /** Limit for a partition's only pending entry, in quarters of the maximum frame size. */
+    private static final int SOLE_ENTRY_QUARTERS = 3;
 
-    /**
-     * Divisor of the longest frame: room that waiting entries always have, split among partitions.
-     */
-    private static final int SHARED_PART = 8;
+    /** Partitions share 1/8 of the maximum frame size as a guaranteed uncommitted quota. */
+    private static final int QUOTA_DIVISOR = 8;
 
-    /** Most indexes that are in memory: those that wait, and that of the open segment. */
+    /** Maximum number of in-memory indexes: the pending seals plus the open segment's index. */
     static final int MAX_INDEXES = MAX_PENDING_SEALS + 1;
 
-    /** Reason that is there with the class: a literal needs memory when it is first used. */
-    private static final String SOME_ERROR = "internal error";
+    /** Allocated at class load, so that recording an {@link OutOfMemoryError} needs no memory. */
+    private static final String INTERNAL_ERROR = "internal error";
 
     private static final Logger LOG = LoggerFactory.getLogger(BucketWriter.class);
 
@@ -75,25 +72,23 @@ final class BucketWriter implements AutoCloseable {
     private final Deque<OpenSegment> openSegments = new ArrayDeque<>();
     @Published private volatile SegmentWriter segmentWriter;
 
-    /** Length of all unconfirmed entries. */
-    private long unconfirmedBytes;
+    private long uncommittedBytes;
 
-    /** Most bytes that a frame can have. */
-    private final long longest;
+    private final long maxFrameBytes;
 
-    /** End of the log when a frame last said that all of it is durable; 0 if none has. */
-    private long notedEnd;
+    /** End of the log when a frame last recorded that the whole log was durable; 0 if none has. */
+    private long markedDurableEnd;
 
     /**
-     * Whether the open segment has ended and the next one could not be begun. Nothing may be added
-     * to the old one: the next one may be on disk with a checkpoint that does not know of it.
+     * True after a failed attempt to create the next segment. The old segment must not grow any
+     * more, because the next segment may exist on disk with a checkpoint of the old state.
      */
     private boolean rollingOver;
 
-    /** Reason why that failed, logged once; null unless the last attempt failed. */
-    @Published private volatile @Nullable Shortage noNewSegment;
+    /** Why the last attempt to create a segment failed, or null if it succeeded. */
+    @Published private volatile @Nullable Shortage rollShortage;
 
-    /** Reason why the open segment cannot end: the indexes of those before it cannot be written. */
+    /** The error that keeps earlier indexes from being written, and so blocks a segment roll. */
     @Published private volatile @Nullable String indexingFailure;
 
     @Published private volatile @Nullable String failure;
@@ -102,16 +97,16 @@ final class BucketWriter implements AutoCloseable {
     private final DurationCounts syncTimes = new DurationCounts();
     private final Counter writtenBytes = new Counter();
 
-    /** A segment that still gets index entries; the newest one also gets frames. */
+    /** A segment whose index is not sealed yet. Only the newest such segment receives frames. */
     private static final class OpenSegment {
-        /** Index of its last part. */
+        /** The index of the segment's last part. */
         OpenIndex index;
 
-        /** Events in the parts before, as far as they were added since the start. */
+        /** Number of events added to the segment's earlier parts since startup. */
         long earlierEvents;
 
         long dataEnd;
-        int unconfirmedEntries;
+        int uncommittedEntries;
 
         OpenSegment(OpenIndex index) {
             this.index = index;
@@ -119,12 +114,10 @@ final class BucketWriter implements AutoCloseable {
     }
 
     /**
-     * Continues the log after what recovery has found.
+     * Creates a writer that continues the recovered log.
      *
-     * @param logs of the bucket's partitions
-     * @param openIndex of the last segment
-     * @param segmentWriter at the end of that segment
-     * @param notedEnd end of the log if a frame says that it is durable, else 0
+     * @param openIndex the index of the last segment
+     * @param markedDurableEnd end of the log if a frame records that it is durable, otherwise 0
      */
     BucketWriter(
             int bucketId,
@@ -134,126 +127,128 @@ final class BucketWriter implements AutoCloseable {
             OpenIndex openIndex,
             SegmentWriter segmentWriter,
             SpareSegment spare,
-            long notedEnd) {
+            long markedDurableEnd) {
         this.bucketId = bucketId;
         this.files = files;
         this.logs = logs;
         this.index = index;
         this.segmentWriter = segmentWriter;
         this.spare = spare;
-        this.notedEnd = notedEnd;
+        this.markedDurableEnd = markedDurableEnd;
         OpenSegment open = new OpenSegment(openIndex);
         for (PartitionLog log : logs) {
-            open.unconfirmedEntries += log.unconfirmed().size();
-            unconfirmedBytes += log.unconfirmedBytes();
+            open.uncommittedEntries += log.unconfirmed().size();
+            uncommittedBytes += log.uncommittedBytes();
         }
         openSegments.addLast(open);
-        this.longest = BucketStore.maxTransactionBytes(files.segmentSizeBytes(), logs.size());
+        this.maxFrameBytes = BucketStore.maxTransactionBytes(files.segmentSizeBytes(), logs.size());
     }
 
-    /**
-     * Sets an action that runs when a roll-over has made everything durable. The action confirms
-     * the entries that this suffices for: the next segment begins after them.
-     */
+    /** Sets the callback that commits entries after the sync that precedes a segment roll. */
     void onDurable(Runnable action) {
         onDurable = action;
     }
 
-    /** Sets the confirmed erasures, whose events are not carried from segment to segment. */
-    void carryWithout(Erasures confirmed) {
+    /** Sets the committed tombstones, whose events are omitted when entries are carried over. */
+    void omitFromCarryOver(Erasures confirmed) {
         erasures = confirmed;
     }
 
     /**
-     * Does the same as {@link #makeRoom} for an append that is to wait for a quorum. Entries of
-     * leaders on other nodes may take more room, since those leaders wait for this node too.
+     * Like {@link #ensureSpace}, for a local append that must await a quorum. Entries from remote
+     * leaders have a higher limit, because those leaders are waiting for this node.
      */
-    @Nullable Failure makeRoomForAppend(PartitionLog log, int lengthBytes) throws IOException {
-        return mayWait(log, lengthBytes, 0, longest / BucketStore.REPLICATED_PART)
-                ? makeRoom(lengthBytes)
+    @Nullable Failure ensureSpaceForAppend(PartitionLog log, int lengthBytes) throws IOException {
+        return fitsUncommittedLimit(
+                        log, lengthBytes, 0, maxFrameBytes / BucketStore.REPLICATED_PART)
+                ? ensureSpace(lengthBytes)
                 : backPressure(Cause.UNCOMMITTED);
     }
 
     /**
-     * Whether an entry of another node's log may wait here for a quorum. An entry that a lone node
-     * has made may need all the room.
+     * Returns true if a replicated entry fits within the limit on uncommitted bytes. A sole entry
+     * always fits, because a standalone node may have written it at the maximum frame size.
      *
-     * @param replacedBytes length of the waiting entries that it replaces
+     * @param replacedBytes length of the uncommitted entries that the new entry replaces
      */
-    boolean mayWait(PartitionLog log, int lengthBytes, long replacedBytes) {
-        return unconfirmedBytes == replacedBytes
-                || mayWait(log, lengthBytes, replacedBytes, longest / WAITING_PART);
+    boolean fitsUncommittedLimit(PartitionLog log, int lengthBytes, long replacedBytes) {
+        return uncommittedBytes == replacedBytes
+                || fitsUncommittedLimit(
+                        log, lengthBytes, replacedBytes, maxFrameBytes / UNCOMMITTED_DIVISOR);
     }
 
-    /** Keeps a partition without a quorum, maybe for ever, from stopping those that have one. */
-    private boolean mayWait(PartitionLog log, int lengthBytes, long replacedBytes, long limit) {
-        long all = unconfirmedBytes - replacedBytes + lengthBytes;
+    /** Applies per-partition quotas, so that a partition without a quorum cannot block the rest. */
+    private boolean fitsUncommittedLimit(
+            PartitionLog log, int lengthBytes, long replacedBytes, long limit) {
+        long all = uncommittedBytes - replacedBytes + lengthBytes;
         if (all <= limit) {
             return true;
         }
-        long own = log.unconfirmedBytes() - replacedBytes;
-        return own + lengthBytes <= longest / SHARED_PART / logs.size()
-                || (own == 0 && all <= longest / 4 * WAITING_QUARTERS);
+        long own = log.uncommittedBytes() - replacedBytes;
+        return own + lengthBytes <= maxFrameBytes / QUOTA_DIVISOR / logs.size()
+                || (own == 0 && all <= maxFrameBytes / 4 * SOLE_ENTRY_QUARTERS);
     }
 
-    /** Makes sure that the open segment can take so many bytes; null if it can. */
-    @Nullable Failure makeRoom(int lengthBytes) throws IOException {
-        requireLockForBatch(); // from here on zeros may be written far ahead
+    /** Ensures that the open segment has space for a frame. Returns null, or the failure. */
+    @Nullable Failure ensureSpace(int lengthBytes) throws IOException {
+        requireLockForBatch(); // preallocation may write far ahead from here on
         if (segmentWriter.isBatchFull(lengthBytes) && !write()) {
-            return refusal(segmentWriter.shortage());
+            return toFailure(segmentWriter.shortage());
         }
-        long needed = lengthBytes + FrameEncoder.lengthOfEmpty(); // no file may end with an entry
+        long needed =
+                lengthBytes + FrameEncoder.lengthOfEmpty(); // a file must not end with an entry
         if (rollingOver
-                || noNewSegment != null
+                || rollShortage != null
                 || !segmentWriter.fits(needed)
-                || (isPartFull() && !hasRoomForPart())
+                || (isPartFull() && !canStartPart())
                 || isSpareBetter(needed)) {
-            Failure refusal = rollOver(needed);
-            if (refusal != null) {
-                return refusal;
+            Failure rejection = rollOver(needed);
+            if (rejection != null) {
+                return rejection;
             }
         } else if (isPartFull()) {
-            Failure refusal = endPart();
-            if (refusal != null) {
-                return refusal;
+            Failure rejection = endPart();
+            if (rejection != null) {
+                return rejection;
             }
         }
         if (isSpareWanted()) {
             spare.prepare(expectedLengthBytes(), segmentWriter.addedBytes());
         }
-        boolean hasRoom =
-                (spare.isReady() || segmentWriter.leavesRoomForVotes(needed))
+        boolean hasSpace =
+                (spare.isReady() || segmentWriter.leavesSpaceForVotes(needed))
                         && segmentWriter.allocate(needed);
-        return hasRoom ? null : refusal(segmentWriter.shortage());
+        return hasSpace ? null : toFailure(segmentWriter.shortage());
     }
 
     /**
-     * Does the same for a promise, or for the entry that begins a leadership. On a full disk it
-     * gets the room that appends have left in the open segment.
+     * Like {@link #ensureSpace}, for a promise or the first entry of a term. On a full disk, such a
+     * frame may use the preallocated space that appends leave unused.
      */
-    @Nullable Failure makeRoomForVote(int lengthBytes) throws IOException {
-        Failure refusal = makeRoom(lengthBytes);
+    @Nullable Failure ensureSpaceForVote(int lengthBytes) throws IOException {
+        Failure rejection = ensureSpace(lengthBytes);
         long needed = lengthBytes + FrameEncoder.lengthOfEmpty();
-        boolean isLeft =
-                refusal != null
+        boolean fitsInVoteSpace =
+                rejection != null
                         && !rollingOver
                         && !segmentWriter.isBatchFull(lengthBytes)
                         && segmentWriter.fits(needed)
                         && segmentWriter.allocateForVote(needed);
-        return isLeft ? null : refusal;
+        return fitsInVoteSpace ? null : rejection;
     }
 
-    /** Does the same as {@link #makeRoom} for an entry that may use the reserve of a full disk. */
-    @Nullable Failure makeRoomInReserve(int lengthBytes, Reserve reserve) throws IOException {
-        Failure refusal = makeRoom(lengthBytes);
-        if (!(refusal instanceof Failure.DiskFull) || segmentWriter.isBatchFull(lengthBytes)) {
-            return refusal;
+    /** Like {@link #ensureSpace}, for an entry that may use the reserve of a full disk. */
+    @Nullable Failure ensureSpaceInReserve(int lengthBytes, DiskReserve reserve)
+            throws IOException {
+        Failure rejection = ensureSpace(lengthBytes);
+        if (!(rejection instanceof Failure.DiskFull) || segmentWriter.isBatchFull(lengthBytes)) {
+            return rejection;
         }
         long needed = lengthBytes + FrameEncoder.lengthOfEmpty();
         if (rollingOver || !segmentWriter.fits(needed)) {
-            refusal = rollOver(needed, /* givesBackRoom= */ false, reserve);
-            if (refusal != null) {
-                return refusal;
+            rejection = rollOver(needed, /* releasesSpace= */ false, reserve);
+            if (rejection != null) {
+                return rejection;
             }
         }
         return segmentWriter.allocateInReserve(needed, reserve) ? null : diskFull();
@@ -265,7 +260,7 @@ final class BucketWriter implements AutoCloseable {
                 || addedEvents() > lengths.segmentEvents() / 2;
     }
 
-    /** Events of the open segment, without those in parts from before the start. */
+    /** Counts the open segment's events, except those in parts completed before startup. */
     private long addedEvents() {
         return openSegments.getLast().earlierEvents + openIndex().eventCount();
     }
@@ -274,32 +269,32 @@ final class BucketWriter implements AutoCloseable {
         return openIndex().itemCount() >= files.lengths().maxEvents();
     }
 
-    /** Whether the segment may go on. Not after damage: a start has to come across that again. */
-    private boolean hasRoomForPart() {
-        return openIndex().part().number() + 1 < files.lengths().maxParts() && isWhole();
+    /** Returns true if another index part may start. Recovery must not skip past corruption. */
+    private boolean canStartPart() {
+        return openIndex().part().number() + 1 < files.lengths().maxParts() && isHealthy();
     }
 
     private OpenIndex openIndex() {
         return openSegments.getLast().index;
     }
 
-    /** Expected length of the open segment, if further events are as long as those in it. */
+    /** Estimates the open segment's final length from its average event size so far. */
     private long expectedLengthBytes() {
         long eventBytes = segmentWriter.stagedEnd() / Math.max(1, addedEvents());
         long events = Math.min(files.lengths().segmentEvents(), Integer.MAX_VALUE);
         return Math.min(eventBytes * events, files.segmentSizeBytes());
     }
 
-    /** Whether the open segment has to grow as it is written, and the next one would not. */
+    /** Returns true if the open segment would have to grow, while a preallocated file is ready. */
     private boolean isSpareBetter(long neededBytes) {
         return spare.isReady() && !segmentWriter.isAllocated(neededBytes) && !tooManySealsPending();
     }
 
-    /** Has the index of the open segment written so far, with a bookmark for the next start. */
+    /** Ends the current index part, with a bookmark from which recovery can start. */
     private @Nullable Failure endPart() throws IOException {
-        Failure refusal = makeAllDurable();
-        if (refusal != null) {
-            return refusal;
+        Failure rejection = makeAllDurable();
+        if (rejection != null) {
+            return rejection;
         }
         sealConfirmedSegments();
         OpenSegment open = openSegments.getLast();
@@ -310,14 +305,14 @@ final class BucketWriter implements AutoCloseable {
         return null;
     }
 
-    /** Prepares the end of an index: all staged entries become durable. Null if it may end. */
+    /** Syncs all staged entries before an index is sealed. Returns null, or the failure. */
     private @Nullable Failure makeAllDurable() throws IOException {
         if (tooManySealsPending()) {
-            return whileSealsArePending();
+            return sealBacklogFailure();
         }
         indexingFailure = null;
         if (!write()) {
-            return refusal(segmentWriter.shortage());
+            return toFailure(segmentWriter.shortage());
         }
         sync();
         onDurable.run();
@@ -325,36 +320,36 @@ final class BucketWriter implements AutoCloseable {
     }
 
     /**
-     * Ends the open segment and begins the next. Staged entries become durable in the old one
-     * first: a segment that has a successor is complete. Entries that are still unconfirmed are
-     * written to the new one once more.
+     * Ends the open segment and creates the next. The old segment is synced first, because a
+     * segment with a successor must be complete. Uncommitted entries are copied to the new segment.
      *
-     * @param neededBytes room that the next one must have
+     * @param neededBytes space that the new segment must have left
      */
     private @Nullable Failure rollOver(long neededBytes) throws IOException {
-        return rollOver(neededBytes, /* givesBackRoom= */ false, /* reserve= */ null);
+        return rollOver(neededBytes, /* releasesSpace= */ false, /* reserve= */ null);
     }
 
     private @Nullable Failure rollOver(
-            long neededBytes, boolean givesBackRoom, @Nullable Reserve reserve) throws IOException {
-        Failure refusal = makeAllDurable();
-        if (refusal != null) {
-            return refusal;
+            long neededBytes, boolean releasesSpace, @Nullable DiskReserve reserve)
+            throws IOException {
+        Failure rejection = makeAllDurable();
+        if (rejection != null) {
+            return rejection;
         }
-        checkFilesInPlace(); // the next one would pass this check
+        checkFilesInPlace(); // a newly created file would always pass this check
         SegmentWriter ended = segmentWriter;
         assert ended.durableEnd() == ended.stagedEnd() : "a segment with a successor is complete";
-        CarriedEntries carried = CarriedEntries.read(files, ended.segment(), logs, erasures);
+        CarryOverFrames carried = CarryOverFrames.read(files, ended.segment(), logs, erasures);
         List<Checkpoint.Position> positions = PartitionLog.positions(logs);
         long headEnd =
                 SegmentHeader.LENGTH_BYTES + FrameEncoder.lengthOfCheckpoint(positions.size());
         if (headEnd + carried.lengthBytes() + neededBytes > files.segmentSizeBytes()) {
-            return backPressure(Cause.UNCOMMITTED); // a quorum makes room
+            return backPressure(Cause.UNCOMMITTED); // clears once entries commit
         }
         SegmentId next = ended.segment().next();
         Shortage shortage = shortageOfSegment(reserve, carried.lengthBytes());
         if (shortage != null) {
-            return noNewSegment(shortage, "not enough disk space");
+            return onRollFailed(shortage, "not enough disk space");
         }
         rollingOver = true;
         try {
@@ -369,77 +364,75 @@ final class BucketWriter implements AutoCloseable {
                             reserve);
         } catch (IOException e) {
             Shortage found = Shortage.of(e, files.device(), SegmentAllocator.STEP_BYTES);
-            return noNewSegment(found, e.toString());
+            return onRollFailed(found, e.toString());
         }
-        noteNewSegment();
+        onRollSucceeded();
         spare.retry();
-        ended.close(givesBackRoom);
-        if (givesBackRoom) {
+        ended.close(releasesSpace);
+        if (releasesSpace) {
             files.mappings().invalidate(ended.segment().dataFile());
         }
-        notedEnd = segmentWriter.writtenEnd();
+        markedDurableEnd = segmentWriter.writtenEnd();
         openSegments.getLast().dataEnd = ended.writtenEnd();
-        openSegments.getLast().unconfirmedEntries -= carried.count();
+        openSegments.getLast().uncommittedEntries -= carried.count();
         openSegments.addLast(new OpenSegment(index.beginSegment(next.segmentNumber())));
-        openSegments.getLast().unconfirmedEntries = carried.count();
+        openSegments.getLast().uncommittedEntries = carried.count();
         if (carried.lengthBytes() > 0 && !carried.writeTo(segmentWriter)) {
-            return refusal(segmentWriter.shortage());
+            return toFailure(segmentWriter.shortage());
         }
         sealConfirmedSegments();
         return null;
     }
 
-    /** Logs the reason once, not for each refused append. */
-    private Failure noNewSegment(Shortage shortage, String reason) {
-        if (!shortage.equals(noNewSegment)) {
+    /** Records why no segment can be created, logging each reason only once. */
+    private Failure onRollFailed(Shortage shortage, String reason) {
+        if (!shortage.equals(rollShortage)) {
             LOG.warn(
                     "bucket {}: cannot create a new segment: {}; appends are rejected until it can"
                             + " be created",
                     bucketId,
                     reason);
-            noNewSegment = shortage;
+            rollShortage = shortage;
         }
-        return refusal(shortage);
+        return toFailure(shortage);
     }
 
-    private void noteNewSegment() {
+    private void onRollSucceeded() {
         rollingOver = false;
-        if (noNewSegment != null) {
+        if (rollShortage != null) {
             if (segmentWriter.shortage() == null) {
                 LOG.info("bucket {}: disk space is available again; accepting appends", bucketId);
             }
-            noNewSegment = null;
+            rollShortage = null;
         }
     }
 
     /**
-     * Ends the open segment, if there is room for the next one in the reserve at least. Without
-     * room nothing is tried: appends would be refused from then on, for which this segment may have
-     * room.
+     * Rolls the open segment if the disk or its reserve has space for the next. Otherwise nothing
+     * is attempted, because a failed roll would block appends that still fit in the open segment.
      *
-     * @return the reason why it cannot end yet; null if it has ended
+     * @return why the segment cannot be rolled yet, or null if it was rolled
      */
-    @Nullable String endOpenSegment() throws IOException {
-        Shortage shortage = shortageOfSegment(Reserve.DELETION, unconfirmedBytes);
-        Failure refusal =
+    @Nullable String rollOpenSegment() throws IOException {
+        Shortage shortage = shortageOfSegment(DiskReserve.DELETION, uncommittedBytes);
+        Failure rejection =
                 shortage == null
                         ? rollOver(
-                                /* neededBytes= */ 0, /* givesBackRoom= */ false, Reserve.DELETION)
-                        : refusal(shortage);
-        return refusal == null ? null : refusal.toString();
+                                /* neededBytes= */ 0,
+                                /* releasesSpace= */ false,
+                                DiskReserve.DELETION)
+                        : toFailure(shortage);
+        return rejection == null ? null : rejection.toString();
     }
 
-    /**
-     * Does the same for a segment that may be far from full, and gives back the room that it has
-     * not used. Returns whether it has ended.
-     */
-    boolean endQuietSegment() throws IOException {
-        if (shortageOfSegment(Reserve.DELETION, unconfirmedBytes) != null) {
+    /** Like {@link #rollOpenSegment}, but also truncates unused space. Returns true on success. */
+    boolean rollAndTruncate() throws IOException {
+        if (shortageOfSegment(DiskReserve.DELETION, uncommittedBytes) != null) {
             return false;
         }
         noteDurableEnd();
-        boolean isToCut = mayBeCut() && segmentWriter.stagedEnd() == notedEnd;
-        return rollOver(/* neededBytes= */ 0, isToCut, Reserve.DELETION) == null;
+        boolean truncate = canTruncate() && segmentWriter.stagedEnd() == markedDurableEnd;
+        return rollOver(/* neededBytes= */ 0, truncate, DiskReserve.DELETION) == null;
     }
 
     private Failure backPressure(Cause cause) {
@@ -456,8 +449,8 @@ final class BucketWriter implements AutoCloseable {
         return index.pendingSeals() >= MAX_PENDING_SEALS;
     }
 
-    /** Refusal while indexes wait: there is room soon, or when the cause of a failure is gone. */
-    private Failure whileSealsArePending() {
+    /** Returns back-pressure while indexes await writing, or the error that blocks the writing. */
+    private Failure sealBacklogFailure() {
         String failed = index.sealingError();
         if (failed == null) {
             return backPressure(Cause.INDEXING);
@@ -468,8 +461,8 @@ final class BucketWriter implements AutoCloseable {
                 : new Failure.IndexingFailed(bucketId, failed);
     }
 
-    /** Returns null if the spare file, the disk or the given reserve has room for a new segment. */
-    private @Nullable Shortage shortageOfSegment(@Nullable Reserve reserve, long carriedBytes) {
+    /** Returns null if the spare file, the disk or the reserve has space for a new segment. */
+    private @Nullable Shortage shortageOfSegment(@Nullable DiskReserve reserve, long carriedBytes) {
         Shortage shortage = spare.isReady() ? null : shortageOfSegment();
         boolean isInReserve =
                 reserve != null
@@ -482,28 +475,25 @@ final class BucketWriter implements AutoCloseable {
 
     private @Nullable Shortage shortageOfSegment() {
         try {
-            return files.hasRoomForSegment() ? null : new Shortage.DiskFull();
+            return files.hasSpaceForSegment() ? null : new Shortage.DiskFull();
         } catch (IOException e) {
             return new Shortage.Refused("cannot determine the free disk space: " + e);
         }
     }
 
-    /**
-     * The answer to an append for which there was no room. A null shortage means that there is room
-     * again: the client may try again.
-     */
-    private Failure refusal(@Nullable Shortage shortage) {
+    /** Converts a shortage to a failure. Null means that a full disk has just been freed. */
+    private Failure toFailure(@Nullable Shortage shortage) {
         return shortage instanceof Shortage.Refused(String reason)
                 ? new Failure.AllocationFailed(bucketId, reason)
                 : diskFull();
     }
 
-    /** A buffer with room for so many bytes, whose place is that of {@link #stamp}. */
+    /** Returns a buffer with space for a frame, positioned at the offset in {@link #stamp}. */
     ByteBuffer reserve(int lengthBytes) {
         return segmentWriter.reserve(lengthBytes);
     }
 
-    /** Stamp of the next frame, with its place and its partition's watermark. */
+    /** Returns the stamp for the next frame: its location and its partition's watermark. */
     FrameStamp stamp(long watermark) {
         return new FrameStamp(
                 segmentWriter.segment(),
@@ -512,35 +502,35 @@ final class BucketWriter implements AutoCloseable {
                 watermark);
     }
 
-    /** Notes that the frame just put into the buffer has an entry to be confirmed. */
-    void noteUnconfirmed(int lengthBytes) {
-        openSegments.getLast().unconfirmedEntries++;
-        unconfirmedBytes += lengthBytes;
+    /** Accounts for an uncommitted entry that was just added to the buffer. */
+    void addUncommitted(int lengthBytes) {
+        openSegments.getLast().uncommittedEntries++;
+        uncommittedBytes += lengthBytes;
     }
 
-    /** Drops an entry that is no longer part of its log: no index will ever know it. */
+    /** Accounts for an uncommitted entry that was replaced, and so will never be indexed. */
     void drop(UnconfirmedEntry entry) {
-        openSegmentOf(entry.segmentNumber()).unconfirmedEntries--;
-        unconfirmedBytes -= entry.lengthBytes();
-        assert unconfirmedBytes >= 0 : "dropped twice";
+        openSegmentOf(entry.segmentNumber()).uncommittedEntries--;
+        uncommittedBytes -= entry.lengthBytes();
+        assert uncommittedBytes >= 0 : "dropped twice";
     }
 
-    /** Confirms an entry: the indexes know it from now on. */
+    /** Adds a newly committed entry to its segment's index. */
     void confirm(UnconfirmedEntry entry, int partitionId) {
         OpenSegment holder = openSegmentOf(entry.segmentNumber());
         entry.addTo(holder.index, partitionId);
-        holder.unconfirmedEntries--;
-        unconfirmedBytes -= entry.lengthBytes();
-        assert holder.unconfirmedEntries >= 0 && unconfirmedBytes >= 0 : "confirmed twice";
+        holder.uncommittedEntries--;
+        uncommittedBytes -= entry.lengthBytes();
+        assert holder.uncommittedEntries >= 0 && uncommittedBytes >= 0 : "confirmed twice";
     }
 
     /**
-     * Writes the staged entries. After an error the bucket takes no more writes.
+     * Writes the staged entries. After an error, the bucket accepts no more writes.
      *
-     * @return false if there is no room for them: they stay staged, see {@link SegmentWriter#write}
+     * @return false if the disk is full; the entries stay staged, see {@link SegmentWriter#write}
      */
     boolean write() throws IOException {
-        requireWorking();
+        requireNotFailed();
         requireLockForBatch();
         long before = segmentWriter.writtenEnd();
         boolean hasWaited = waitsForRoom();
@@ -553,19 +543,19 @@ final class BucketWriter implements AutoCloseable {
         }
         writtenBytes.add(segmentWriter.writtenEnd() - before);
         if (hasWaited && isWritten) {
-            sync(); // a segment may begin with it, see sealConfirmedSegments
+            sync(); // may be a segment's first frames; see sealConfirmedSegments
         }
         return isWritten;
     }
 
-    /** Whether staged entries wait for room on the disk. Any thread. */
+    /** Returns true if staged entries are waiting for disk space. Any thread. */
     boolean waitsForRoom() {
         return segmentWriter.waitsForRoom();
     }
 
-    /** Makes the written entries durable. After an error the bucket takes no more writes. */
+    /** Makes the written entries durable. After an error, the bucket accepts no more writes. */
     void sync() throws IOException {
-        requireWorking();
+        requireNotFailed();
         if (segmentWriter.durableEnd() == segmentWriter.writtenEnd()) {
             return;
         }
@@ -578,10 +568,10 @@ final class BucketWriter implements AutoCloseable {
             fail(e);
             throw e;
         }
-        requireLock(); // before anybody hears that this is stored
+        requireLock(); // before the write is acknowledged
     }
 
-    /** Does the same as {@link #requireLock} once for a batch, unless that has to wait. */
+    /** Calls {@link #requireLock} at the start of a batch, and while a batch awaits disk space. */
     private void requireLockForBatch() throws IOException {
         boolean isBatchBegun = segmentWriter.stagedEnd() > segmentWriter.writtenEnd();
         if (!isBatchBegun || waitsForRoom()) {
@@ -589,7 +579,7 @@ final class BucketWriter implements AutoCloseable {
         }
     }
 
-    /** Checks that no other process has the store. If one has, the bucket takes no more writes. */
+    /** Fails the bucket if another process has taken the store's lock. */
     private void requireLock() throws IOException {
         try {
             files.device().requireLock();
@@ -599,12 +589,9 @@ final class BucketWriter implements AutoCloseable {
         }
     }
 
-    /**
-     * Checks that the segment is still where it was opened, and nobody else's. After an error the
-     * bucket takes no more writes.
-     */
+    /** Fails the bucket if the lock was lost, or the open segment was deleted or unmounted. */
     void checkFilesInPlace() throws IOException {
-        requireWorking();
+        requireNotFailed();
         requireLock();
         try {
             segmentWriter.checkFilesInPlace();
@@ -623,12 +610,12 @@ final class BucketWriter implements AutoCloseable {
         throw new IllegalStateException("segment " + segmentNumber + " is sealed already");
     }
 
-    /** Has indexes written for ended segments whose entries are all confirmed. */
+    /** Schedules the index writes for rolled segments whose entries are all committed. */
     void sealConfirmedSegments() {
         if (waitsForRoom()) {
-            return; // an index says that the next segment has begun, with all that it begins with
+            return; // an index file implies that the next segment's first frames are durable
         }
-        while (openSegments.size() > 1 && openSegments.getFirst().unconfirmedEntries == 0) {
+        while (openSegments.size() > 1 && openSegments.getFirst().uncommittedEntries == 0) {
             OpenSegment sealed = openSegments.removeFirst();
             assert sealed.dataEnd > 0 : "a segment is sealed after its end";
             index.seal(sealed.index, sealed.dataEnd);
@@ -641,8 +628,11 @@ final class BucketWriter implements AutoCloseable {
             return;
         }
         List<ReplicaState> states =
-                logs.stream().map(PartitionLog::unnotedWatermark).filter(Objects::nonNull).toList();
-        if (segmentWriter.writtenEnd() == notedEnd && states.isEmpty()) {
+                logs.stream()
+                        .map(PartitionLog::unpersistedWatermark)
+                        .filter(Objects::nonNull)
+                        .toList();
+        if (segmentWriter.writtenEnd() == markedDurableEnd && states.isEmpty()) {
             return;
         }
         boolean isWritten = write();
@@ -663,22 +653,22 @@ final class BucketWriter implements AutoCloseable {
         }
         if (write()) {
             sync();
-            logs.forEach(PartitionLog::onWatermarkNoted);
-            notedEnd = segmentWriter.writtenEnd();
+            logs.forEach(PartitionLog::onWatermarkPersisted);
+            markedDurableEnd = segmentWriter.writtenEnd();
         }
     }
 
-    /** Fails after an error: a later sync would not write the pages that a failed one left. */
-    private void requireWorking() throws IOException {
+    /** Throws after any earlier error, because a retried sync would skip the failed pages. */
+    private void requireNotFailed() throws IOException {
         if (failure != null) {
             throw new IOException("bucket %d has failed: %s".formatted(bucketId, failure));
         }
     }
 
-    /** Ends all writing: nobody knows what the disk has, or what is half-way there. */
+    /** Stops all writes, because the state of the disk is unknown after an error. */
     void fail(Throwable e) {
         if (failure == null) {
-            failure = SOME_ERROR; // first of all: there may be no memory for more
+            failure = INTERNAL_ERROR; // first, as the next line may run out of memory
             failure = e.toString();
             LOG.error("bucket {} rejects writes until the server is restarted", bucketId, e);
         }
@@ -692,7 +682,7 @@ final class BucketWriter implements AutoCloseable {
         }
     }
 
-    /** Reason why nothing more is written until the bucket is opened again, or null. Any thread. */
+    /** Returns why nothing more is written until the bucket is reopened, or null. Any thread. */
     @Nullable String failure() {
         return failure;
     }
@@ -712,7 +702,7 @@ final class BucketWriter implements AutoCloseable {
         return syncs.get();
     }
 
-    /** Durations of these syncs. Any thread. */
+    /** Histogram of the log sync durations. Any thread. */
     DurationCounts syncTimes() {
         return syncTimes;
     }
@@ -722,9 +712,9 @@ final class BucketWriter implements AutoCloseable {
         return writtenBytes.get();
     }
 
-    /** Reason why appends are refused for now, or null. Any thread. */
+    /** Returns why appends are rejected temporarily, or null. Any thread. */
     @Nullable String readOnlyReason() {
-        Shortage shortage = noNewSegment != null ? noNewSegment : segmentWriter.shortage();
+        Shortage shortage = rollShortage != null ? rollShortage : segmentWriter.shortage();
         if (shortage != null) {
             return shortage instanceof Shortage.Refused(String reason) ? reason : "disk full";
         }
@@ -733,9 +723,8 @@ final class BucketWriter implements AutoCloseable {
     }
 
     /**
-     * Makes everything durable, notes that in the log and closes the files. The next start reads
-     * the last part of the open segment, so one longer than {@link SegmentLengths#sealAtCloseBytes}
-     * is sealed. Allocated and unused room is given back.
+     * Syncs the log, records its durable end, releases unused space and closes the files. A segment
+     * longer than {@link SegmentLengths#sealAtCloseBytes} is sealed, to shorten the next recovery.
      */
     @Override
     public void close() throws IOException {
@@ -748,40 +737,40 @@ final class BucketWriter implements AutoCloseable {
             }
         } finally {
             spare.close();
-            segmentWriter.close(/* givesBackRoom= */ mayBeCut());
+            segmentWriter.close(/* releasesSpace= */ canTruncate());
         }
     }
 
-    /** Whether nothing is damaged. Damage stays as it is, for repair and for each start to find. */
-    private boolean isWhole() {
+    /** Returns true if there is no failure or corruption, which must be preserved for repair. */
+    private boolean isHealthy() {
         return failure == null
                 && !rollingOver
                 && logs.stream().allMatch(log -> log.damage() == null);
     }
 
     /**
-     * Whether the open segment's file may be cut after its last frame. That must be a durable end,
-     * not an entry, and a full disk may lack room for one.
+     * Returns true if the open segment may be truncated after its last frame. That frame must be a
+     * durable-end marker, for which a full disk may have had no space.
      */
-    private boolean mayBeCut() {
-        return isWhole() && segmentWriter.writtenEnd() == notedEnd;
+    private boolean canTruncate() {
+        return isHealthy() && segmentWriter.writtenEnd() == markedDurableEnd;
     }
 
     private void sealForNextStart() throws IOException {
         SegmentId ended = segmentWriter.segment();
         long end = segmentWriter.writtenEnd();
-        if (!mayBeCut() || end <= files.lengths().sealAtCloseBytes()) {
+        if (!canTruncate() || end <= files.lengths().sealAtCloseBytes()) {
             return;
         }
-        Failure refusal = rollOver(/* neededBytes= */ 0);
-        if (refusal == null) {
-            files.giveBackRoom(ended, end);
+        Failure rejection = rollOver(/* neededBytes= */ 0);
+        if (rejection == null) {
+            files.releaseUnusedSpace(ended, end);
         } else {
             LOG.info(
                     "bucket {}: cannot seal the open segment, so the next startup will take longer:"
                             + " {}",
                     bucketId,
-                    refusal);
+                    rejection);
         }
     }
 }

@@ -1,6 +1,6 @@
 package io.sierra.storage.bucket;
 
-/** Listener for damage that is found. All methods are cheap, and called by any thread. */
+/** Is notified of corruption. The methods are called on any thread and must return quickly. */
 public interface DamageListener {
     DamageListener NONE =
             new DamageListener() {
@@ -11,11 +11,11 @@ public interface DamageListener {
                 public void onDamagedFrame(int bucketId, long frameLocation) {}
             };
 
-    /** Takes a partition that has gone out of service for any reason, maybe more than once. */
+    /** Called, possibly more than once, when a partition goes offline for any reason. */
     void onPartitionFailed(int partitionId);
 
     /**
-     * Takes a corrupt frame of a sealed segment, at each read that meets it.
+     * Called for each read that hits a corrupt frame in a sealed segment.
      *
      * @param frameLocation a {@link io.sierra.storage.index.FrameLocation}
      */

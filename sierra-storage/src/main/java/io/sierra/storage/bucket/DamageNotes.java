@@ -23,13 +23,12 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * {@code damage.json} of a bucket: which of its partitions have lost entries in sealed segments,
- * and where; and the place in the newest one that the disk could not read. There is no such file
- * while nothing is lost.
+ * A bucket's persistent record of corruption, {@code damage.json}. The file lists the partitions
+ * that have lost entries in sealed segments, and an unreadable offset in the newest segment. The
+ * file exists only while there is corruption. Thread-safe.
  *
- * <p>Such a loss is found when the index of the segment is rebuilt. The new index is complete but
- * for the lost entries, so the next start would find nothing wrong; the loss is therefore noted
- * before the index is written. May be used from any thread.
+ * <p>A loss is found when a segment's index is rebuilt. The new index looks valid to the next
+ * startup, so the loss must be recorded before the index is written.
  */
 public final class DamageNotes {
     private static final Logger LOG = LoggerFactory.getLogger(DamageNotes.class);
@@ -42,10 +41,10 @@ public final class DamageNotes {
     private @Nullable Unread unread;
     private boolean saved = true;
 
-    /** Set by {@link #read} alone, before others know the notes. */
+    /** True if the file cannot be parsed. Set only by {@link #read}, before publication. */
     private boolean areLost;
 
-    /** Loaded only where there is damage: a start would wait for it. */
+    /** Holder that loads Jackson only if there is corruption, to keep startup fast. */
     private static final class Json {
         static final ObjectMapper MAPPER =
                 new ObjectMapper()
@@ -55,17 +54,13 @@ public final class DamageNotes {
     }
 
     /**
-     * Place in a segment that the disk could not read when the segment was the newest one, and that
-     * no later frame proves to have been durable. A copy of the disk may have zeros there, which
-     * would be the end of the log.
-     *
-     * @param fileOffset where the frame begins, or should
+     * An unreadable offset in the then newest segment, which no later frame proves to be durable. A
+     * copy of the disk may have zeros there, which recovery would mistake for the end of the log.
      */
     public record Unread(
             @JsonProperty("segment") int segmentNumber,
             @JsonProperty("file_offset") long fileOffset) {}
 
-    /** Contents of the file: the damage by partition id. */
     private record Contents(
             @JsonProperty("format_version") int formatVersion,
             @JsonProperty("partitions") @Nullable Map<Integer, String> partitions,
@@ -88,10 +83,9 @@ public final class DamageNotes {
     }
 
     /**
-     * Reads the notes of a bucket. If they cannot be parsed, each of its partitions counts as
-     * damaged, since they may have been about any; and the newest segment may have lost its end.
+     * Reads a bucket's corruption record. If the file cannot be parsed, all the given partitions
+     * are treated as corrupt, and the newest segment may have lost its end.
      *
-     * @param partitionIds of the bucket
      * @throws IOException if the device fails
      */
     public static DamageNotes read(Device device, int bucketId, Collection<Integer> partitionIds)
@@ -107,7 +101,7 @@ public final class DamageNotes {
         return notes;
     }
 
-    /** Loads the file; returns what is wrong with it, null if nothing is. */
+    /** Loads the file, and returns the parse error or null. */
     private @Nullable String load() throws IOException {
         try (DeviceFile file = device.openForReading(path)) {
             ByteBuffer bytes = ByteBuffer.allocate(Math.toIntExact(file.size()));
@@ -120,11 +114,11 @@ public final class DamageNotes {
             unread = contents.unread;
             return null;
         } catch (NoSuchFileException _) {
-            return null; // dropped meanwhile
+            return null; // deleted concurrently
         } catch (JsonProcessingException e) {
             return e.getOriginalMessage();
         } catch (IOException e) {
-            // No damage yet: the error may pass, and the contents are known nowhere else.
+            // Not treated as corruption: the error may be transient, and there is no other copy.
             throw new IOException(
                     "%s cannot be read: %s. If the error persists, replace it with an empty file; the bucket then stays offline until you run 'sierradb repair --yes'"
                             .formatted(device.describe(path), e.getMessage()),
@@ -132,14 +126,14 @@ public final class DamageNotes {
         }
     }
 
-    /** Damage by partition id. */
+    /** Returns a description of the corruption for each affected partition id. */
     public synchronized Map<Integer, String> damages() {
         return Map.copyOf(damages);
     }
 
     /**
-     * Offset at or after which the disk could not read a segment when it was the newest one; -1 if
-     * there is no such note, the largest value if nobody knows whether there was one.
+     * Returns the offset from which a segment was unreadable while it was the newest: -1 if none is
+     * recorded, or {@link Long#MAX_VALUE} if the record cannot be parsed.
      */
     public synchronized long unreadOffset(int segmentNumber) {
         if (areLost) {
@@ -149,7 +143,7 @@ public final class DamageNotes {
         return noted == null || noted.segmentNumber() != segmentNumber ? -1 : noted.fileOffset();
     }
 
-    /** Sets the note of an unread place for the next {@link #save}; null if all could be read. */
+    /** Sets the unreadable offset for the next {@link #save}; null if everything was readable. */
     synchronized void setUnread(@Nullable Unread newUnread) {
         if (!Objects.equals(unread, newUnread)) {
             unread = newUnread;
@@ -157,21 +151,21 @@ public final class DamageNotes {
         }
     }
 
-    /** Notes the damage of a partition, for the next {@link #save}; the first one stays. */
+    /** Records a partition's corruption for the next {@link #save}. The first report is kept. */
     public synchronized void add(int partitionId, String damage) {
         if (damages.putIfAbsent(partitionId, damage) == null) {
             saved = false;
         }
     }
 
-    /** Whether the file is there and cannot be parsed. */
+    /** Returns true if the file exists but cannot be parsed. */
     public boolean areLost() {
         return areLost;
     }
 
     /**
-     * Forgets the damage of all other partitions, at the next {@link #save}. Lost notes are
-     * forgotten all or not at all, since nobody knows what they said.
+     * Removes the records of all partitions except the given ones, at the next {@link #save}. An
+     * unparsable file is cleared either completely or not at all, because its contents are unknown.
      */
     public synchronized void keepOnly(Collection<Integer> partitionIds) {
         if (areLost && !partitionIds.isEmpty()) {
@@ -182,11 +176,7 @@ public final class DamageNotes {
         }
     }
 
-    /**
-     * Makes changes durable, if the disk takes them: a full one must not keep a store closed.
-     *
-     * @return whether they are durable
-     */
+    /** Like {@link #save}, but returns false on failure: a full disk must not prevent startup. */
     boolean saveIfPossible() {
         try {
             save();

@@ -17,9 +17,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * {@code erased.json} of a bucket: how far erasures are carried out. Without it all of them are
- * gone through again, which finds nothing left to erase. One task at a time changes and saves the
- * notes; any thread reads them.
+ * A bucket's compaction checkpoint, {@code erased.json}. If the file is lost, all tombstones are
+ * processed again, which is harmless. One task at a time updates the checkpoint; any thread may
+ * read it.
  */
 public final class EraseNotes {
     private static final Logger LOG = LoggerFactory.getLogger(EraseNotes.class);
@@ -29,10 +29,9 @@ public final class EraseNotes {
     private final String path;
     @Published private volatile Progress progress = new Progress(Map.of(), 0);
 
-    /** See {@link #next} and {@link #examinedSegments}. */
     private record Progress(Map<Integer, Long> carriedOut, int examinedSegments) {}
 
-    /** Loaded only where something was erased: a start would wait for it. */
+    /** Holder that loads Jackson only if something was erased, to keep startup fast. */
     private static final class Json {
         static final ObjectMapper MAPPER =
                 new ObjectMapper().enable(SerializationFeature.INDENT_OUTPUT);
@@ -52,7 +51,7 @@ public final class EraseNotes {
         return SegmentId.bucketDirectory(bucketId) + "/erased.json";
     }
 
-    /** Notes of a bucket; empty ones if they cannot be read. */
+    /** Reads a bucket's checkpoint, or returns an empty checkpoint if the file is unreadable. */
     static EraseNotes read(Device device, int bucketId) {
         EraseNotes notes = new EraseNotes(device, bucketId);
         try {
@@ -74,10 +73,7 @@ public final class EraseNotes {
         return notes;
     }
 
-    /**
-     * Forgets the notes of a bucket. To be called after files were replaced by older copies, which
-     * may bring erased events back.
-     */
+    /** Deletes the checkpoint. Call after restoring older files, which may hold erased events. */
     public static void forget(Device device, int bucketId) throws IOException {
         if (device.exists(pathIn(bucketId))) {
             device.delete(pathIn(bucketId));
@@ -90,24 +86,20 @@ public final class EraseNotes {
         return read(device, bucketId)::next;
     }
 
-    /** Number of the first order of a partition that is not carried out. */
+    /** Returns the number of the partition's first tombstone that compaction has not applied. */
     long next(int partitionId) {
         return progress.carriedOut.getOrDefault(partitionId, 0L);
     }
 
-    /**
-     * Notes orders, and all of their partitions before them, as carried out.
-     *
-     * @param numbers of the last order, by partition id
-     */
-    void onCarriedOut(Map<Integer, Long> numbers) {
+    /** Records, for each partition id, the number up to which all tombstones are applied. */
+    void onApplied(Map<Integer, Long> numbers) {
         Progress now = progress;
         Map<Integer, Long> carriedOut = new TreeMap<>(now.carriedOut);
         numbers.forEach((partitionId, last) -> carriedOut.merge(partitionId, last + 1, Math::max));
         progress = new Progress(carriedOut, now.examinedSegments);
     }
 
-    /** Exclusive end of the segments that hold no entry outside of the logs. */
+    /** Returns the number of leading segments that are known to hold no replaced entries. */
     int examinedSegments() {
         return progress.examinedSegments;
     }

@@ -3,22 +3,22 @@ package io.sierra.storage.bucket;
 import org.jspecify.annotations.Nullable;
 
 /**
- * How far the erasures of a bucket are carried out.
+ * The progress of compaction.
  *
- * @param waiting erasures whose events readers do not see, but which may still be in the files
- * @param segmentsLeft segments that are still to be written again for those under way
- * @param oldestMillis time of the oldest of the waiting ones, since the Unix epoch; 0 if none waits
- * @param problem reason why it does not go on, or null
+ * @param waiting number of tombstones whose events are hidden but may still be in the files
+ * @param segmentsLeft segments that the current batch has yet to rewrite
+ * @param oldestMillis time of the oldest pending tombstone, since the Unix epoch; 0 if none
+ * @param problem why compaction is blocked, or null
  */
 public record EraseStatus(
         int waiting, int segmentsLeft, long oldestMillis, @Nullable String problem) {
-    /** Status of a store in which nothing is to be erased. */
+    /** The status when no tombstone is pending. */
     public static final EraseStatus NOTHING = new EraseStatus(0, 0, 0, null);
 
-    /** Beginning of a problem that names an event. */
+    /** Prefix of a problem text that names a stream. */
     static final String DAMAGE = "damage keeps in the files ";
 
-    /** The same for somebody who may not know all streams. */
+    /** Returns this status without stream names, for a user who may not see all streams. */
     public EraseStatus withoutNames() {
         return problem == null || !problem.startsWith(DAMAGE)
                 ? this
@@ -29,7 +29,7 @@ public record EraseStatus(
                         DAMAGE + "an event that should be erased; see the server log for details");
     }
 
-    /** Status of two buckets together. */
+    /** Combines the statuses of two buckets. */
     public EraseStatus and(EraseStatus other) {
         return new EraseStatus(
                 waiting + other.waiting,

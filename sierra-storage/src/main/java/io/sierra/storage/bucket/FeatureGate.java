@@ -6,11 +6,11 @@ import java.io.IOException;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Permission to store what older programs cannot read. A bucket asks before it does so, so that
- * {@code meta.json} tells them first.
+ * Guards format features that older releases cannot read. A bucket enables a feature here before
+ * using it, so that {@code meta.json} makes older releases refuse the store.
  */
 public interface FeatureGate {
-    /** Gate of files that are only read, or that nobody else will open. */
+    /** Allows everything. For files that are only read, or that no other process will open. */
     FeatureGate OPEN =
             new FeatureGate() {
                 @Override
@@ -24,15 +24,15 @@ public interface FeatureGate {
                 }
             };
 
-    /** Whether the store has a feature. */
+    /** Returns true if the store has enabled the feature. */
     boolean has(String feature);
 
     /**
-     * Gives the store a feature, if it lacks it.
+     * Enables a feature, unless it is already enabled.
      *
      * @param feature one of {@link Features}
-     * @param isNew false for an entry that another replica has accepted
-     * @return why the store cannot have it now; null if it can
+     * @param isNew false for an entry that another replica has already accepted
+     * @return why the feature cannot be enabled now, or null on success
      * @throws IOException if {@code meta.json} cannot be written
      */
     @Nullable Failure allow(String feature, boolean isNew) throws IOException;

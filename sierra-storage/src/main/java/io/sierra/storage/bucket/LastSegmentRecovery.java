@@ -32,9 +32,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Reads the last segment of a bucket from its last {@link Bookmark} on, tells corruption from a
- * truncated tail, see {@link Interruption}, and makes everything that is left durable. A partition
- * with a loss or a doubt, see {@link LogWalk}, goes out of service.
+ * Replays a bucket's last segment from its last {@link Bookmark}, distinguishes corruption from a
+ * torn tail (see {@link Interruption}), and makes the surviving frames durable. A partition that
+ * has or may have lost entries (see {@link LogWalk}) goes offline.
  */
 final class LastSegmentRecovery implements LogWalk.Listener {
     private static final Logger LOG = LoggerFactory.getLogger(LastSegmentRecovery.class);
@@ -44,7 +44,6 @@ final class LastSegmentRecovery implements LogWalk.Listener {
     private final BucketFiles files;
     private final SegmentId segment;
 
-    /** Name of the segment's file, for people. */
     private final String fileName;
 
     private final Map<Integer, PartitionLog> logs;
@@ -53,7 +52,7 @@ final class LastSegmentRecovery implements LogWalk.Listener {
     private final List<String> findings;
     private final LogWalk walk = new LogWalk(List.of(), this);
 
-    /** Index of the part that is being read. */
+    /** The index of the segment part that is being read. */
     private OpenIndex index;
 
     /** Largest {@code durableEnd} in a valid frame of the last segment. */
@@ -62,25 +61,22 @@ final class LastSegmentRecovery implements LogWalk.Listener {
     /** Offset of the last loss of acknowledged data, or -1. */
     private long lastCorruption = -1;
 
-    /** Whether the bucket has replicas elsewhere, to which it may have promised something. */
+    /** True if the bucket is replicated, so that a lost frame may have held a promise. */
     private boolean isReplicated;
 
     /** Exclusive end of the last valid log entry in the last segment. */
     private long entriesEnd;
 
-    /** False after damage: a later start would pass it at the bookmark. */
+    /** False after corruption, which a new bookmark would hide from the next startup. */
     private boolean mayCutIndex = true;
 
-    /** First damage that may have been anything. */
+    /** Describes the first corrupt range whose contents are unknown. */
     private @Nullable String firstDoubt;
 
     /**
-     * Recovery of a segment.
+     * Prepares to replay a segment into the given logs and indexes.
      *
-     * @param logs of the bucket's partitions, which get its entries
-     * @param indexes of the bucket, which get its events
-     * @param notes of the bucket
-     * @param findings for what is wrong, in words for people
+     * @param findings receives a message for each problem
      */
     LastSegmentRecovery(
             BucketFiles files,
@@ -99,18 +95,18 @@ final class LastSegmentRecovery implements LogWalk.Listener {
         this.findings = findings;
     }
 
-    /** Index of the events that are in no table. */
+    /** Returns the in-memory index of the events that no index file covers. */
     OpenIndex index() {
         return index;
     }
 
-    /** Whether frames prove that every entry was durable. */
+    /** Returns true if the frames record that every entry was durable. */
     boolean isEndNoted() {
         return entriesEnd <= notedDurableEnd;
     }
 
     /** Reads the last segment and returns the offset at which its writer continues. */
-    long recover(LastSegment lastSegment) throws IOException {
+    long recover(LastSegmentFinder lastSegment) throws IOException {
         if (!lastSegment.hasHeader(segment)) {
             String loss = lastSegment.describeLoss(segment);
             onDamage(DamagedRange.atHead(segment, loss));
@@ -129,9 +125,9 @@ final class LastSegmentRecovery implements LogWalk.Listener {
             boolean readsBeforeBookmark = index.part().startOffset() < provenEnd;
             checkHead(search);
             end = readFrames(search);
-            noteUnread(search);
+            persistUnreadableOffset(search);
             if (readsBeforeBookmark) {
-                keepDamage();
+                persistDamage();
             }
             if (!isEndNoted()) {
                 long start = Math.max(notedDurableEnd, SegmentHeader.LENGTH_BYTES);
@@ -142,7 +138,7 @@ final class LastSegmentRecovery implements LogWalk.Listener {
                 file.sync();
                 end = noteDurableEnd(file, end);
             }
-            cut(file, search, end);
+            zeroTail(file, search, end);
             file.sync();
         }
         // The segment's creator may have been killed before the name was durable.
@@ -151,8 +147,8 @@ final class LastSegmentRecovery implements LogWalk.Listener {
         return end;
     }
 
-    /** Notes damage that the next start may not come across: it may go on at a later bookmark. */
-    private void keepDamage() throws IOException {
+    /** Persists corruption that the next startup could skip by starting at a later bookmark. */
+    private void persistDamage() throws IOException {
         for (PartitionLog log : logs.values()) {
             String damage = log.damage();
             if (damage != null) {
@@ -165,13 +161,13 @@ final class LastSegmentRecovery implements LogWalk.Listener {
     }
 
     /**
-     * Notes corruption that only a read error tells from a truncated tail: a start on a copy of the
-     * disk would take it for one.
+     * Persists corruption that only a read error distinguishes from a torn tail. Recovery on a copy
+     * of the disk would get no read error, and would truncate the log.
      */
-    private void noteUnread(FrameSearch search) throws IOException {
+    private void persistUnreadableOffset(FrameSearch search) throws IOException {
         boolean isUnread =
                 lastCorruption >= 0
-                        && lastCorruption >= notedDurableEnd // else a frame tells it
+                        && lastCorruption >= notedDurableEnd // else a later frame proves the loss
                         && (search.isLossKnownAt(lastCorruption)
                                 || search.window().problemIn(lastCorruption, Long.MAX_VALUE)
                                         != null);
@@ -181,10 +177,10 @@ final class LastSegmentRecovery implements LogWalk.Listener {
     }
 
     /**
-     * Makes a frame durable that notes the durable end of the log. The frames to be cut note it
-     * too, and may be all that tells corruption before them from a truncated tail.
+     * Writes and syncs a durable-end marker. The frames about to be truncated may be the only proof
+     * that earlier corruption is not a torn tail.
      *
-     * @return end of the log after that frame
+     * @return the end of the log after the marker
      */
     private long noteDurableEnd(DeviceFile file, long end) throws IOException {
         int length = (int) FrameEncoder.lengthOfEmpty();
@@ -197,9 +193,9 @@ final class LastSegmentRecovery implements LogWalk.Listener {
     }
 
     /**
-     * Writes once more, unchanged, the bytes that no frame proves to be durable. A killed process
-     * has left them in the page cache, and after a failed sync the system takes them for written:
-     * another sync alone would do nothing. Blocks that cannot be read stay as they are.
+     * Rewrites, unchanged, the bytes that no frame proves to be durable. They may exist only in the
+     * page cache, and after a failed sync the kernel treats them as clean, so that another sync
+     * alone would do nothing. Unreadable blocks are left alone.
      */
     private static void rewrite(
             DeviceFile file, FileWindow window, long start, long end, int stepBytes)
@@ -207,9 +203,9 @@ final class LastSegmentRecovery implements LogWalk.Listener {
         long next;
         for (long offset = start; offset < end; offset = next) {
             next = Math.min(end, (offset / stepBytes + 1) * stepBytes);
-            boolean isThere = window.cover(offset, next - offset);
-            if (window.problemIn(offset, next) == null) { // known once it was read
-                if (!isThere) {
+            boolean isInFile = window.cover(offset, next - offset);
+            if (window.problemIn(offset, next) == null) { // only known after cover()
+                if (!isInFile) {
                     throw new EOFException("%s ends before %d".formatted(file.name(), next));
                 }
                 long first = offset - window.start();
@@ -237,7 +233,7 @@ final class LastSegmentRecovery implements LogWalk.Listener {
 
     /** Applies all entries and returns the offset at which the log continues. */
     private long readFrames(FrameSearch search) throws IOException {
-        logs.values().forEach(log -> log.beReadBy(walk));
+        logs.values().forEach(log -> log.registerWith(walk));
         FrameWalk frames = FrameWalk.ofNewest(search);
         Bookmark from = index.part().from();
         if (from != null) {
@@ -248,11 +244,11 @@ final class LastSegmentRecovery implements LogWalk.Listener {
         walk.read(frames);
         logs.values().forEach(this::endLog);
         if (frames.hasTornTail()) {
-            noteTail(
+            reportTornTail(
                     frames.fileOffset(),
                     search.window().problemIn(frames.fileOffset(), Long.MAX_VALUE));
         }
-        // Without a known end nothing is added or cut.
+        // If the end is unknown, treat the segment as full: never append or truncate.
         return frames.hasLostItsEnd()
                 ? Math.max(files.segmentSizeBytes(), search.lengthBytes())
                 : frames.fileOffset();
@@ -289,7 +285,7 @@ final class LastSegmentRecovery implements LogWalk.Listener {
         }
     }
 
-    /** Keeps no more events in memory than a bucket that is running. */
+    /** Ends the index part when it holds more events than a running bucket keeps in memory. */
     private void cutLongIndex(long offset) {
         if (mayCutIndex
                 && index.itemCount()
@@ -329,13 +325,13 @@ final class LastSegmentRecovery implements LogWalk.Listener {
             log.fail(loss);
         }
         if (isReplicated && firstDoubt != null) {
-            log.fail(firstDoubt); // a promise may be lost, of which no later entry tells
+            log.fail(firstDoubt); // a lost promise leaves no gap in the log
         }
         walk.doubtsOf(log.partitionId()).forEach(doubt -> log.fail(doubt.problem()));
     }
 
-    /** Notes a truncated tail, which will be overwritten with zeros. */
-    private void noteTail(long offset, @Nullable String unreadable) {
+    /** Reports a torn tail, which will be overwritten with zeros. */
+    private void reportTornTail(long offset, @Nullable String unreadable) {
         String finding =
                 unreadable == null
                         ? "%s: truncated an incomplete write at offset %d that was never synced"
@@ -346,14 +342,14 @@ final class LastSegmentRecovery implements LogWalk.Listener {
     }
 
     /**
-     * Writes zeros over old bytes after the end of the log, which would come back to life after a
-     * later frame. Zeros stay as they are: they may be a hole, which a full disk cannot fill.
+     * Zeroes stale bytes after the end of the log, which could otherwise appear valid after later
+     * appends. Existing zeros are skipped: they may be a hole, which a full disk cannot fill.
      *
-     * <p>If a start fails between the zeros and their sync, the next one finds zeros in the cache
-     * that the disk may not have. That is safe since the allocator writes and syncs zeros wherever
-     * the writer goes, and old bytes beyond are a truncated tail again.
+     * <p>If startup fails before the sync, the next startup may see zeros that are only in the
+     * cache. That is safe, because the allocator syncs zeros ahead of the writer, and stale bytes
+     * beyond that are again a torn tail.
      */
-    private static void cut(DeviceFile file, FrameSearch search, long end) throws IOException {
+    private static void zeroTail(DeviceFile file, FrameSearch search, long end) throws IOException {
         ByteBuffer zeros = ByteBuffer.allocateDirect(FileWindow.BLOCK_BYTES);
         long length = file.size();
         long offset = search.skipZeros(end);

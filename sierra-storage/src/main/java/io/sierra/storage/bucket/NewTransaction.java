@@ -5,15 +5,15 @@ import io.sierra.protocol.event.StreamCheck;
 import io.sierra.protocol.id.PartitionKey;
 import java.util.List;
 
-/** Events that a client wants to append, all or none, with their conditions. */
+/** Events that a client wants to append atomically, with their preconditions. */
 public interface NewTransaction {
-    /** Key of all streams, which decides the partition. */
+    /** The partition key that all streams of the transaction share. */
     PartitionKey partitionKey();
 
     /** Events to append; at least one. */
     List<NewEvent> events();
 
-    /** Conditions on streams, in the order in which they are judged. */
+    /** Preconditions on streams, in the order in which they are checked. */
     List<StreamCheck> checks();
 
     /**

@@ -19,41 +19,37 @@ import java.util.function.IntConsumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The log of one partition of an open bucket: its end, the suffix of it that is not confirmed yet,
- * what readers may see, and whether it is in service.
+ * The in-memory state of one partition's log: its end, its uncommitted suffix, its watermark, and
+ * whether the partition is offline.
  *
- * <p>Invariant: {@code watermark <= nextSequence}, and they differ by the events in the unconfirmed
- * entries.
+ * <p>Invariant: {@code watermark <= nextSequence}. The difference is the number of events in
+ * uncommitted entries.
  */
 @OwnedBy(OwnedBy.Role.BUCKET)
 final class PartitionLog {
     private final IntConsumer onFailure;
     private final Watermark watermark = new Watermark();
     private final LogFollower<UnconfirmedEntry> entries;
-    private final Configurations configurations = new Configurations();
+    private final ConfigurationHistory configurations = new ConfigurationHistory();
 
-    /** Promised term: no leader of an earlier one is followed; 0 if nothing was promised. */
+    /** The highest promised term, or 0. Leaders of earlier terms are rejected. */
     private long promised;
 
-    /** Last watermark that a frame has noted, apart from frames of entries. */
-    private long notedWatermark;
+    /** The last watermark that was written in a frame other than a log entry. */
+    private long persistedWatermark;
 
     @Published private volatile @Nullable String damage;
 
-    /** Whether an entry with events was appended, even one that was replaced later. */
-    @Published private volatile boolean hasGotEvents;
+    /** True if an entry with events was ever appended, even if that entry was later replaced. */
+    @Published private volatile boolean hasHadEvents;
 
-    /**
-     * An empty log.
-     *
-     * @param onFailure takes the id when the partition goes out of service, maybe more than once
-     */
+    /** {@code onFailure} receives the id when the partition goes offline, maybe more than once. */
     PartitionLog(int partitionId, IntConsumer onFailure) {
         this.entries = new LogFollower<>(partitionId);
         this.onFailure = onFailure;
     }
 
-    /** Confirmed ends of the logs that have one. */
+    /** Returns the committed position of each non-empty log. */
     static List<Checkpoint.Position> positions(Collection<PartitionLog> logs) {
         return logs.stream()
                 .filter(log -> !log.isEmpty())
@@ -61,12 +57,12 @@ final class PartitionLog {
                 .toList();
     }
 
-    /** Promises and configurations of the logs that have any. */
+    /** Returns the promises and configurations of the logs that have any. */
     static List<ReplicaState> replicaStates(Collection<PartitionLog> logs) {
         return logs.stream().map(PartitionLog::replicaState).filter(Objects::nonNull).toList();
     }
 
-    /** The state of logs whose frames end at this offset. */
+    /** Captures the state of the logs at a file offset, so that recovery can start there. */
     static Bookmark bookmark(long fileOffset, Collection<PartitionLog> logs) {
         return new Bookmark(
                 fileOffset,
@@ -98,17 +94,17 @@ final class PartitionLog {
         return entries.nextSequence();
     }
 
-    /** Digest that the next entry carries as its chain. */
+    /** Returns the last entry's digest, which the next entry stores as its chain value. */
     int digest() {
         return entries.digest();
     }
 
-    /** Reason why the partition is out of service, or null. */
+    /** Returns why the partition is offline, or null. */
     @Nullable String damage() {
         return damage;
     }
 
-    /** Takes the partition out of service; the first reason stays. */
+    /** Takes the partition offline. The first reason is kept. */
     void fail(String reason) {
         if (damage == null) {
             damage = reason;
@@ -116,27 +112,27 @@ final class PartitionLog {
         }
     }
 
-    /** Whether nothing of it was ever confirmed, as far as is known. */
+    /** Returns true if the log has no committed entry and no known corruption. */
     boolean isEmpty() {
         return entries.confirmedIndex() == 0 && damage == null;
     }
 
-    /** Whether it has or had events, confirmed or not. Any thread. */
+    /** Returns true if the log has ever had events, committed or not. Any thread. */
     boolean hasEvents() {
-        return hasGotEvents || watermark.end() > 0;
+        return hasHadEvents || watermark.end() > 0;
     }
 
-    /** Confirmed end, as the checkpoint of a new segment holds it. */
+    /** Returns the committed position, for the checkpoint of a new segment. */
     Checkpoint.Position confirmedPosition() {
         return entries.confirmedPosition(damage != null);
     }
 
-    /** Reason why an entry does not belong to the log, null if it does. */
+    /** Returns why the entry does not continue this log, or null if it does. */
     @Nullable String misfitOf(FrameReader entry) {
         return entries.misfitOf(entry);
     }
 
-    /** Appends an entry that fits. */
+    /** Appends an entry for which {@link #misfitOf} returned null. */
     void append(UnconfirmedEntry entry, int entryDigest) {
         configurations.dropFrom(entry.logIndex());
         assert entry.firstSequence() >= watermark.end() : "visible events would be replaced";
@@ -145,24 +141,23 @@ final class PartitionLog {
     }
 
     private void noteEvents() {
-        if (!hasGotEvents && nextSequence() > 0) {
-            hasGotEvents = true;
+        if (!hasHadEvents && nextSequence() > 0) {
+            hasHadEvents = true;
         }
     }
 
-    /** Drops the unconfirmed entries from an index on: they are not part of the log. */
+    /** Drops the uncommitted entries at or after the index. */
     void dropFrom(long logIndex) {
         configurations.dropFrom(logIndex);
         entries.dropFrom(logIndex);
         assert nextSequence() >= watermark.end() : "visible events were dropped";
     }
 
-    /** Configurations in the log: the replicas that decide about the partition. */
-    Configurations configurations() {
+    ConfigurationHistory configurations() {
         return configurations;
     }
 
-    /** The term that was promised last; 0 if none was. */
+    /** Returns the highest promised term, or 0 if none was promised. */
     long promised() {
         return promised;
     }
@@ -172,32 +167,32 @@ final class PartitionLog {
     }
 
     /**
-     * State to be written for a replica that has got nothing new for a while: no later entry tells
-     * that its last ones are confirmed. Null if there is nothing to write.
+     * Returns the state that an idle replica writes to persist its watermark, since no later entry
+     * records that the last entries are committed. Returns null if there is nothing to write.
      */
-    @Nullable ReplicaState unnotedWatermark() {
+    @Nullable ReplicaState unpersistedWatermark() {
         long end = watermark.end();
-        return promised == 0 || end == notedWatermark
+        return promised == 0 || end == persistedWatermark
                 ? null
                 : ReplicaState.of(partitionId(), promised, end);
     }
 
-    /** Notes that a frame holds the current watermark. */
-    void onWatermarkNoted() {
-        notedWatermark = watermark.end();
+    /** Records that the current watermark has been written to disk. */
+    void onWatermarkPersisted() {
+        persistedWatermark = watermark.end();
     }
 
-    /** Restores the state that a frame holds besides the log. */
+    /** Restores the promise, watermark and configuration from a recovered frame. */
     void restore(ReplicaState state) {
         promise(state.promised());
-        notedWatermark = state.watermark();
+        persistedWatermark = state.watermark();
         if (state.configurationIndex() > configurations.lastIndex()) {
             configurations.add(state.configurationIndex(), state.configuration());
         }
     }
 
-    /** Lets the walk of a start read this log, which is empty so far. */
-    void beReadBy(LogWalk walk) {
+    /** Registers this still empty log with the walk that replays the segment at startup. */
+    void registerWith(LogWalk walk) {
         walk.followInto(entries);
         String known = damage;
         if (known != null) {
@@ -205,7 +200,7 @@ final class PartitionLog {
         }
     }
 
-    /** Takes note of an entry that the walk has added. */
+    /** Updates the configurations and the event flag for an entry that recovery has replayed. */
     void onRead(FrameReader entry) {
         configurations.dropFrom(entry.logIndex());
         if (entry.kind() == FrameKind.CONFIGURATION) {
@@ -214,12 +209,12 @@ final class PartitionLog {
         noteEvents();
     }
 
-    /** Makes the confirmed events visible. */
+    /** Advances the watermark, making the committed events visible. */
     void publish() {
         watermark.advanceTo(entries.confirmedSequence());
     }
 
-    /** State that the next segment must hold besides the confirmed log; null if there is none. */
+    /** Returns the promise and configuration to copy into a new segment, or null if none. */
     @Nullable ReplicaState replicaState() {
         long index = configurations.indexAt(confirmedLogIndex());
         return promised == 0 && index == 0
@@ -237,27 +232,26 @@ final class PartitionLog {
         return entries.lastTerm();
     }
 
-    /** Whether there are entries that are not confirmed. */
-    boolean hasUnconfirmed() {
+    boolean hasUncommitted() {
         return entries.confirmedIndex() < entries.lastLogIndex();
     }
 
-    /** Those entries, in their order. */
+    /** Returns the uncommitted entries in log order. */
     List<UnconfirmedEntry> unconfirmed() {
         return entries.unconfirmed();
     }
 
-    /** Length of their frames; adds it up each time. */
-    long unconfirmedBytes() {
+    /** Returns the total frame length of the uncommitted entries. Takes linear time. */
+    long uncommittedBytes() {
         return unconfirmed().stream().mapToLong(UnconfirmedEntry::lengthBytes).sum();
     }
 
-    /** Notes the new place of an unconfirmed entry's frame. */
+    /** Updates an uncommitted entry's location after its frame was copied to a new segment. */
     void move(UnconfirmedEntry entry, int segmentNumber, long fileOffset) {
         entries.replace(entry, entry.at(segmentNumber, fileOffset));
     }
 
-    /** Confirms the entries up to this index, inclusive, and makes their events visible. */
+    /** Commits the entries up to and including the index, and makes their events visible. */
     void confirmUpTo(long logIndex, Consumer<UnconfirmedEntry> index) {
         entries.confirmUpTo(logIndex, index);
         configurations.confirmUpTo(confirmedLogIndex());

@@ -1,14 +1,11 @@
 package io.sierra.storage.bucket;
 
-/** Rule for how far the log of a partition is confirmed. */
+/** Decides how much of a partition's locally durable log is committed. */
 @FunctionalInterface
 public interface Quorum {
-    /** Rule of a store without replicas: entries on its disk are confirmed. */
+    /** The quorum of a standalone store: every locally durable entry is committed. */
     Quorum ALONE = (_, durableIndex) -> durableIndex;
 
-    /**
-     * Index of the last entry that is confirmed, now that this store has a partition's log on disk
-     * up to {@code durableIndex}.
-     */
+    /** Returns the partition's commit index, given the last index that is durable locally. */
     long confirmedIndex(int partitionId, long durableIndex);
 }

@@ -18,8 +18,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Result of {@link BucketRecovery}: a bucket whose last segment has been read and can be continued,
- * and whose other segments may lack indexes. For one thread at a time.
+ * The result of {@link BucketRecovery}: a bucket whose last segment has been replayed, but whose
+ * sealed segments may still lack indexes. Not thread-safe.
  */
 final class RecoveredBucket implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(RecoveredBucket.class);
@@ -36,10 +36,10 @@ final class RecoveredBucket implements AutoCloseable {
     private final Set<Integer> reported = new HashSet<>();
 
     /**
-     * Opened parts of the bucket.
+     * The components that recovery has opened.
      *
-     * @param openIndex of the last segment
-     * @param notedEnd end of the log if a frame says that it is durable, else 0
+     * @param openIndex the index of the last segment
+     * @param markedDurableEnd end of the log if a frame records that it is durable, otherwise 0
      */
     record Parts(
             Map<Integer, PartitionLog> logs,
@@ -48,7 +48,7 @@ final class RecoveredBucket implements AutoCloseable {
             OpenIndex openIndex,
             SegmentWriter segmentWriter,
             SpareSegment spare,
-            long notedEnd) {}
+            long markedDurableEnd) {}
 
     RecoveredBucket(
             int bucketId,
@@ -69,19 +69,18 @@ final class RecoveredBucket implements AutoCloseable {
         this.random = random;
         this.quorum = quorum;
         this.findings = new ArrayList<>(findings);
-        reportOutOfService();
+        reportOfflinePartitions();
     }
 
     int bucketId() {
         return bucketId;
     }
 
-    /** Notes of damage in sealed segments. */
     DamageNotes notes() {
         return parts.notes();
     }
 
-    /** Known cuts and damage, in words for people; empty if everything is as it should be. */
+    /** Returns messages about the truncations and corruption found by recovery, if any. */
     List<String> findings() {
         return List.copyOf(findings);
     }
@@ -105,15 +104,14 @@ final class RecoveredBucket implements AutoCloseable {
     }
 
     /**
-     * Rebuilds missing indexes and opens the bucket. May be tried again after a failure.
+     * Rebuilds missing indexes and opens the bucket. May be retried after a failure.
      *
-     * @param readBytes takes the number of bytes read since its last call
-     * @throws IOException if a segment cannot be read or an index not be written, or after {@link
-     *     #cancel}
+     * @param readBytes progress callback; receives the bytes read since its previous call
+     * @throws IOException on an I/O error, or after {@link #cancel}
      */
     BucketStore open(LongConsumer readBytes, BackPressureCounts backPressure) throws IOException {
         BucketIndex index = parts.indexes().finish(parts.openIndex(), readBytes);
-        reportOutOfService();
+        reportOfflinePartitions();
         BucketWriter writer =
                 new BucketWriter(
                         bucketId,
@@ -123,7 +121,7 @@ final class RecoveredBucket implements AutoCloseable {
                         parts.openIndex(),
                         parts.segmentWriter(),
                         parts.spare(),
-                        parts.notedEnd());
+                        parts.markedDurableEnd());
         return new BucketStore(
                 bucketId,
                 partitioning,
@@ -143,8 +141,8 @@ final class RecoveredBucket implements AutoCloseable {
         parts.indexes().cancel();
     }
 
-    /** Reports once for each damaged partition why it is not served. */
-    private void reportOutOfService() {
+    /** Logs why partitions are offline, once per partition. */
+    private void reportOfflinePartitions() {
         Map<String, List<Integer>> failed = new TreeMap<>();
         for (PartitionLog log : parts.logs().values()) {
             String damage = log.damage();

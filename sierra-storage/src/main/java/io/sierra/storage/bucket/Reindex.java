@@ -17,11 +17,11 @@ import java.util.UUID;
 import java.util.function.Predicate;
 
 /**
- * Rebuilds the indexes of a bucket's sealed segments from their frames. The store must not be open.
+ * Rebuilds the indexes of a bucket's sealed segments from their frames. The store must be closed.
  *
- * <p>It may be interrupted at any time: each file of an index is replaced as a whole, and lost
- * entries that an index leaves out are noted in {@code damage.json} first. Notes of damage that is
- * gone are dropped when all segments have been read.
+ * <p>The rebuild may be interrupted at any time: each index file is replaced atomically, and lost
+ * entries are recorded in {@code damage.json} first. Records of corruption that no longer exists
+ * are dropped once all segments have been read.
  */
 public final class Reindex implements AutoCloseable {
     private final Map<Integer, PartitionLog> logs = new HashMap<>();
@@ -31,11 +31,7 @@ public final class Reindex implements AutoCloseable {
     private final DamageNotes notes;
     private final IndexFiles indexes;
 
-    /**
-     * Begins with a bucket: deletes its catalogue.
-     *
-     * @param partitionIds of the bucket
-     */
+    /** Starts to reindex a bucket with the given partitions, and deletes its catalogue. */
     public Reindex(Device device, UUID storeId, int bucketId, Collection<Integer> partitionIds)
             throws IOException {
         partitionIds.forEach(id -> logs.put(id, new PartitionLog(id, _ -> {})));
@@ -51,14 +47,14 @@ public final class Reindex implements AutoCloseable {
                         Runnable::run,
                         InstantSource.system(),
                         FeatureGate.OPEN,
-                        new SplittableRandom(), // writes no frames
+                        new SplittableRandom(), // unused, as no frames are written
                         /* eraseDelayMillis= */ 0);
         indexes =
                 new IndexFiles(
                         device,
                         mappings,
                         SegmentId.bucketDirectory(bucketId),
-                        new SealedSegments(files, bucketId, logs, notes));
+                        new SealedSegmentReplayer(files, bucketId, logs, notes));
 
         Catalogue.delete(device, bucketId);
         this.device = device;
@@ -70,23 +66,23 @@ public final class Reindex implements AutoCloseable {
         indexes.rebuild(segmentNumber);
     }
 
-    /** Deletes some runs; their segments need indexes of their own then. */
+    /** Deletes the matching index runs. Their segments then need indexes of their own. */
     public void deleteRuns(Predicate<SegmentRange> isWanted) throws IOException {
         indexes.deleteRuns(isWanted);
     }
 
-    /** Deletes the runs and drops notes of damage that is gone, when all segments are rebuilt. */
+    /** Deletes all runs and outdated corruption records. Call after rebuilding every segment. */
     public void finish() throws IOException {
         indexes.deleteRuns();
-        // Of the open segment: the next start reads all of it, and finds any damage there.
+        // Makes the next startup scan the whole open segment, and find any corruption there.
         IndexFiles.deleteParts(device, SegmentId.bucketDirectory(bucketId));
-        if (!notes.areLost()) { // lost ones may have been about the newest segment, too
+        if (!notes.areLost()) { // an unparsable record may also concern the newest segment
             notes.keepOnly(damages().keySet());
             notes.save();
         }
     }
 
-    /** Partitions of which something is lost in the segments that were read, and why. */
+    /** Returns the partitions that have lost entries in the rebuilt segments, with the reasons. */
     public Map<Integer, String> damages() {
         Map<Integer, String> damages = new TreeMap<>();
         logs.forEach((id, log) -> {

@@ -28,11 +28,11 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Logs of a bucket's partitions as replicas of others: they take entries that another node has
- * made, keep promises, and give entries to replicas that lack them.
+ * The replication interface of a bucket's partition logs: appends entries from leaders, persists
+ * promises, and reads entries for replicas that lag.
  *
- * <p>An entry that is added here is staged like an append, and durable after the same {@link
- * BucketStore#write} and {@link BucketStore#sync}. It is not added if there is no room, or after a
+ * <p>An entry that is added here is staged like an append, and becomes durable with the same {@link
+ * BucketStore#write} and {@link BucketStore#sync}. Nothing is added if the disk is full, or after a
  * {@link BucketStore#failure}.
  */
 @OwnedBy(OwnedBy.Role.BUCKET)
@@ -44,7 +44,7 @@ public final class ReplicatedLogs implements AutoCloseable {
     private final IntFunction<PartitionLog> logs;
     private final BucketWriter writer;
     private final Collection<PartitionLog> staged;
-    private final StoredEntries stored;
+    private final LogEntryReader stored;
     private final FeatureGate features;
     private final Erasures hidden;
     private final Erasures confirmed;
@@ -60,12 +60,12 @@ public final class ReplicatedLogs implements AutoCloseable {
             Collection<PartitionLog> staged,
             Erasures hidden,
             Erasures confirmed,
-            ArchiveReads archive) {
+            ArchiveFrameFetcher archive) {
         this.bucketId = bucketId;
         this.logs = logs;
         this.writer = writer;
         this.staged = staged;
-        this.stored = new StoredEntries(bucketId, files, archive);
+        this.stored = new LogEntryReader(bucketId, files, archive);
         this.features = files.features();
         this.hidden = hidden;
         this.confirmed = confirmed;
@@ -73,7 +73,7 @@ public final class ReplicatedLogs implements AutoCloseable {
                 new FrameReader(files.segment(bucketId, 0), "a new frame", MemorySegment.NULL);
     }
 
-    /** Refusal of an entry that belongs to another log. */
+    /** Thrown if a replicated entry does not continue the local log. */
     public static final class MisfitException extends IllegalStateException {
         private static final long serialVersionUID = 1;
 
@@ -82,7 +82,7 @@ public final class ReplicatedLogs implements AutoCloseable {
         }
     }
 
-    /** Term of the last confirmed entry of a partition's log; 0 if there is none. */
+    /** Returns the term of a partition's last committed entry, or 0 if there is none. */
     public long confirmedTerm(int partitionId) {
         return log(partitionId).confirmedPosition().lastTerm();
     }
@@ -92,27 +92,27 @@ public final class ReplicatedLogs implements AutoCloseable {
         return log(partitionId).lastTerm();
     }
 
-    /** The term that was promised last; 0 if none was. */
+    /** Returns the highest term that this replica has promised, or 0 if none. */
     public long promised(int partitionId) {
         return log(partitionId).promised();
     }
 
-    /** The last configuration in the log, confirmed or not; empty if there is none. */
+    /** The last configuration in the log, committed or not; empty if there is none. */
     public byte[] configuration(int partitionId) {
         return log(partitionId).configurations().last();
     }
 
-    /** Log index of that configuration; 0 if there is none. */
+    /** Returns the log index of the last configuration, or 0 if there is none. */
     public long configurationIndex(int partitionId) {
         return log(partitionId).configurations().lastIndex();
     }
 
-    /** Stages a promise; false if there is no room for it. */
+    /** Stages a promise to reject leaders of earlier terms. Returns false if there is no space. */
     public boolean promise(int partitionId, long term) {
         long watermark = log(partitionId).watermark().end();
         List<ReplicaState> states = List.of(ReplicaState.of(partitionId, term, watermark));
         int length = (int) FrameEncoder.lengthOfReplicas(states);
-        if (!hasRoom(length, /* isVote= */ true)) {
+        if (!hasSpace(length, /* isVote= */ true)) {
             return false;
         }
         encoder.encodeReplicas(writer.reserve(length), writer.stamp(/* watermark= */ 0), states);
@@ -120,27 +120,26 @@ public final class ReplicatedLogs implements AutoCloseable {
         return true;
     }
 
-    /** Whether {@link #add} would find room for the entry that begins a leadership. */
+    /** Returns true if there is space to {@link #add} the first entry of a term. */
     public boolean hasRoomToLead() {
-        return hasRoom((int) FrameEncoder.lengthOfEntry(0), /* isVote= */ true);
+        return hasSpace((int) FrameEncoder.lengthOfEntry(0), /* isVote= */ true);
     }
 
-    /** Whether events would find room; there may be no appends that would find out. */
+    /** Returns true if there is space for events. Lets an idle bucket notice freed disk space. */
     public boolean hasRoomForEvents() {
-        return hasRoom((int) FrameEncoder.lengthOfEntry(0), /* isVote= */ false);
+        return hasSpace((int) FrameEncoder.lengthOfEntry(0), /* isVote= */ false);
     }
 
     /**
      * Adds an entry without events.
      *
      * @param kind {@link FrameKind#TERM_START} or {@link FrameKind#CONFIGURATION}
-     * @param body contents of the entry
-     * @return the entry; null if there is no room for it
+     * @return the entry, or null if there is no space for it
      */
     public @Nullable EncodedEntry add(int partitionId, FrameKind kind, long term, byte[] body) {
         PartitionLog log = log(partitionId);
         int length = (int) FrameEncoder.lengthOfEntry(body.length);
-        if (!hasRoom(length, kind == FrameKind.TERM_START)) {
+        if (!hasSpace(length, kind == FrameKind.TERM_START)) {
             return null;
         }
         LogEntry entry =
@@ -166,28 +165,28 @@ public final class ReplicatedLogs implements AutoCloseable {
     }
 
     /**
-     * Appends an entry that a leader has made. It replaces the entry at its index and all after
-     * that.
+     * Appends an entry from a leader, replacing all entries at or after its index.
      *
-     * @return false if there is no room for it, or {@link FeatureGate} cannot allow it now
-     * @throws MisfitException if the two logs differ before it; nothing has changed then
+     * @return false if there is no space, or the {@link FeatureGate} cannot allow the entry yet
+     * @throws MisfitException if the logs differ before the entry; nothing is changed then
      */
     public boolean append(EncodedEntry sent) {
         return append(sent, /* isMajorityFull= */ false);
     }
 
     /**
-     * The same.
+     * Like {@link #append(EncodedEntry)}, optionally using the disk reserve.
      *
-     * @param isMajorityFull whether the leader accepts no new events, so that any entry may use the
+     * @param isMajorityFull true if the leader accepts no new events, so that any entry may use the
      *     reserve
      */
     public boolean append(EncodedEntry sent, boolean isMajorityFull) {
         PartitionLog log = log(sent.partitionId());
         EncodedEntry entry = sent.isCut() ? chained(sent, log) : sent;
-        if (!writer.mayWait(log, entry.lengthBytes(), replacedBytes(log, entry.logIndex()))
-                || !(hasRoom(entry.lengthBytes(), entry.kind() == FrameKind.TERM_START)
-                        || hasRoomInReserve(entry, isMajorityFull))) {
+        if (!writer.fitsUncommittedLimit(
+                        log, entry.lengthBytes(), replacedBytes(log, entry.logIndex()))
+                || !(hasSpace(entry.lengthBytes(), entry.kind() == FrameKind.TERM_START)
+                        || hasSpaceInReserve(entry, isMajorityFull))) {
             return false;
         }
         FrameStamp stamp = writer.stamp(log.watermark().end());
@@ -202,9 +201,9 @@ public final class ReplicatedLogs implements AutoCloseable {
             throw new MisfitException(misfit);
         }
         UnconfirmedEntry added = UnconfirmedEntry.of(reader);
-        String ofOrders = featureOfOrders(added.erasure());
-        if ((reader.hasLongStreamId() && !mayHave(Features.LONG_IDS))
-                || (ofOrders != null && !mayHave(ofOrders))) {
+        String neededFeature = deletionFeature(added.erasure());
+        if ((reader.hasLongStreamId() && !tryEnable(Features.LONG_IDS))
+                || (neededFeature != null && !tryEnable(neededFeature))) {
             buffer.position(start);
             return false;
         }
@@ -212,14 +211,14 @@ public final class ReplicatedLogs implements AutoCloseable {
         return true;
     }
 
-    /** X5: gives the rest of a run the sequence and the chain that this log has at its index. */
+    /** Links the remainder of an expired run to this log's sequence and digest (rule X5). */
     private static EncodedEntry chained(EncodedEntry cut, PartitionLog log) {
         long sequence = log.nextSequence();
         int chain = log.digest();
-        for (UnconfirmedEntry held : log.unconfirmed()) {
-            if (held.logIndex() == cut.logIndex()) {
-                sequence = held.firstSequence();
-                chain = held.chain();
+        for (UnconfirmedEntry entryInLog : log.unconfirmed()) {
+            if (entryInLog.logIndex() == cut.logIndex()) {
+                sequence = entryInLog.firstSequence();
+                chain = entryInLog.chain();
             }
         }
         LostEntries run = cut.run();
@@ -236,10 +235,10 @@ public final class ReplicatedLogs implements AutoCloseable {
         return EncodedEntry.ofGone(run.from(run.logIndex(), sequence, chain));
     }
 
-    /** Feature that the entry at the reader needs, as an order or as the result of one; or null. */
-    private @Nullable String featureOfOrders(@Nullable Erasure order) {
-        if (order != null) {
-            return order.expiry() == null ? Features.ERASURES : Features.EXPIRED;
+    /** Returns the feature that the current tombstone or compacted entry needs, or null. */
+    private @Nullable String deletionFeature(@Nullable Erasure tombstone) {
+        if (tombstone != null) {
+            return tombstone.expiry() == null ? Features.ERASURES : Features.EXPIRED;
         }
         if (reader.kind() != FrameKind.ERASED) {
             return reader.kind() == FrameKind.GONE ? Features.EXPIRED : null;
@@ -252,7 +251,7 @@ public final class ReplicatedLogs implements AutoCloseable {
         return hasExpired ? Features.EXPIRED : Features.ERASURES;
     }
 
-    private boolean mayHave(String feature) {
+    private boolean tryEnable(String feature) {
         try {
             return features.allow(feature, /* isNew= */ false) == null;
         } catch (IOException e) {
@@ -261,38 +260,38 @@ public final class ReplicatedLogs implements AutoCloseable {
         }
     }
 
-    /** Length of the entries that one at this index replaces. */
+    /** Returns the total length of the entries that a new entry at this index replaces. */
     private static long replacedBytes(PartitionLog log, long logIndex) {
         return logIndex > log.lastLogIndex()
                 ? 0
                 : log.unconfirmed().stream()
-                        .filter(held -> held.logIndex() >= logIndex)
+                        .filter(entryInLog -> entryInLog.logIndex() >= logIndex)
                         .mapToLong(UnconfirmedEntry::lengthBytes)
                         .sum();
     }
 
-    /** Moves the reader to the frame in a buffer, from this index to the buffer's position. */
+    /** Positions the reader on the frame between {@code start} and the buffer's position. */
     private void readAt(FrameStamp stamp, ByteBuffer buffer, int start) {
         MemorySegment frame =
                 MemorySegment.ofBuffer(buffer.slice(start, buffer.position() - start));
         reader.standAt(stamp.segment(), frame, stamp.fileOffset());
     }
 
-    /** Takes the entry at the reader. */
+    /** Adds the reader's current entry to the log, dropping any entries that it replaces. */
     private void take(PartitionLog log, EncodedEntry entry, UnconfirmedEntry added, int digest) {
         if (entry.logIndex() <= log.lastLogIndex()) {
             log.unconfirmed().stream()
-                    .filter(held -> held.logIndex() >= entry.logIndex())
+                    .filter(entryInLog -> entryInLog.logIndex() >= entry.logIndex())
                     .forEach(this::drop);
             long end = log.nextSequence();
             log.dropFrom(entry.logIndex());
-            tellOfReplaced(log, end);
+            logReplacedEvents(log, end);
         }
         log.append(added, digest);
         if (entry.kind() == FrameKind.CONFIGURATION) {
             log.configurations().add(entry.logIndex(), reader.body());
         }
-        writer.noteUnconfirmed(entry.lengthBytes());
+        writer.addUncommitted(entry.lengthBytes());
         staged.add(log);
     }
 
@@ -300,15 +299,15 @@ public final class ReplicatedLogs implements AutoCloseable {
         writer.drop(entry);
         Erasure erasure = entry.erasure();
         if (erasure != null) {
-            hidden.remove(erasure); // a start may have followed it
+            hidden.remove(erasure); // startup may have hidden its events already
         }
     }
 
     /**
-     * Logs replaced events. Most were never acknowledged; the message is for those that were,
-     * shortly before the copy of a disk that is now put back.
+     * Logs replaced events. They were usually never acknowledged, unless a disk was restored from a
+     * copy that was made just after the acknowledgement.
      */
-    private void tellOfReplaced(PartitionLog log, long end) {
+    private void logReplacedEvents(PartitionLog log, long end) {
         if (log.nextSequence() < end) {
             LOG.info(
                     "partition {}: events {} to {} were not known to be committed and are replaced"
@@ -322,12 +321,12 @@ public final class ReplicatedLogs implements AutoCloseable {
     }
 
     /**
-     * Entries of a partition's log that are on disk, from this index on. May pass over a whole
-     * segment, unless the first one {@link #isAtHand}.
+     * Reads a partition's entries from disk, starting at an index. May scan a whole segment unless
+     * {@link #isAtHand} is true for that index.
      *
-     * @param maxBytes of all but the first
-     * @return in their order, the first one a run that may begin earlier; empty if they cannot be
-     *     read
+     * @param maxBytes size limit, which the first entry may exceed
+     * @return the entries in log order, of which the first may be a run that starts earlier; empty
+     *     if they cannot be read
      */
     public List<EncodedEntry> read(int partitionId, long logIndex, int maxBytes)
             throws IOException {
@@ -335,39 +334,39 @@ public final class ReplicatedLogs implements AutoCloseable {
                 partitionId, logIndex, maxBytes, writer.segments() - 1, writer.writtenEnd());
     }
 
-    /** Whether an entry is {@link #read} without a long search; if not, a search is under way. */
+    /** Returns true if {@link #read} needs no long scan. Otherwise starts an incremental scan. */
     public boolean isAtHand(int partitionId, long logIndex) {
         return stored.isAtHand(partitionId, logIndex, writer.segments() - 1, writer.writtenEnd());
     }
 
-    /** Whether {@link #search} has work. Afterwards more entries may be at hand. */
+    /** Returns true if an incremental scan is in progress, which {@link #search} must advance. */
     public boolean isSearching() {
         return stored.isSearching();
     }
 
-    /** Goes on with the search for entries, by a few megabytes. */
+    /** Advances the incremental scan for entries by a few megabytes. */
     public void search() {
         stored.search(writer.segments() - 1, writer.writtenEnd());
     }
 
-    /** Entries of a partition's log that are not confirmed, in their order. */
+    /** Returns a partition's uncommitted entries in log order. */
     public List<UnconfirmedEntry> unconfirmed(int partitionId) {
         return List.copyOf(log(partitionId).unconfirmed());
     }
 
-    /** Whether there are events that are to be erased. */
+    /** Returns true if committed tombstones hide events that may still be in the files. */
     public boolean hasErasures() {
         return !confirmed.isEmpty();
     }
 
-    /** Number that grows with each confirmed order to erase events. */
+    /** Returns a counter that increases with each committed tombstone. */
     public int erasuresAdded() {
         return confirmed.added();
     }
 
     /**
-     * An entry as others may get it: without events that are to be erased. Only confirmed orders
-     * count: what another node gets without contents never comes back (X2).
+     * Strips erased and expired events from an entry before it is sent to another node. Only
+     * committed tombstones apply, because stripped contents cannot be restored (rule X2).
      */
     public EncodedEntry withoutErased(EncodedEntry entry) {
         if (!entry.kind().hasEvents()) {
@@ -388,35 +387,37 @@ public final class ReplicatedLogs implements AutoCloseable {
         return EncodedEntry.copyOf(bytes, 0);
     }
 
-    /** Closes files of which a new version may be there. */
+    /** Closes the cached segment files, because they may have been replaced. */
     void forgetFiles() throws IOException {
         stored.close();
     }
 
-    private boolean hasRoom(int lengthBytes, boolean isVote) {
+    private boolean hasSpace(int lengthBytes, boolean isVote) {
         if (writer.failure() != null) {
             return false;
         }
         try {
-            Failure refusal =
-                    isVote ? writer.makeRoomForVote(lengthBytes) : writer.makeRoom(lengthBytes);
-            return refusal == null;
+            Failure rejection =
+                    isVote
+                            ? writer.ensureSpaceForVote(lengthBytes)
+                            : writer.ensureSpace(lengthBytes);
+            return rejection == null;
         } catch (IOException e) {
             writer.fail(e);
             return false;
         }
     }
 
-    private boolean hasRoomInReserve(EncodedEntry entry, boolean isMajorityFull) {
+    private boolean hasSpaceInReserve(EncodedEntry entry, boolean isMajorityFull) {
         reader.standAt(reader.segment(), MemorySegment.ofArray(entry.frame()), 0);
         boolean isDeletion =
-                entry.kind().hasEvents() && Reserve.isForDeletion(reader.partitionKey());
+                entry.kind().hasEvents() && DiskReserve.isForDeletion(reader.partitionKey());
         try {
             return (isDeletion || isMajorityFull)
                     && writer.failure() == null
-                    && writer.makeRoomInReserve(
+                    && writer.ensureSpaceInReserve(
                                     entry.lengthBytes(),
-                                    isDeletion ? Reserve.DELETION : Reserve.BACKLOG)
+                                    isDeletion ? DiskReserve.DELETION : DiskReserve.BACKLOG)
                             == null;
         } catch (IOException e) {
             writer.fail(e);

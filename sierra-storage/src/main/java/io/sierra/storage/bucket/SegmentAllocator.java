@@ -14,72 +14,64 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Writes zeros ahead of a segment's writer.
+ * Preallocates a segment by writing zeros ahead of its writer.
  *
- * <p>Overwriting bytes that the disk already has costs one write to sync; extending a file, or
- * filling a hole in it, costs the file system's journal as well (measured on ext4: 99 against 171
- * to 226 µs). As the writer never leaves the allocated range, a disk that fills up is noticed here,
- * before a frame is half written.
+ * <p>Syncing an overwrite costs one disk write, whereas extending a file or filling a hole also
+ * costs a journal commit (measured on ext4: 99 versus 171 to 226 µs). The writer never leaves the
+ * allocated range, so a full disk is detected here, before a frame is half written.
  */
 final class SegmentAllocator implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(SegmentAllocator.class);
 
-    /** Bytes written and synced at a time: a sync of the writer waits for at most so much. */
+    /** Bytes zeroed and synced per step. Bounds how long the writer's own sync can be delayed. */
     static final int STEP_BYTES = 1 << 20;
 
     private static final ByteBuffer ZEROS = ByteBuffer.allocateDirect(STEP_BYTES);
 
-    /** Distance ahead of the writer up to which zeros are kept. */
+    /** How far the zeros are kept ahead of the writer. */
     private static final long AHEAD_BYTES = 8L * STEP_BYTES;
 
     /**
-     * Allocated room that appends leave to votes: promises and entries that begin a leadership,
-     * some hundred of them, so that there can be a leader although all disks are full.
+     * Allocated space that appends leave for a few hundred votes (promises and first entries of a
+     * term), so that a leader can be elected even if all disks are full.
      */
     private static final int VOTES_BYTES = 64 << 10;
 
-    /**
-     * Free space that appends leave for indexes, votes, deletion (see {@link Reserve}) and the
-     * operator.
-     */
+    /** Free space that appends leave for indexes, votes, deletion and the operator. */
     static final long RESERVED_BYTES = 32L * STEP_BYTES;
 
-    /**
-     * Bytes by which the file grows at a time. With less its mappings would be renewed more often;
-     * with more, recovery would have more to look through.
-     */
+    /** Step by which the file grows. Smaller steps remap more often; larger steps slow recovery. */
     private static final long GROWTH_BYTES = 16L * STEP_BYTES;
 
     /**
-     * Messages of Linux for lack of room; the JDK tells nothing else. In another language only the
-     * free room tells it, and others may have freed some by then.
+     * Linux's messages for a full disk; the JDK exposes no error code. In other locales only the
+     * free space indicates a full disk, and another process may have freed some by then.
      */
-    private static final List<String> NO_ROOM =
+    private static final List<String> DISK_FULL_MESSAGES =
             List.of("No space left on device", "Disk quota exceeded");
 
     private final Device device;
     private final MappingCache mappings;
     private final String path;
 
-    /** Its own handle, so that an error of its syncs does not hide one from the writer's. */
+    /** A separate handle, so that a sync error reported here is still reported to the writer. */
     private final DeviceFile file;
 
     private final long capacity;
 
-    /** Initial size of the file: one made of a spare has all that it should need. */
-    private final long firstSize;
+    /** Initial size of the file. A file that was created from a spare should not need to grow. */
+    private final long initialSize;
 
     private long fileSize;
     private final Executor background;
     private final AtomicBoolean scheduled = new AtomicBoolean();
     @Published private volatile long allocatedEnd;
 
-    /** Reason why there is no more room, null if the last attempt made some. */
+    /** Why the last allocation failed, or null if it succeeded. */
     @Published private volatile @Nullable Shortage shortage;
 
-    /** Reason why a segment cannot grow; its text is for people. */
+    /** The reason why a segment cannot grow. {@code toString} returns a message for the log. */
     sealed interface Shortage {
-        /** Lack of room on the disk. */
         record DiskFull() implements Shortage {
             @Override
             public String toString() {
@@ -87,7 +79,7 @@ final class SegmentAllocator implements AutoCloseable {
             }
         }
 
-        /** Refusal of the disk for another reason, in its words. */
+        /** An I/O error other than a full disk. */
         record Refused(String reason) implements Shortage {
             @Override
             public String toString() {
@@ -95,10 +87,10 @@ final class SegmentAllocator implements AutoCloseable {
             }
         }
 
-        /** Reason for a failed operation: a disk without room is full, whatever it said. */
+        /** Classifies a failure. If free space is low, any error counts as a full disk. */
         static Shortage of(IOException failure, Device device, long neededBytes) {
             try {
-                return hasRoom(device, neededBytes)
+                return hasSpace(device, neededBytes)
                         ? new Refused(failure.toString())
                         : new DiskFull();
             } catch (IOException _) {
@@ -108,10 +100,9 @@ final class SegmentAllocator implements AutoCloseable {
     }
 
     /**
-     * An allocator for an existing file that is zero from {@code allocatedEnd} on.
+     * Creates an allocator for an existing file that is zero from {@code allocatedEnd} on.
      *
-     * @param path of the file
-     * @param capacity size that the file may have
+     * @param capacity maximum size of the file
      */
     SegmentAllocator(
             Device device,
@@ -126,14 +117,14 @@ final class SegmentAllocator implements AutoCloseable {
         this.path = path;
         this.file = device.open(path);
         this.fileSize = file.size();
-        this.firstSize = fileSize;
+        this.initialSize = fileSize;
         this.allocatedEnd = allocatedEnd;
         this.capacity = capacity;
         this.background = background;
     }
 
-    /** Whether a disk has room for so many more bytes and for the reserve. */
-    static boolean hasRoom(Device device, long lengthBytes) throws IOException {
+    /** Returns true if the disk has space for {@code lengthBytes} in addition to the reserve. */
+    static boolean hasSpace(Device device, long lengthBytes) throws IOException {
         return device.usableBytes() >= RESERVED_BYTES + lengthBytes;
     }
 
@@ -143,52 +134,52 @@ final class SegmentAllocator implements AutoCloseable {
     }
 
     /**
-     * Whether next to nothing is left to allocate for a writer that gets to {@code end}. After a
-     * restart the allocated part of a file is unknown, but ending a file that has its full size
-     * would waste the rest of it.
+     * Returns true if almost nothing remains to be allocated up to {@code end}. After a restart the
+     * allocated range is unknown, but rolling a full-size file would waste the rest of it.
      */
     boolean isComplete(long end) {
-        return end <= firstSize || capacity - allocatedEnd < STEP_BYTES;
+        return end <= initialSize || capacity - allocatedEnd < STEP_BYTES;
     }
 
-    /** Reason why the last allocation failed; null if it did not, or if there is room now. */
+    /** Returns why the last allocation failed, or null if it succeeded or space has been freed. */
     @Nullable Shortage shortage() {
         Shortage found = shortage;
         try {
-            return found instanceof Shortage.DiskFull && hasRoom(device, STEP_BYTES) ? null : found;
+            return found instanceof Shortage.DiskFull && hasSpace(device, STEP_BYTES)
+                    ? null
+                    : found;
         } catch (IOException e) {
             return new Shortage.Refused(e.toString());
         }
     }
 
     /**
-     * Makes sure that the file is allocated up to {@code end}; called by the writer before it
-     * writes there.
+     * Ensures that the file is allocated up to {@code end}, before the writer writes there.
      *
-     * @return false if there is no room, see {@link #shortage}
+     * @return false if there is no space, see {@link #shortage}
      */
     boolean allocate(long end) {
         assert end <= capacity : end + " is beyond the segment's " + capacity;
-        // A file that has its size is not made longer before its writer gets to the end of it.
-        long wantedEnd = end <= firstSize ? firstSize : capacity;
+        // Do not grow a preallocated file before the writer reaches its end.
+        long wantedEnd = end <= initialSize ? initialSize : capacity;
         if (end + AHEAD_BYTES / 2 > allocatedEnd && allocatedEnd < wantedEnd) {
             extendInBackground(Math.min(end + AHEAD_BYTES, wantedEnd));
         }
         return end <= allocatedEnd || extendTo(end);
     }
 
-    /** Whether there is room for votes after {@code end}, or for more than that. */
-    boolean leavesRoomForVotes(long end) {
+    /** Returns true if space for votes remains after {@code end}, allocated or on the disk. */
+    boolean leavesSpaceForVotes(long end) {
         try {
             return end + VOTES_BYTES <= allocatedEnd
-                    || hasRoom(device, STEP_BYTES)
-                    || refuseFullDisk(end);
+                    || hasSpace(device, STEP_BYTES)
+                    || recordFullDisk(end);
         } catch (IOException e) {
-            return refuse(end, new Shortage.Refused(e.toString()), e.toString());
+            return recordShortage(end, new Shortage.Refused(e.toString()), e.toString());
         }
     }
 
-    /** Does the same as {@link #allocate} for a vote, which may take what is left on the disk. */
+    /** Like {@link #allocate}, for a vote, which may use the last free space on the disk. */
     boolean allocateForVote(long end) {
         try {
             if (!device.overwritesInPlace() && device.usableBytes() < STEP_BYTES) {
@@ -205,12 +196,12 @@ final class SegmentAllocator implements AutoCloseable {
     }
 
     /**
-     * Allocates from the reserve of a full disk. Keeps room for votes after {@code end}, but none
+     * Allocates from the reserve of a full disk. Leaves space for votes after {@code end}, but none
      * that an append could use.
      *
      * @return false if the reserve is used up
      */
-    boolean allocateInReserve(long end, Reserve reserve) {
+    boolean allocateInReserve(long end, DiskReserve reserve) {
         try {
             long wantedEnd = Math.min(end + VOTES_BYTES, capacity);
             boolean isAllocated = Math.min(end + VOTES_BYTES / 2, capacity) <= allocatedEnd;
@@ -230,7 +221,7 @@ final class SegmentAllocator implements AutoCloseable {
         }
     }
 
-    /** Writes zeros up to {@code end}, whatever space is left on the disk. */
+    /** Writes zeros up to {@code end}, without checking the free space. */
     private synchronized void fillTo(long end) throws IOException {
         while (allocatedEnd < end) {
             int length = (int) Math.min(STEP_BYTES, end - allocatedEnd);
@@ -242,42 +233,39 @@ final class SegmentAllocator implements AutoCloseable {
     }
 
     /**
-     * Whether so many allocated bytes up to {@code end} can be written. To be asked before each
-     * batch: a file system that copies on write needs room for them.
-     *
-     * @return false if there is none, see {@link #shortage}
+     * Returns true if already allocated bytes can be overwritten, which needs free space on a
+     * copy-on-write file system. Call this before each batch. If false, see {@link #shortage}.
      */
     boolean isWritable(long end, long lengthBytes) {
-        return device.overwritesInPlace() || hasRoomToCopy(end, lengthBytes);
+        return device.overwritesInPlace() || hasSpaceToOverwrite(end, lengthBytes);
     }
 
-    /** Answers the same for a disk that has refused such a write, whatever its file system is. */
-    boolean hasRoomToCopy(long end, long lengthBytes) {
+    /** Like {@link #isWritable}, but checks the free space on any file system. */
+    boolean hasSpaceToOverwrite(long end, long lengthBytes) {
         try {
-            if (!hasRoom(device, lengthBytes)) {
-                return refuseFullDisk(end);
+            if (!hasSpace(device, lengthBytes)) {
+                return recordFullDisk(end);
             }
         } catch (IOException e) {
-            return refuse(end, new Shortage.Refused(e.toString()), e.toString());
+            return recordShortage(end, new Shortage.Refused(e.toString()), e.toString());
         }
-        noteRoom();
+        clearShortage();
         return true;
     }
 
     /**
-     * Notes that allocated bytes could not be written for lack of room, as may happen where the
-     * file system copies on write.
+     * Records that an overwrite failed on a full disk, as can happen with copy-on-write.
      *
-     * @param failure of the write
-     * @throws IOException the failure, if it has another reason
+     * @throws IOException the given failure, if its cause is not a full disk
      */
     void noteFullDisk(long end, IOException failure) throws IOException {
         Shortage found = Shortage.of(failure, device, STEP_BYTES);
         String text = String.valueOf(failure.getMessage());
-        if (found instanceof Shortage.Refused && NO_ROOM.stream().noneMatch(text::contains)) {
+        if (found instanceof Shortage.Refused
+                && DISK_FULL_MESSAGES.stream().noneMatch(text::contains)) {
             throw failure;
         }
-        refuse(end, found, failure.toString());
+        recordShortage(end, found, failure.toString());
     }
 
     private void extendInBackground(long end) {
@@ -291,24 +279,24 @@ final class SegmentAllocator implements AutoCloseable {
 
     private synchronized boolean extendTo(long end) {
         if (end <= allocatedEnd) {
-            return true; // which says nothing of the room that is left
+            return true; // the free space was not checked, so keep any shortage
         }
         try {
             while (allocatedEnd < end) {
                 int step = (int) Math.min(STEP_BYTES, capacity - allocatedEnd);
-                if (!hasRoom(device, step)) {
-                    return refuseFullDisk(end);
+                if (!hasSpace(device, step)) {
+                    return recordFullDisk(end);
                 }
                 fillTo(allocatedEnd + step);
             }
         } catch (IOException e) {
-            return refuse(end, Shortage.of(e, device, STEP_BYTES), e.toString());
+            return recordShortage(end, Shortage.of(e, device, STEP_BYTES), e.toString());
         }
-        noteRoom();
+        clearShortage();
         return true;
     }
 
-    private void noteRoom() {
+    private void clearShortage() {
         if (shortage != null) {
             shortage = null;
             LOG.info("{}: disk space is available again; accepting appends", file.name());
@@ -324,12 +312,12 @@ final class SegmentAllocator implements AutoCloseable {
         }
     }
 
-    private boolean refuseFullDisk(long end) throws IOException {
+    private boolean recordFullDisk(long end) throws IOException {
         String left = "only " + device.usableBytes() + " bytes are left";
-        return refuse(end, new Shortage.DiskFull(), left);
+        return recordShortage(end, new Shortage.DiskFull(), left);
     }
 
-    private boolean refuse(long end, Shortage found, String reason) {
+    private boolean recordShortage(long end, Shortage found, String reason) {
         if (!found.equals(shortage)) {
             LOG.warn(
                     "{}: cannot allocate disk space up to offset {}: {}; appends are rejected until"
@@ -344,7 +332,7 @@ final class SegmentAllocator implements AutoCloseable {
 
     @Override
     public synchronized void close() throws IOException {
-        allocatedEnd = capacity; // a task that still waits finds nothing to do
+        allocatedEnd = capacity; // turns a queued background task into a no-op
         file.close();
     }
 }

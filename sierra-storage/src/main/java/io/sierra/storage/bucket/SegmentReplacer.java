@@ -23,8 +23,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Puts a file without the events of some orders in the place of a sealed segment's, see {@link
- * Eraser} for the steps. For one thread, except where a method says otherwise.
+ * Replaces a sealed segment's file with a compacted file; {@link SegmentCompactor} lists the steps.
+ * Not thread-safe, except where a method says otherwise.
  */
 final class SegmentReplacer {
     private static final Logger LOG = LoggerFactory.getLogger(SegmentReplacer.class);
@@ -40,14 +40,14 @@ final class SegmentReplacer {
     @Published private volatile boolean hasReplaced;
 
     /**
-     * What was found in a segment.
+     * The result of compacting a segment.
      *
-     * @param damage that is in the new file, too
-     * @param unsure see {@link ReplacedEntries.Found}
-     * @param isIndexStale whether the segment may have lost events that its index has
+     * @param damage corrupt parts, which were copied to the new file
+     * @param unsure see {@link DeadEntryFinder.Found}
+     * @param isIndexStale true if the index may refer to events that were removed
      */
     record Outcome(List<DamagedPart> damage, Set<Integer> unsure, boolean isIndexStale) {
-        private static Outcome passed(String problem) {
+        private static Outcome skipped(String problem) {
             return new Outcome(
                     List.of(DamagedPart.wholeSegment(problem)),
                     Set.of(),
@@ -71,7 +71,7 @@ final class SegmentReplacer {
         this.temporaryPath = SegmentId.bucketDirectory(bucketId) + "/erasing.evts";
     }
 
-    /** Deletes the new file of an attempt that has not got to its end. */
+    /** Deletes the temporary file of an interrupted compaction. */
     void deleteLeftOver() {
         try {
             files.device().delete(temporaryPath);
@@ -83,33 +83,30 @@ final class SegmentReplacer {
         }
     }
 
-    /**
-     * Whether a file was replaced since the last call: whoever has it open has to let it go. Any
-     * thread.
-     */
+    /** Returns true if a file was replaced since the last call. Any thread. */
     boolean takeReplaced() {
         boolean result = hasReplaced;
         if (result) {
-            hasReplaced = false; // never after a look that has missed one
+            hasReplaced = false; // only after reading true, so that no update is lost
         }
         return result;
     }
 
     /**
-     * Writes a segment again if it has something to erase.
+     * Rewrites a segment if the tombstones affect it.
      *
-     * @param partitionIds of the bucket
-     * @param isLate whether to work without rests: appends would fill the disk otherwise
+     * @param isLate true to work without pauses, because appends would otherwise fill the disk
      */
-    Outcome replace(SegmentId segment, Erasures orders, List<Integer> partitionIds, boolean isLate)
+    Outcome replace(
+            SegmentId segment, Erasures tombstones, List<Integer> partitionIds, boolean isLate)
             throws IOException {
         BooleanSupplier isUrgent = isLate ? () -> true : isClosed;
         try (BucketArchive.Hold _ = archive.hold(segment.segmentNumber(), isClosed)) {
             Outcome outcome;
             try {
-                outcome = erase(segment, orders, partitionIds, isUrgent);
+                outcome = erase(segment, tombstones, partitionIds, isUrgent);
             } catch (CorruptSegmentException e) {
-                outcome = Outcome.passed(String.valueOf(e.getMessage()));
+                outcome = Outcome.skipped(String.valueOf(e.getMessage()));
             }
             archive.afterErasing(segment, isClosed);
             return outcome;
@@ -118,44 +115,42 @@ final class SegmentReplacer {
 
     private Outcome erase(
             SegmentId segment,
-            Erasures orders,
+            Erasures tombstones,
             List<Integer> partitionIds,
             BooleanSupplier isUrgent)
             throws IOException {
         SegmentEnd end = files.endOf(segment);
         if (end == null || !end.hasDataEnd()) {
-            return Outcome.passed(
+            return Outcome.skipped(
                     files.device().describe(segment.dataFile())
                             + ": cannot determine the end of the segment because the next segment"
                             + " is corrupt");
         }
-        Plan plan = plan(segment, end, orders, partitionIds, isUrgent);
+        Plan plan = plan(segment, end, tombstones, partitionIds, isUrgent);
         SegmentEraser eraser = plan.eraser();
         if (plan.isNeeded()) {
             archive.beforeErasing(segment.segmentNumber());
-            write(eraser, segment, end.dataEnd(), orders, isUrgent);
+            write(eraser, segment, end.dataEnd(), tombstones, isUrgent);
         }
-        // Always: an attempt before this one may have got no further than the new name.
+        // Unconditional, because an earlier attempt may have stopped right after its rename.
         files.mappings().invalidate(segment.dataFile());
         hasReplaced = true;
         files.device().syncDirectory(segment.directory());
         files.device().syncDirectory(SegmentId.bucketDirectory(bucketId));
-        // A new index would end at the damage; the old one still tells what is lost.
+        // A rebuilt index would stop at the corruption; the old index still shows what is lost.
         boolean isIndexStale = plan.hasRuns() && eraser.damage().isEmpty();
         return new Outcome(eraser.damage(), plan.unsure(), isIndexStale);
     }
 
-    /**
-     * Returns the size of the file that {@link #replace} would write, or 0 if it would write none.
-     */
-    long measure(SegmentId segment, Erasures orders, List<Integer> partitionIds)
+    /** Returns the size of the file that {@link #replace} would write, or 0 for no file. */
+    long measure(SegmentId segment, Erasures tombstones, List<Integer> partitionIds)
             throws IOException {
         try {
             SegmentEnd end = files.endOf(segment);
             if (end == null || !end.hasDataEnd()) {
                 return 0;
             }
-            Plan plan = plan(segment, end, orders, partitionIds, /* isUrgent= */ () -> true);
+            Plan plan = plan(segment, end, tombstones, partitionIds, /* isUrgent= */ () -> true);
             return plan.isNeeded() ? plan.eraser().packedBytes(open(segment), end.dataEnd()) : 0;
         } catch (CorruptSegmentException _) {
             return 0; // reported by replace
@@ -169,24 +164,24 @@ final class SegmentReplacer {
     private Plan plan(
             SegmentId segment,
             SegmentEnd end,
-            Erasures orders,
+            Erasures tombstones,
             List<Integer> partitionIds,
             BooleanSupplier isUrgent)
             throws IOException {
-        ReplacedEntries.Found dead =
+        DeadEntryFinder.Found dead =
                 files.features().has(Features.REPLICAS)
-                        ? ReplacedEntries.in(
+                        ? DeadEntryFinder.in(
                                 PacedReading.search(segment, open(segment), isUrgent),
                                 end,
                                 partitionIds)
-                        : ReplacedEntries.Found.NOTHING;
+                        : DeadEntryFinder.Found.NOTHING;
         GoneRuns runs =
-                orders.hasExpiries()
+                tombstones.hasExpiries()
                         ? new GoneRuns(id -> !dead.unproven().contains(id), lastVersions)
                         : null;
         SegmentEraser eraser =
-                new SegmentEraser(segment, orders::erase, dead.offsets()::contains)
-                        .expiring(orders::expire, runs)
+                new SegmentEraser(segment, tombstones::erase, dead.offsets()::contains)
+                        .expiring(tombstones::expire, runs)
                         .passingDamage()
                         .restingUnless(isUrgent);
         boolean isNeeded =
@@ -195,19 +190,19 @@ final class SegmentReplacer {
         return new Plan(eraser, isNeeded, runs != null && runs.hasRuns(), dead.unsure());
     }
 
-    /** Whether a file has far more room than frames: its segment may have ended for this batch. */
+    /** Returns true if the file is mostly unused space, as after an early roll for compaction. */
     private boolean isMostlyUnused(SegmentId segment, long dataEnd) throws IOException {
         try (DeviceFile file = open(segment)) {
             return file.size() - 2 * dataEnd > files.lengths().spareAfterBytes();
         }
     }
 
-    /** Writes the new file, and gives it the name of the old one. */
+    /** Writes and verifies the new file, and renames it over the old file. */
     private void write(
             SegmentEraser eraser,
             SegmentId segment,
             long dataEnd,
-            Erasures orders,
+            Erasures tombstones,
             BooleanSupplier isUrgent)
             throws IOException {
         try {
@@ -219,18 +214,18 @@ final class SegmentReplacer {
                     temporaryPath,
                     () -> isUrgent.getAsBoolean() ? WritePace.PROMPT : WritePace.STEADY);
             eraser.verify(open(temporaryPath), dataEnd);
-            if (orders.hasExpiries()) {
+            if (tombstones.hasExpiries()) {
                 catalogue
                         .get()
                         .beforeExpiry(
                                 segment.segmentNumber(),
-                                orders,
+                                tombstones,
                                 archive.stalls().reporting(isClosed));
             }
             ArchiveNotes.beforeReplacing(files.device(), segment);
             files.device().rename(temporaryPath, segment.dataFile());
         } catch (IOException e) {
-            deleteLeftOver(); // a full disk needs the room
+            deleteLeftOver(); // frees the space if the disk is full
             throw e;
         }
     }

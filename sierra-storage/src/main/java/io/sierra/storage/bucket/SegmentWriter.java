@@ -13,18 +13,15 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/**
- * The end of the open segment: frames are gathered in a buffer, written together and synced
- * together.
- */
+/** Appends to the open segment: buffers frames, and writes and syncs them in batches. */
 @OwnedBy(OwnedBy.Role.BUCKET)
 final class SegmentWriter implements AutoCloseable {
-    /** Frames of one batch; a longer frame gets memory of its own. */
+    /** Size of the batch buffer. A longer frame gets a buffer of its own. */
     private static final int BATCH_BYTES = 1 << 20;
 
     /**
-     * Unit to which writes are padded where possible, with zeros over zeros. The rest of the last
-     * page may not be in the page cache, and would be read before a write of only a part.
+     * Writes are padded with zeros to this unit where possible. A partial write would make the
+     * kernel read the rest of the page first if the page is not cached.
      */
     private static final int PAGE_BYTES = 4_096;
 
@@ -39,24 +36,19 @@ final class SegmentWriter implements AutoCloseable {
 
     private final ByteBuffer buffer;
 
-    /** Gathered frames: in {@link #buffer}, or one long frame in {@link #longFrame}. */
+    /** The buffered frames: either {@link #buffer}, or one long frame in {@link #longFrame}. */
     private ByteBuffer batch;
 
-    /** Memory of a long frame, freed as soon as that is written and not by the collector. */
+    /** Memory of a long frame, which is freed right after the write rather than by the GC. */
     private @Nullable Arena longFrame;
 
     private final long resumedAt;
     private long durableEnd;
     @Published private volatile long writtenEnd;
 
-    /** Whether gathered frames could not be written for lack of room. */
     @Published private volatile boolean waitsForRoom;
 
-    /**
-     * A writer that continues at {@code end}, up to which the segment is durable.
-     *
-     * @param buffer to use, from {@link #newBatch}
-     */
+    /** Continues at {@code end}, which is durable. {@code buffer} comes from {@link #newBatch}. */
     SegmentWriter(
             SegmentId segment,
             DeviceFile file,
@@ -75,7 +67,6 @@ final class SegmentWriter implements AutoCloseable {
         this.batch = buffer;
     }
 
-    /** A buffer for batches; no larger than a segment. */
     static ByteBuffer newBatch(long segmentSizeBytes) {
         return ByteBuffer.allocateDirect((int) Math.min(BATCH_BYTES, segmentSizeBytes))
                 .order(ByteOrder.LITTLE_ENDIAN);
@@ -85,7 +76,7 @@ final class SegmentWriter implements AutoCloseable {
         return segment;
     }
 
-    /** Offset of the next frame. */
+    /** Returns the file offset of the next frame. */
     long stagedEnd() {
         return writtenEnd + batch.position();
     }
@@ -100,56 +91,56 @@ final class SegmentWriter implements AutoCloseable {
         return durableEnd;
     }
 
-    /** Whether the segment has room for so many more bytes. */
+    /** Returns true if {@code lengthBytes} more stay within the segment's maximum size. */
     boolean fits(long lengthBytes) {
         return stagedEnd() + lengthBytes <= capacity;
     }
 
-    /** Makes sure that so many more bytes can be written; false: see {@link #shortage}. */
+    /** Preallocates space for {@code lengthBytes} more. If false, see {@link #shortage}. */
     boolean allocate(long lengthBytes) {
         long end = stagedEnd() + lengthBytes;
         boolean beginsBatch = batch.position() == 0;
         return (!beginsBatch || allocator.isWritable(end, lengthBytes)) && allocator.allocate(end);
     }
 
-    /** Whether appends that take so many more bytes leave room for votes. */
-    boolean leavesRoomForVotes(long lengthBytes) {
-        return allocator.leavesRoomForVotes(stagedEnd() + lengthBytes);
+    /** Returns true if space for votes remains after appending {@code lengthBytes}. */
+    boolean leavesSpaceForVotes(long lengthBytes) {
+        return allocator.leavesSpaceForVotes(stagedEnd() + lengthBytes);
     }
 
-    /** Does the same as {@link #allocate} for a vote. */
+    /** Like {@link #allocate}, for a vote. */
     boolean allocateForVote(long lengthBytes) {
         return allocator.allocateForVote(stagedEnd() + lengthBytes);
     }
 
-    /** Does the same as {@link #allocate} from the reserve of a full disk. */
-    boolean allocateInReserve(long lengthBytes, Reserve reserve) {
+    /** Like {@link #allocate}, from the reserve of a full disk. */
+    boolean allocateInReserve(long lengthBytes, DiskReserve reserve) {
         return allocator.allocateInReserve(stagedEnd() + lengthBytes, reserve);
     }
 
-    /** Whether so many more bytes can be written without letting the file grow. */
+    /** Returns true if {@code lengthBytes} more can be written without growing the file. */
     boolean isAllocated(long lengthBytes) {
         return allocator.isComplete(stagedEnd() + lengthBytes);
     }
 
-    /** Bytes that this writer has added. */
+    /** Returns the number of bytes that this writer has appended. */
     long addedBytes() {
         return stagedEnd() - resumedAt;
     }
 
-    /** Reason why there is no room for more, or null. */
+    /** Returns why the segment cannot grow, or null. */
     @Nullable Shortage shortage() {
         return allocator.shortage();
     }
 
-    /** Whether gathered frames have to be written before so many more bytes can be gathered. */
+    /** Returns true if the buffer must be written before it can take {@code lengthBytes} more. */
     boolean isBatchFull(int lengthBytes) {
         return batch.remaining() < lengthBytes || waitsForRoom;
     }
 
     /**
-     * A buffer with room for so many bytes at its position, which stands for {@link #stagedEnd}.
-     * Gathered frames must have been written if {@link #isBatchFull} says so.
+     * Returns a buffer with space for {@code lengthBytes}, whose position corresponds to {@link
+     * #stagedEnd}. If {@link #isBatchFull}, the caller must {@link #write} first.
      */
     ByteBuffer reserve(int lengthBytes) {
         if (batch.remaining() < lengthBytes) {
@@ -159,10 +150,7 @@ final class SegmentWriter implements AutoCloseable {
         return batch;
     }
 
-    /**
-     * Allocates a long frame in an arena, outside the limit for direct buffers, which connections
-     * may use up.
-     */
+    /** Uses an arena, because connections may have exhausted the JVM's direct buffer limit. */
     private void beginLongFrame(int lengthBytes) {
         Arena arena = Arena.ofShared();
         longFrame = arena;
@@ -178,16 +166,16 @@ final class SegmentWriter implements AutoCloseable {
         }
     }
 
-    /** Whether gathered frames could not be written for lack of room. Any thread. */
+    /** Returns true if the disk was too full to write the buffered frames. Any thread. */
     boolean waitsForRoom() {
         return waitsForRoom;
     }
 
     /**
-     * Writes the gathered frames.
+     * Writes the buffered frames.
      *
-     * @return false if there is no room, see {@link #shortage}: they stay gathered, and the next
-     *     call writes the same bytes to the same place, over what this one may have left there
+     * @return false if the disk is full, see {@link #shortage}. The frames stay buffered, and the
+     *     next call writes them to the same offset
      */
     boolean write() throws IOException {
         int length = batch.position();
@@ -196,7 +184,7 @@ final class SegmentWriter implements AutoCloseable {
         }
         long end = stagedEnd();
         assert end <= Math.max(capacity, resumedAt) : "frames beyond the segment: " + end;
-        if (waitsForRoom && !allocator.hasRoomToCopy(end, length)) {
+        if (waitsForRoom && !allocator.hasSpaceToOverwrite(end, length)) {
             return false;
         }
         fillPage(end);
@@ -223,7 +211,7 @@ final class SegmentWriter implements AutoCloseable {
         }
     }
 
-    /** Fails if the next start would not find what is written here. */
+    /** Throws if the file is no longer at its path, so that a restart would not find it. */
     void checkFilesInPlace() throws IOException {
         if (!file.isInPlace()) {
             throw new IOException(file.name() + " was deleted, replaced or unmounted");
@@ -239,36 +227,30 @@ final class SegmentWriter implements AutoCloseable {
         }
     }
 
-    /** The buffer, for the writer of the next segment. */
+    /** Returns the batch buffer, for reuse by the next segment's writer. */
     ByteBuffer batch() {
         return buffer;
     }
 
-    /** Closes the segment and keeps the room after its frames. */
+    /** Closes the segment without releasing its preallocated space. */
     @Override
     public void close() throws IOException {
-        close(/* givesBackRoom= */ false);
+        close(/* releasesSpace= */ false);
     }
 
-    /**
-     * Closes the segment.
-     *
-     * @param givesBackRoom whether the file is cut where its frames end
-     */
-    void close(boolean givesBackRoom) throws IOException {
-        endLongFrame(); // one that could not be written
+    /** Closes the segment, optionally truncating the file after its last frame. */
+    void close(boolean releasesSpace) throws IOException {
+        endLongFrame(); // frees a frame that could not be written
         try (file) {
             allocator.close();
-            if (givesBackRoom) {
-                cut();
+            if (releasesSpace) {
+                truncate();
             }
         }
     }
 
-    /**
-     * Cuts unused room. All that matters is durable: a refusal only makes the next start read more.
-     */
-    private void cut() {
+    /** Releases unused space. A failure is harmless: the next startup only has more to read. */
+    private void truncate() {
         try {
             file.setSize(writtenEnd);
         } catch (IOException e) {

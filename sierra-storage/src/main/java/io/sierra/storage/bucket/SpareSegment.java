@@ -13,29 +13,28 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * A file full of zeros, durable and allocated, that a bucket's next segment is made of.
+ * A preallocated, zero-filled file that becomes a bucket's next segment.
  *
- * <p>Allocating room in the file that is being written delays the writer: its syncs wait for the
- * zeros and for the file system's journal. In a file of its own the same work costs the writer next
- * to nothing (measured on ext4 with 50 clients: 99th percentile 1.6 instead of 3.7 ms, and
- * pipelined appends 1.3 times as fast). Written in one go it would still keep the disk from the
- * writer for a second, so it grows along with the open segment, only faster.
+ * <p>Preallocating in the open segment delays the writer, whose syncs wait for the zeros and the
+ * file system journal. In a separate file the same work costs the writer almost nothing (measured
+ * on ext4 with 50 clients: 99th percentile 1.6 instead of 3.7 ms, and 1.3 times the pipelined
+ * throughput). Writing the file in one go would block the disk for a second, so it is filled in
+ * step with the open segment, only faster.
  *
- * <p>{@link #prepare}, {@link #retry}, {@link #giveTo} and {@link #close} belong to the bucket's
- * thread. The file is worth nothing after a restart and is deleted then: nobody knows whether it
- * was finished.
+ * <p>Call {@link #prepare}, {@link #retry}, {@link #giveTo} and {@link #close} on the bucket
+ * thread. Startup deletes the file, because it may be incomplete.
  */
 final class SpareSegment implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(SpareSegment.class);
 
-    /** Alignment of writes, which bypass the system's cache. */
+    /** Alignment of the writes, which bypass the page cache. */
     private static final int ALIGNMENT_BYTES = Device.MAX_BLOCK_BYTES;
 
-    /** Bytes written at a time: a sync of a writer waits for at most so much. */
+    /** Bytes written per step. Bounds how long a writer's sync can be delayed. */
     private static final int CHUNK_BYTES = 256 << 10;
 
-    /** Ratio of bytes written here to those in the open segment, until this file is ready. */
-    private static final int LEAD = 8;
+    /** The spare file is filled this many times as fast as the open segment grows. */
+    private static final int FILL_RATIO = 8;
 
     private static final ByteBuffer ZEROS =
             ByteBuffer.allocateDirect(CHUNK_BYTES + ALIGNMENT_BYTES).alignedSlice(ALIGNMENT_BYTES);
@@ -45,7 +44,7 @@ final class SpareSegment implements AutoCloseable {
         PREPARING,
         READY,
 
-        /** Failed for lack of room or by an error; not tried again for this segment. */
+        /** Failed on a full disk or an error. Not retried until the next segment. */
         FAILED,
         CLOSED
     }
@@ -55,31 +54,26 @@ final class SpareSegment implements AutoCloseable {
     private final long maxSizeBytes;
     private final Executor background;
 
-    /** Changed only by the background while it is PREPARING, else only by the bucket's thread. */
+    /** Changed only by the background task while PREPARING, otherwise only by the bucket thread. */
     @Published private volatile State state = State.NONE;
 
-    /** File that is being prepared; like {@link #filledEnd} guarded by the lock. */
+    /** The file being prepared. Guarded by {@code this}, like {@link #filledEnd}. */
     private @Nullable DeviceFile file;
 
     private long filledEnd;
 
-    /** Size of the file that is wanted, or there. */
+    /** Target size of the file. */
     private long sizeBytes;
 
-    /** Bytes that had been added to the open segment when the file was first wanted. */
+    /** Bytes that had been appended to the open segment when the preparation started. */
     private long addedBefore;
 
     /** Offset up to which the file should be filled by now. */
     @Published private volatile long wantedEnd;
 
-    /** Whether the background has been asked to fill it further, and has not yet done so. */
+    /** True while a background step is queued. */
     private final AtomicBoolean scheduled = new AtomicBoolean();
 
-    /**
-     * No file yet.
-     *
-     * @param segmentSizeBytes size that a segment may have
-     */
     SpareSegment(Device device, int bucketId, long segmentSizeBytes, Executor background) {
         this.device = device;
         this.path = path(bucketId);
@@ -87,7 +81,7 @@ final class SpareSegment implements AutoCloseable {
         this.background = background;
     }
 
-    /** Deletes the file that was left when the bucket was last in use. */
+    /** Deletes a spare file that an earlier process left behind. */
     static void deleteStale(Device device, int bucketId) throws IOException {
         device.delete(path(bucketId));
     }
@@ -97,11 +91,10 @@ final class SpareSegment implements AutoCloseable {
     }
 
     /**
-     * Begins or continues to make the file in the background, unless an attempt has ended. To be
-     * called again and again.
+     * Starts or continues filling the file in the background. Call this as the open segment grows.
      *
-     * @param lengthBytes that the next segment is expected to get; the file is made of whole blocks
-     * @param addedBytes bytes that have been added to the open segment
+     * @param lengthBytes expected length of the next segment; rounded up to whole blocks
+     * @param addedBytes bytes that have been appended to the open segment
      */
     void prepare(long lengthBytes, long addedBytes) {
         if (state == State.NONE) {
@@ -112,7 +105,7 @@ final class SpareSegment implements AutoCloseable {
             state = State.PREPARING;
         }
         if (state == State.PREPARING) {
-            long end = CHUNK_BYTES + LEAD * (addedBytes - addedBefore);
+            long end = CHUNK_BYTES + FILL_RATIO * (addedBytes - addedBefore);
             if (end >= wantedEnd + CHUNK_BYTES) {
                 wantedEnd = end;
                 fillInBackground();
@@ -122,16 +115,16 @@ final class SpareSegment implements AutoCloseable {
 
     private void fillInBackground() {
         if (scheduled.compareAndSet(false, true)) {
-            background.execute(this::takeTurn);
+            background.execute(this::runStep);
         }
     }
 
-    /** Whether {@link #giveTo} has a file to give. */
+    /** Returns true if the file is complete, so that {@link #giveTo} will use it. */
     boolean isReady() {
         return state == State.READY;
     }
 
-    /** Lets {@link #prepare} try again: another segment has begun. */
+    /** Allows another attempt after a failure. Called when a new segment starts. */
     void retry() {
         if (state == State.FAILED) {
             state = State.NONE;
@@ -139,10 +132,9 @@ final class SpareSegment implements AutoCloseable {
     }
 
     /**
-     * Gives the file, if it is ready, the name of a segment's data file. The new name is not yet
-     * durable. Does not wait for a file that is being prepared.
+     * Renames the spare file to a segment's data file if it is ready. The rename is not synced.
      *
-     * @return exclusive end of the allocated bytes in it, or 0 if there is no file
+     * @return the allocated length of the file, or 0 if no file is ready
      */
     long giveTo(String dataFile) throws IOException {
         if (state != State.READY) {
@@ -153,8 +145,8 @@ final class SpareSegment implements AutoCloseable {
         return sizeBytes;
     }
 
-    private synchronized void takeTurn() {
-        scheduled.set(false); // first, so that later requests schedule another turn
+    private synchronized void runStep() {
+        scheduled.set(false); // first, so that later requests schedule another step
         if (state != State.PREPARING) {
             return;
         }
@@ -162,7 +154,7 @@ final class SpareSegment implements AutoCloseable {
             if (fillChunk()) {
                 state = State.READY;
             } else if (filledEnd < wantedEnd) {
-                fillInBackground(); // other tasks of this thread have their turn
+                fillInBackground(); // requeue, so that other tasks can run
             }
         } catch (IOException | RuntimeException e) {
             LOG.info(
@@ -175,10 +167,10 @@ final class SpareSegment implements AutoCloseable {
         }
     }
 
-    /** Fills the file a bit further; returns whether it is finished. */
+    /** Writes one more chunk of zeros. Returns true if the file is complete. */
     private boolean fillChunk() throws IOException {
-        if (!SegmentAllocator.hasRoom(device, 2 * sizeBytes - filledEnd)) {
-            // As much again is left to the open segments of the other buckets, which cannot use it.
+        if (!SegmentAllocator.hasSpace(device, 2 * sizeBytes - filledEnd)) {
+            // Leave the same amount of space free for the open segments of other buckets.
             throw new IOException("only " + device.usableBytes() + " bytes are left on the disk");
         }
         DeviceFile target = file;
@@ -207,7 +199,6 @@ final class SpareSegment implements AutoCloseable {
         }
     }
 
-    /** Gives the room back to the disk. */
     private void discard() {
         try {
             closeFile();

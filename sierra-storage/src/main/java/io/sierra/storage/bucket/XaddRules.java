@@ -8,7 +8,7 @@ import io.sierra.protocol.id.StreamId;
 import io.sierra.protocol.reply.Failure;
 import io.sierra.protocol.version.CurrentVersion;
 import io.sierra.protocol.version.ExpectedVersion;
-import io.sierra.storage.bucket.StreamHeads.StreamEnd;
+import io.sierra.storage.bucket.StreamHeadCache.StreamHead;
 import io.sierra.storage.concurrent.OwnedBy;
 import io.sierra.storage.read.StreamKey;
 import java.io.IOException;
@@ -20,9 +20,9 @@ import org.jspecify.annotations.Nullable;
  */
 @OwnedBy(OwnedBy.Role.BUCKET)
 final class XaddRules {
-    private final StreamHeads heads;
+    private final StreamHeadCache heads;
 
-    XaddRules(StreamHeads heads) {
+    XaddRules(StreamHeadCache heads) {
         this.heads = heads;
     }
 
@@ -51,7 +51,7 @@ final class XaddRules {
      * "empty" asks for version 0, which stays taken after all events have expired.
      */
     static @Nullable Failure validateFirstEntry(
-            NewEvent event, PartitionKey key, @Nullable StreamEnd head) {
+            NewEvent event, PartitionKey key, @Nullable StreamHead head) {
         ExpectedVersion expected = event.expectedVersion();
         if (expected instanceof ExpectedVersion.Empty
                 && head != null
@@ -73,7 +73,7 @@ final class XaddRules {
             return false;
         }
         StreamId pending = PendingStreams.of(event.streamId());
-        StreamEnd head = heads.find(partitionId, pending, StreamKey.of(pending, partitionId), key);
+        StreamHead head = heads.find(partitionId, pending, StreamKey.of(pending, partitionId), key);
         return head != null && head.partitionKey().equals(key);
     }
 }

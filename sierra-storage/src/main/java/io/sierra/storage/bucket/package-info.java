@@ -1,15 +1,15 @@
 /**
- * A bucket: the partitions that share segment files and a writer.
+ * A bucket: the partitions that share segment files and a writer. Read {@link BucketStore} first.
  *
  * <ul>
- *   <li><b>An append</b>: {@link BucketStore} decides it and has {@link BucketWriter} write it.
- *       {@link StreamHeads} knows the ends of streams, {@link RepeatedAppends} the transactions
- *       that are stored already, {@link PartitionLog} the confirmed entries.
- *   <li><b>The next segment</b>: {@link SegmentAllocator} and {@link SpareSegment} make room before
- *       it is needed, {@link SegmentLengths} says when a segment ends.
- *   <li><b>A start</b>: {@link BucketRecovery} reads the last segment and leaves a {@link Bucket},
- *       which is loading until the indexes of all others are there.
- *   <li><b>Damage</b>: {@link SealedSegments} finds it, {@link DamageNotes} keeps it.
+ *   <li><b>Appends</b>: {@link AppendDeduplicator} detects retries, {@link AppendValidator} checks
+ *       versions against {@link StreamHeadCache}, and {@link BucketWriter} writes the frames.
+ *   <li><b>Disk space</b>: {@link SegmentAllocator} and {@link SpareSegment} preallocate it.
+ *   <li><b>Startup</b>: {@link BucketRecovery} replays the last segment and returns a {@link
+ *       Bucket}, which opens once the indexes of the other segments exist.
+ *   <li><b>Corruption</b>: {@link SealedSegmentReplayer} finds it, and {@link DamageNotes} records
+ *       it.
+ *   <li><b>Deletion</b>: {@link SegmentCompactor} rewrites segments without deleted events.
  * </ul>
  */
 @NullMarked

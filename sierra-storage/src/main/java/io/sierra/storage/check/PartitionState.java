@@ -59,7 +59,7 @@ public final class PartitionState<E extends LogFollower.Entry> {
             log.take(kept, entry.digest());
         } else {
             log.confirmUpTo(log.lastLogIndex(), confirmed);
-            log.jumpBehind(kept, entry.digest());
+            log.skipPast(kept, entry.digest());
             confirmed.accept(kept);
         }
         log.confirmBelow(entry.watermark(), confirmed);

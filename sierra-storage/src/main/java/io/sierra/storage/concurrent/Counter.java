@@ -2,16 +2,16 @@ package io.sierra.storage.concurrent;
 
 import java.util.concurrent.atomic.AtomicLong;
 
-/** A number that one thread changes and any thread reads, without the price of an atomic update. */
+/** A single-writer counter that any thread may read. It avoids the cost of atomic updates. */
 public final class Counter {
     private final AtomicLong value = new AtomicLong();
 
-    /** Raises the number, or lowers it; the owner only. */
+    /** Adds a positive or negative difference. Only the owning thread may call this. */
     public void add(long difference) {
         value.setRelease(value.getPlain() + difference);
     }
 
-    /** The number as it was a moment ago. */
+    /** Returns the value, which may be slightly stale. */
     public long get() {
         return value.getAcquire();
     }

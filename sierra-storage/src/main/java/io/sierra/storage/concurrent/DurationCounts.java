@@ -8,11 +8,11 @@ import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
 /**
- * Durations, counted by their length. One thread records, any thread reads counts that may lag a
- * little; recording takes no lock and no memory.
+ * A histogram of durations. One thread records, without locks or allocation. Any thread may read,
+ * and sees counts that may be slightly stale.
  */
 public final class DurationCounts {
-    /** Longest duration of each count but the last, which has all that are longer. */
+    /** Inclusive upper bounds of the histogram buckets. One more bucket holds longer durations. */
     private static final long[] LONGEST_MICROS = {
         50,
         100,
@@ -36,7 +36,7 @@ public final class DurationCounts {
     private final AtomicLongArray counts = new AtomicLongArray(LONGEST_MICROS.length + 1);
     private final Counter nanos = new Counter();
 
-    /** Longest duration of each count, in seconds; infinite for the last. */
+    /** Returns the upper bound of each histogram bucket in seconds; the last is infinite. */
     public static List<Double> longestSeconds() {
         return Stream.concat(
                         Arrays.stream(LONGEST_MICROS).mapToObj(micros -> micros / 1e6),
@@ -49,11 +49,11 @@ public final class DurationCounts {
     }
 
     /**
-     * Counts durations of about the same length.
+     * Records several durations of similar length.
      *
-     * @param longestNanos of them
-     * @param times how many there are
-     * @param totalNanos all of them together
+     * @param longestNanos the longest duration, which selects the histogram bucket
+     * @param times the number of durations
+     * @param totalNanos the sum of the durations
      */
     public void record(long longestNanos, long times, long totalNanos) {
         int index = 0;
@@ -72,7 +72,7 @@ public final class DurationCounts {
         nanos.add(others.nanos.get());
     }
 
-    /** Number of durations of each length, in the order of {@link #longestSeconds}. */
+    /** Returns the count of each histogram bucket, in the order of {@link #longestSeconds}. */
     public List<Long> counts() {
         return IntStream.range(0, counts.length()).mapToObj(counts::getAcquire).toList();
     }

@@ -8,19 +8,19 @@ import java.lang.invoke.MethodHandle;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Lets a thread give way to others on Linux, where the priorities of Java do nothing. */
+/** Lowers a thread's priority on Linux, where Java's thread priorities have no effect. */
 public final class LowPriority {
     private static final Logger LOG = LoggerFactory.getLogger(LowPriority.class);
 
     /**
-     * A third of the usual share of a busy processor. Not less: a thread cannot take it back, and
-     * merges have to keep up with appends.
+     * Gives a third of the normal CPU share under load. A thread cannot raise its priority again,
+     * and index merges must keep up with appends, so the share must not be lower.
      */
     private static final int NICENESS = 5;
 
     private LowPriority() {}
 
-    /** Does nothing in a program that has not allowed native access: Java would warn of it. */
+    /** Renices the calling thread, unless native access is disabled and would log a warning. */
     @SuppressWarnings("restricted")
     public static void takeForThisThread() {
         if (!System.getProperty("os.name", "").equals("Linux")

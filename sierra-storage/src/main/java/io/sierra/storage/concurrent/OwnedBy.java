@@ -6,7 +6,7 @@ import java.lang.annotation.Retention;
 import java.lang.annotation.RetentionPolicy;
 import java.lang.annotation.Target;
 
-/** State of this type belongs to one thread; others reach it through {@link Published} fields. */
+/** Marks a type as confined to one thread. Other threads read only its {@link Published} fields. */
 @Documented
 @Retention(RetentionPolicy.CLASS)
 @Target(ElementType.TYPE)

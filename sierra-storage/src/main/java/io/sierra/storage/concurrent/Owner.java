@@ -2,11 +2,11 @@ package io.sierra.storage.concurrent;
 
 import org.jspecify.annotations.Nullable;
 
-/** Remembers the thread that used it first, for {@code assert owner.isCurrentThread()}. */
+/** Checks thread confinement, for use in {@code assert owner.isCurrentThread()}. */
 public final class Owner {
     @Published private volatile @Nullable Thread thread;
 
-    /** Whether the caller is the first thread that asked since the last {@link #handOver}. */
+    /** Returns true if the caller is the owner: the first caller since {@link #handOver}. */
     public boolean isCurrentThread() {
         Thread current = Thread.currentThread();
         if (thread == null) {
@@ -15,7 +15,7 @@ public final class Owner {
         return thread == current;
     }
 
-    /** The next thread that asks becomes the owner. */
+    /** Releases ownership to the next thread that calls {@link #isCurrentThread}. */
     public void handOver() {
         thread = null;
     }

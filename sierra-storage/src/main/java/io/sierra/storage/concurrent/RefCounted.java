@@ -3,8 +3,8 @@ package io.sierra.storage.concurrent;
 import java.util.concurrent.atomic.AtomicIntegerFieldUpdater;
 
 /**
- * Counts references, so that an object is released after its last use and never during one. A
- * superclass and not a field, because a field would be one more object to fetch for each use.
+ * A reference count that lets an object be released after its last use. This is a superclass rather
+ * than a field, to save one memory indirection per use.
  */
 public abstract class RefCounted {
     private static final AtomicIntegerFieldUpdater<RefCounted> COUNT =
@@ -12,16 +12,12 @@ public abstract class RefCounted {
 
     @Published private volatile int references;
 
-    /**
-     * Starts with this many references.
-     *
-     * @param references at least 1
-     */
+    /** Starts with the given number of references, which must be at least 1. */
     protected RefCounted(int references) {
         this.references = references;
     }
 
-    /** Takes a reference, unless the last one is gone. */
+    /** Acquires a reference. Returns false if the last reference has already been released. */
     public final boolean tryRetain() {
         int expected = references;
         while (expected > 0) {
@@ -33,7 +29,7 @@ public abstract class RefCounted {
         return false;
     }
 
-    /** Gives a reference back; true if it was the last one. */
+    /** Releases a reference. Returns true if it was the last reference. */
     protected final boolean releaseReference() {
         return COUNT.decrementAndGet(this) == 0;
     }

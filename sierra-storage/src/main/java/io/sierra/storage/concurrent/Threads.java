@@ -2,11 +2,11 @@ package io.sierra.storage.concurrent;
 
 import java.util.List;
 
-/** Waits for threads. */
+/** Utility methods for threads. */
 public final class Threads {
     private Threads() {}
 
-    /** Waits until all have ended. An interrupt does not end the wait, and is there after it. */
+    /** Waits uninterruptibly for all threads to end, preserving the interrupt status. */
     public static void join(List<Thread> threads) {
         boolean isInterrupted = false;
         for (Thread thread : threads) {

@@ -1,4 +1,4 @@
-/** Ownership of state by threads, and what the owners publish to other threads. */
+/** Thread confinement and single-writer counters. Start with {@link OwnedBy}. */
 @NullMarked
 package io.sierra.storage.concurrent;
 

@@ -9,33 +9,32 @@ import java.io.IOException;
 import java.util.Objects;
 
 /**
- * Bytes of a segment that do not verify, and from which nothing can be erased.
+ * A corrupt byte range of a segment, which compaction copies unchanged.
  *
- * @param start file offset
- * @param end exclusive
- * @param problem for people; names file and offset
- * @param partitionId of the entry that was there; {@link #UNKNOWN} if its header does not tell,
- *     {@link #NONE} if it was no entry
+ * @param start file offset of the range
+ * @param end exclusive end offset
+ * @param problem a message that names the file and offset
+ * @param partitionId partition of the corrupt entry, or {@link #UNKNOWN} or {@link #NONE}
  */
 public record DamagedPart(long start, long end, String problem, int partitionId) {
-    /** In the place of a partition's id: these bytes may be of any entries. */
+    /** Partition id of a range that may have held entries of any partition. */
     public static final int UNKNOWN = -1;
 
-    /** In the place of a partition's id: this frame had no events. */
+    /** Partition id of a corrupt frame that had no events. */
     public static final int NONE = -2;
 
-    /** A segment of which nothing can be written again. */
+    /** Returns a range that covers a whole segment, which cannot be rewritten at all. */
     public static DamagedPart wholeSegment(String problem) {
         return new DamagedPart(0, Long.MAX_VALUE, problem, UNKNOWN);
     }
 
     /**
-     * The damage that a look has just met. It can be copied to a new file as it is.
+     * Returns the corrupt range that starts at the given offset.
      *
      * @param dataEnd exclusive end of the segment's frames
-     * @throws IOException if it cannot: the disk may read it yet, or it is the checkpoint, by which
-     *     backups tell the new file from the old one
-     * @deprecated a {@link FrameWalk} tells the damage that it meets
+     * @throws IOException if the range cannot be copied unchanged: it is unreadable for now, or it
+     *     is the checkpoint, by which backups distinguish the new file from the old file
+     * @deprecated a {@link FrameWalk} reports the corrupt ranges that it finds
      */
     @Deprecated
     public static DamagedPart at(FrameSearch search, long start, Verdict verdict, long dataEnd)
@@ -45,7 +44,7 @@ public record DamagedPart(long start, long end, String problem, int partitionId)
         return of(Objects.requireNonNull(frames.damage()), search);
     }
 
-    /** The same for damage that a walk has met. */
+    /** Converts a range that a walk has found. Throws if the range cannot be copied unchanged. */
     static DamagedPart of(DamagedRange damage, FrameSearch search) throws IOException {
         if (damage.start() == SegmentHeader.LENGTH_BYTES
                 || damage.end() > search.lengthBytes()
@@ -58,7 +57,7 @@ public record DamagedPart(long start, long end, String problem, int partitionId)
         return new DamagedPart(damage.start(), damage.end(), damage.problem(), partitionId);
     }
 
-    /** Whether a frame that begins here is part of it. */
+    /** Returns true if the offset lies within this range. */
     public boolean covers(long fileOffset) {
         return start <= fileOffset && fileOffset < end;
     }

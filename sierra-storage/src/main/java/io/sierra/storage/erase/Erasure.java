@@ -17,20 +17,20 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Order to erase events for good, or to let them expire. It is stored as an event of the stream
- * {@code $erased}, which each partition has for itself. So every replica and every backup has it,
- * and consumers can follow it.
+ * A tombstone: a record that permanently erases events or makes them expire. A tombstone is stored
+ * as an event in its partition's {@code $erased} stream, so every replica and backup has it, and
+ * consumers can subscribe to it.
  *
- * @param partitionId of the events, and of the order
- * @param number version of the order in {@code $erased}
- * @param segmentNumber of the order's frame: what it concerns is there or before
- * @param timeNanos of the order, since the Unix epoch
- * @param firstVersion of the events, inclusive
- * @param lastVersion inclusive
- * @param firstSequence of the events in the partition; others are between them
- * @param lastSequence inclusive
- * @param expiry null unless the events expire: then nobody sees them at all. With a prefix, the
- *     stream is {@link #STREAM}, with no versions
+ * @param partitionId partition of the tombstone and of the events that it covers
+ * @param number version of the tombstone in {@code $erased}
+ * @param segmentNumber segment of the tombstone; the covered events are in it or earlier
+ * @param timeNanos timestamp of the tombstone, since the Unix epoch
+ * @param firstVersion first covered stream version
+ * @param lastVersion last covered stream version, inclusive
+ * @param firstSequence partition sequence of the first covered event
+ * @param lastSequence partition sequence of the last covered event, inclusive
+ * @param expiry null if the events are erased but keep their positions. For a prefix expiry, the
+ *     stream is {@link #STREAM} and the version range is empty
  */
 public record Erasure(
         int partitionId,
@@ -43,13 +43,13 @@ public record Erasure(
         long firstSequence,
         long lastSequence,
         @Nullable Expiry expiry) {
-    /** Stream with the orders of a partition. */
+    /** The system stream that holds a partition's tombstones. */
     public static final StreamId STREAM = OwnStreams.ERASED;
 
-    /** Name of an order to erase. */
+    /** Event name of a tombstone that erases events. */
     public static final String EVENT_NAME = "StreamErased";
 
-    /** Name that readers see in the place of an erased event's own one. */
+    /** The name that readers see instead of an erased event's original name. */
     public static final String ERASED_NAME = "$erased";
 
     private static final Logger LOG = LoggerFactory.getLogger(Erasure.class);
@@ -58,7 +58,7 @@ public record Erasure(
     private static final byte[] PREFIX_NAME =
             Expiry.Prefix.EVENT_NAME.getBytes(StandardCharsets.UTF_8);
 
-    /** An order to erase. */
+    /** Creates a tombstone that erases events. */
     public Erasure(
             int partitionId,
             long number,
@@ -82,29 +82,30 @@ public record Erasure(
                 /* expiry= */ null);
     }
 
-    /** Partition key of the orders of a partition, which no other partition has. */
+    /** Returns the partition key of a partition's tombstones, which differs for each partition. */
     public static PartitionKey keyOf(int partitionId) {
         return OwnStreams.keyOfOrders(partitionId);
     }
 
-    /** Whether this is the partition key of a partition's orders. */
+    /** Returns true if this is the partition key of any partition's tombstones. */
     public static boolean isKeyOfOrders(PartitionKey key) {
         return OwnStreams.isKeyOfOrders(key);
     }
 
-    /** Whether an event belongs to the orders of a partition. */
+    /** Returns true if the event is a tombstone of the given partition. */
     public static boolean isOrder(int partitionId, PartitionKey key, NewEvent event) {
         return event.streamId().lengthBytes() == STREAM.lengthBytes()
                 && event.streamId().equals(STREAM)
                 && key.equals(keyOf(partitionId));
     }
 
-    /** Whether an order lets events expire. */
-    public static boolean isOrderToExpire(NewEvent order) {
-        return Arrays.equals(order.name(), TRIM_NAME) || Arrays.equals(order.name(), PREFIX_NAME);
+    /** Returns true if the tombstone makes events expire, false if it erases them. */
+    public static boolean isOrderToExpire(NewEvent tombstone) {
+        return Arrays.equals(tombstone.name(), TRIM_NAME)
+                || Arrays.equals(tombstone.name(), PREFIX_NAME);
     }
 
-    /** Name of the event that has this order. */
+    /** Returns the event name under which this tombstone is stored. */
     public String eventName() {
         return switch (expiry) {
             case null -> EVENT_NAME;
@@ -114,9 +115,9 @@ public record Erasure(
     }
 
     /**
-     * Text of an order to erase.
+     * Encodes the payload of a tombstone that erases events.
      *
-     * @param user who gives it; null if users have no names
+     * @param user the requesting user; null if the server has no named users
      */
     public static byte[] payload(
             StreamId streamId,
@@ -126,7 +127,7 @@ public record Erasure(
             long firstSequence,
             long lastSequence,
             @Nullable String user) {
-        Erasure order =
+        Erasure tombstone =
                 new Erasure(
                         0,
                         0,
@@ -137,10 +138,10 @@ public record Erasure(
                         lastVersion,
                         firstSequence,
                         lastSequence);
-        return OrderFields.write(order, partitionKey, user);
+        return OrderFields.write(tombstone, partitionKey, user);
     }
 
-    /** The order in a frame; null if it holds none. Moves before the first event. */
+    /** Returns the tombstone in a frame, or null. Rewinds the reader to before the first event. */
     public static @Nullable Erasure in(FrameReader frame) {
         frame.rewindEvents();
         Erasure found = null;
@@ -163,7 +164,7 @@ public record Erasure(
         return found;
     }
 
-    /** The order with this text; null if it is none: somebody may have used the stream before. */
+    /** Parses a tombstone's payload. Returns null if invalid, as for an old client event. */
     public static @Nullable Erasure parse(
             int partitionId, long number, int segmentNumber, long timeNanos, byte[] payload) {
         try {
@@ -192,7 +193,7 @@ public record Erasure(
         }
     }
 
-    /** The same order, with its frame in another segment. */
+    /** Returns a copy with another segment number. */
     public Erasure inSegment(int newSegmentNumber) {
         return new Erasure(
                 partitionId,
@@ -207,7 +208,7 @@ public record Erasure(
                 expiry);
     }
 
-    /** The same order under another number. */
+    /** Returns a copy with another tombstone number. */
     public Erasure withNumber(long newNumber) {
         return new Erasure(
                 partitionId,
@@ -222,7 +223,7 @@ public record Erasure(
                 expiry);
     }
 
-    /** The same order for the events before this sequence alone. */
+    /** Returns a copy that covers only the events before {@code endSequence}. */
     public Erasure before(long endSequence) {
         return new Erasure(
                 partitionId,
@@ -239,12 +240,12 @@ public record Erasure(
                         : expiry);
     }
 
-    /** Whether the next event of its stream begins a new life. */
+    /** Returns true if this tombstone deletes its stream, which ends the stream generation. */
     public boolean endsLife() {
         return expiry instanceof Expiry.Trim trim && trim.isAll();
     }
 
-    /** The order as one for each stream that it names: its own, and maybe that of the snapshots. */
+    /** Splits this tombstone into one per stream: its own, and possibly the snapshot stream. */
     public List<Erasure> byStream() {
         if (!(expiry instanceof Expiry.Trim trim) || trim.snapshotsEnd() == 0) {
             return expiry instanceof Expiry.Prefix ? List.of() : List.of(this);
@@ -265,24 +266,24 @@ public record Erasure(
                         expiry));
     }
 
-    /** Whether it may concern events of a stream. */
+    /** Returns true if this tombstone may cover events of the stream. */
     public boolean isAbout(StreamId stream) {
         return expiry instanceof Expiry.Prefix prefix
-                ? new PrefixOrder(this, prefix).covers(stream)
-                : byStream().stream().anyMatch(order -> order.streamId.equals(stream));
+                ? new PrefixTombstone(this, prefix).covers(stream)
+                : byStream().stream().anyMatch(tombstone -> tombstone.streamId.equals(stream));
     }
 
-    /** Partition key of the stream in the text of an order. */
+    /** Extracts the stream's partition key from a tombstone's payload. */
     public static PartitionKey keyIn(byte[] payload) throws IOException {
         return PartitionKey.of(UUID.fromString(OrderFields.read(payload).text(OrderFields.KEY)));
     }
 
-    /** Whether it erases an event of its stream. */
+    /** Returns true if this tombstone covers the given event of its stream. */
     boolean concerns(int ofPartition, long version, long sequence) {
         return ofPartition == partitionId
                 && firstVersion <= version
                 && version <= lastVersion
-                // A copy of another history may have another event of this version.
+                // A diverged log may have a different event with this version.
                 && firstSequence <= sequence
                 && sequence <= lastSequence;
     }

@@ -12,19 +12,16 @@ import java.util.concurrent.ConcurrentNavigableMap;
 import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.stream.Collectors;
 
-/**
- * Erasures and expiries of a bucket that readers follow although the bytes may still be in its
- * files. May be used from any thread.
- */
+/** A set of tombstones that hide events whose bytes may still be in the files. Thread-safe. */
 public final class Erasures {
-    /** None, for files of which nobody has erased anything. */
+    /** The empty set, for files without tombstones. */
     public static final Erasures NONE = new Erasures();
 
-    private final ErasuresByStream erased = new ErasuresByStream();
-    private final ErasuresByStream trimmed = new ErasuresByStream();
+    private final TombstonesByStream erased = new TombstonesByStream();
+    private final TombstonesByStream trimmed = new TombstonesByStream();
 
-    /** Orders with a prefix, by partition and number. */
-    private final Map<Integer, Map<Long, PrefixOrder>> prefixes = new ConcurrentHashMap<>();
+    /** Prefix tombstones by partition and number. */
+    private final Map<Integer, Map<Long, PrefixTombstone>> prefixes = new ConcurrentHashMap<>();
 
     /** Numbers of recently committed trims, by partition and by the sequence of the tombstone. */
     private final Map<Integer, ConcurrentNavigableMap<Long, Long>> numbersBySequence =
@@ -37,28 +34,28 @@ public final class Erasures {
         return count == 0;
     }
 
-    /** Number of erasures, which take memory. */
+    /** Returns the number of tombstones in the set. */
     public int count() {
         return count;
     }
 
-    /** Number of erasures that were ever added; who remembers it notices new ones. */
+    /** Returns how many tombstones were ever added, which lets callers detect additions. */
     public int added() {
         return added;
     }
 
-    /** Hides the events of an erasure; returns whether it is new. */
+    /** Adds a tombstone, hiding its events. Returns true if it was not yet in the set. */
     public synchronized boolean add(Erasure erasure) {
         boolean isNew = false;
         if (erasure.expiry() instanceof Expiry.Prefix prefix) {
-            PrefixOrder order = new PrefixOrder(erasure, prefix);
+            PrefixTombstone tombstone = new PrefixTombstone(erasure, prefix);
             isNew =
                     prefixes.computeIfAbsent(erasure.partitionId(), _ -> new ConcurrentHashMap<>())
-                                    .putIfAbsent(order.number(), order)
+                                    .putIfAbsent(tombstone.number(), tombstone)
                             == null;
         }
         for (Erasure part : erasure.byStream()) {
-            isNew |= alike(part).add(part);
+            isNew |= indexFor(part).add(part);
         }
         if (isNew) {
             count++;
@@ -89,22 +86,22 @@ public final class Erasures {
         }
     }
 
-    private ErasuresByStream alike(Erasure erasure) {
+    private TombstonesByStream indexFor(Erasure erasure) {
         return erasure.expiry() == null ? erased : trimmed;
     }
 
-    /** Forgets an erasure: it is carried out, or no part of the log any more. */
+    /** Removes a tombstone that compaction has applied, or that was dropped from the log. */
     public synchronized void remove(Erasure erasure) {
         boolean isFound = false;
-        Map<Long, PrefixOrder> orders = prefixes.get(erasure.partitionId());
-        if (orders != null && erasure.expiry() instanceof Expiry.Prefix) {
-            isFound = orders.remove(erasure.number()) != null;
-            if (orders.isEmpty()) {
+        Map<Long, PrefixTombstone> tombstones = prefixes.get(erasure.partitionId());
+        if (tombstones != null && erasure.expiry() instanceof Expiry.Prefix) {
+            isFound = tombstones.remove(erasure.number()) != null;
+            if (tombstones.isEmpty()) {
                 prefixes.remove(erasure.partitionId());
             }
         }
         for (Erasure part : erasure.byStream()) {
-            isFound |= alike(part).remove(part);
+            isFound |= indexFor(part).remove(part);
         }
         if (isFound) {
             count--;
@@ -112,12 +109,12 @@ public final class Erasures {
         }
     }
 
-    /** Whether one of them erases the event at which the reader stands, or lets it expire. */
+    /** Returns true if a tombstone erases or expires the reader's current event. */
     public boolean concern(FrameReader event) {
         return erase(event) || expire(event);
     }
 
-    /** Whether one of them erases the event, which readers still see then. */
+    /** Returns true if a tombstone erases the event. An erased event keeps its position. */
     public boolean erase(FrameReader event) {
         return count > 0
                 && !erased.isEmpty()
@@ -129,12 +126,12 @@ public final class Erasures {
                         Long.MAX_VALUE);
     }
 
-    /** Whether one of them lets the event expire. */
+    /** Returns true if a tombstone expires the event. */
     public boolean expire(FrameReader event) {
         return expireBelow(event, Long.MAX_VALUE);
     }
 
-    /** Whether a tombstone below the watermark of the event's partition removes the event. */
+    /** Returns true if a tombstone below the given watermark expires the event. */
     public boolean expire(FrameReader event, long watermark) {
         if (!expire(event)) {
             return false;
@@ -158,40 +155,42 @@ public final class Erasures {
                 endNumber)) {
             return true;
         }
-        for (PrefixOrder order : prefixes.getOrDefault(event.partitionId(), Map.of()).values()) {
-            if (order.number() < endNumber && order.concerns(stream, event.partitionSequence())) {
+        for (PrefixTombstone tombstone :
+                prefixes.getOrDefault(event.partitionId(), Map.of()).values()) {
+            if (tombstone.number() < endNumber
+                    && tombstone.concerns(stream, event.partitionSequence())) {
                 return true;
             }
         }
         return false;
     }
 
-    /** Whether one of them may let events of a stream expire. */
+    /** Returns true if a tombstone may expire events of the stream. */
     public boolean mayExpire(StreamId stream, int partitionId) {
         return trimmed.has(stream)
                 || prefixes.getOrDefault(partitionId, Map.of()).values().stream()
-                        .anyMatch(order -> order.covers(stream));
+                        .anyMatch(tombstone -> tombstone.covers(stream));
     }
 
-    /** Whether any of them lets events expire. */
+    /** Returns true if any tombstone expires events. */
     public boolean hasExpiries() {
         return !trimmed.isEmpty() || !prefixes.isEmpty();
     }
 
-    /** Streams that they trim, so many at most. */
+    /** Returns up to {@code limit} streams that have a trim tombstone. */
     public List<StreamId> trimmedStreams(int limit) {
         return trimmed.streams(limit);
     }
 
-    /** Prefixes whose events they let expire. */
+    /** Returns the stream prefixes of all prefix tombstones. */
     public Set<String> expiringPrefixes() {
         return prefixes.values().stream()
-                .flatMap(orders -> orders.values().stream())
-                .map(PrefixOrder::prefix)
+                .flatMap(tombstones -> tombstones.values().stream())
+                .map(PrefixTombstone::prefix)
                 .collect(Collectors.toSet());
     }
 
-    /** Whether one of them changes an event of the frame. Moves before its first event. */
+    /** Returns true if a tombstone changes any event in the frame. Rewinds the reader's events. */
     public boolean concernAny(FrameReader frame) {
         boolean isFound = false;
         if (count > 0 && frame.kind().hasEvents()) {

@@ -3,32 +3,32 @@ package io.sierra.storage.erase;
 import java.util.List;
 
 /**
- * What an order that lets events expire says beyond an {@link Erasure}. Expired events are always
- * the oldest ones of their stream: readers search for the first one that is left.
+ * The additional fields of a tombstone ({@link Erasure}) that makes events expire. Expired events
+ * are always the oldest of their stream, so readers can search for the first remaining event.
  */
 public sealed interface Expiry {
-    /** End of the name of the stream that has the snapshots of another one. */
+    /** Suffix that turns a stream's name into the name of its snapshot stream. */
     String SNAPSHOTS_SUFFIX = "~";
 
     /**
      * Expiry of the oldest events of one stream.
      *
-     * @param isAll whether the stream's life ends: its next event begins a new one
-     * @param snapshotsEnd exclusive end of the sequences whose snapshots of the stream expire, too
+     * @param isAll true if the stream is deleted, so that its next event starts a new generation
+     * @param snapshotsEnd the stream's snapshots below this partition sequence expire as well
      */
     record Trim(boolean isAll, long snapshotsEnd) implements Expiry {
-        /** Name of such an order. */
+        /** Event name of a trim tombstone. */
         public static final String EVENT_NAME = "StreamTrimmed";
     }
 
     /**
-     * Expiry of events in a range of sequences, by the beginning of their streams' names. It never
-     * concerns names that begin with {@code $}.
+     * Expiry of the events in a sequence range whose stream names start with a prefix. Streams
+     * whose names start with {@code $} are never affected.
      *
-     * @param except streams that it leaves alone: names, and prefixes that end with {@code *}
+     * @param except excluded streams: exact names, and prefixes that end with {@code *}
      */
     record Prefix(String prefix, List<String> except) implements Expiry {
-        /** Name of such an order. */
+        /** Event name of a prefix tombstone. */
         public static final String EVENT_NAME = "PrefixExpired";
 
         public Prefix {

@@ -19,22 +19,23 @@ import org.agrona.collections.LongArrayList;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Plans the frames that take the place of expired entries in a segment. Others never move, so a
- * gone frame stands where the first entry of its run was. The room of the other entries becomes
- * part of the new frame before it, or a filler; a packed file leaves such room out.
+ * Plans the {@code GONE} frames that replace runs of expired entries in a compacted segment.
+ * Surviving frames keep their offsets, so a {@code GONE} frame takes the place of its run's first
+ * entry. The space of the other entries is absorbed by the preceding new frame or by a filler; a
+ * packed file omits that space.
  *
- * <p>A run goes on over the frames of other partitions. It ends at each entry of its own that
- * stays, so it has one term (X5), and before each one with a last version to name, which has room
- * for that name.
+ * <p>A run continues across frames of other partitions. It ends at each surviving entry of its own
+ * partition, so it has a single term (rule X5). It also ends before an entry that holds a stream's
+ * last version, because that entry's space is needed to record the version.
  */
 public final class GoneRuns {
-    /** Length up to which a gone frame takes room in: readers compute its checksum. */
+    /** Maximum length to which a {@code GONE} frame grows, as readers must checksum all of it. */
     private static final int MAX_GONE_BYTES = 4 << 10;
 
-    /** The same for a filler, which only walks over a whole segment read. */
+    /** Maximum length to which a filler grows. Only scans of a whole segment read fillers. */
     private static final int MAX_FILLER_BYTES = 256 << 10;
 
-    // Fields of a planned frame; there may be a million of them.
+    // Planned frames are stored as longs with these fields, since there can be a million.
     private static final int OFFSET = 0;
     private static final int LENGTH = 1;
     private static final int LAST_INDEX = 2;
@@ -42,15 +43,15 @@ public final class GoneRuns {
     private static final int DIGEST = 4;
     private static final int FIELDS = 5;
 
-    /** Last index of a filler. */
+    /** The {@link #LAST_INDEX} value that marks a filler. */
     private static final long NO_RUN = 0;
 
     private static final int NONE = -1;
 
-    /** Tells which versions would be given again if no frame named them. */
+    /** Identifies the stream versions that would be reused unless a frame recorded them. */
     @FunctionalInterface
     public interface LastVersions {
-        /** False only if a later version of the stream is durable, or named by a durable frame. */
+        /** Returns false only if a later version of the stream is durably stored or recorded. */
         boolean isLast(long keyHigh, long keyLow, long version) throws IOException;
     }
 
@@ -58,45 +59,45 @@ public final class GoneRuns {
     private final LastVersions lastVersions;
     private final LongArrayList planned = new LongArrayList();
 
-    /** Numbers of the planned frames that name versions. */
+    /** Numbers of the planned frames that record stream versions. */
     private final BitSet naming = new BitSet();
 
-    /** Run that the next entry may go on with, by partition. */
+    /** The run that each partition's next expired entry can extend. */
     private final Map<Integer, OpenRun> open = new HashMap<>();
 
-    /** Number of the planned frame that is written next, or is being passed. */
+    /** Number of the planned frame at or after the current write position. */
     private int next;
 
     private record OpenRun(int number, long term) {}
 
     /**
-     * Has no frames yet.
+     * Creates an empty plan.
      *
-     * @param partitions that may get runs: all entries that are no part of their logs are known
+     * @param partitions selects the partitions that may get runs; all their dead entries are known
      */
     public GoneRuns(IntPredicate partitions, LastVersions lastVersions) {
         this.partitions = partitions;
         this.lastVersions = lastVersions;
     }
 
-    /** Whether the segment has gone frames once it is as planned. */
+    /** Returns true if the planned segment contains any {@code GONE} frame. */
     public boolean hasRuns() {
         return IntStream.range(0, count()).anyMatch(number -> get(number, LAST_INDEX) != NO_RUN);
     }
 
-    /** Whether a partition may get runs. */
+    /** Returns true if the partition's entries may be replaced by runs. */
     boolean isFor(int partitionId) {
         return partitions.test(partitionId);
     }
 
-    /** Takes the next frame: an entry whose events have all expired, or an earlier run. */
+    /** Adds the next frame: an entry whose events have all expired, or an existing run. */
     void addExpired(FrameReader entry) throws IOException {
         OpenRun run = open.get(entry.partitionId());
         boolean names = hasLastVersion(entry);
         int number;
         if (run != null && !names && follows(entry, run)) {
             number = run.number;
-            addRoom(entry);
+            addFreeSpace(entry);
         } else {
             number = begin(entry);
             naming.set(number, names);
@@ -122,7 +123,7 @@ public final class GoneRuns {
         return false;
     }
 
-    /** The highest version of each stream in an entry. */
+    /** Returns the highest version of each stream in the entry. */
     private static List<LostEntries.Versions> versionsOf(FrameReader entry) {
         if (entry.kind() == FrameKind.GONE) {
             return entry.lostVersions();
@@ -145,8 +146,8 @@ public final class GoneRuns {
         return versions;
     }
 
-    /** Takes the next frame: one that says nothing any more. */
-    void addRoom(FrameReader frame) {
+    /** Adds the next frame as free space, because its contents are obsolete. */
+    void addFreeSpace(FrameReader frame) {
         int last = count() - 1;
         if (last != NONE && endOf(last) == frame.fileOffset()) {
             long length = get(last, LENGTH) + frame.storedBytes();
@@ -158,14 +159,14 @@ public final class GoneRuns {
         begin(frame);
     }
 
-    /** Takes the next frame: one that stays. */
+    /** Adds the next frame as a surviving frame, which ends its partition's run. */
     void addKept(FrameReader frame) {
         if (frame.kind().isLogEntry()) {
             open.remove(frame.partitionId());
         }
     }
 
-    /** Ends all runs: damage may have been any entries. */
+    /** Ends all runs, because a corrupt range may have held entries of any partition. */
     void addDamage() {
         open.clear();
     }
@@ -180,10 +181,9 @@ public final class GoneRuns {
     }
 
     /**
-     * Length of the new frame that begins where this one does, to be asked for all frames in their
-     * order.
+     * Returns the length of the planned frame at this frame's offset. Call for all frames in order.
      *
-     * @return 0 if the frame is within an earlier new one, -1 if it stays
+     * @return 0 if the frame lies within an earlier planned frame, or -1 if the frame survives
      */
     int lengthAt(FrameReader frame) {
         long offset = frame.fileOffset();
@@ -196,7 +196,7 @@ public final class GoneRuns {
         return offset == get(next, OFFSET) ? (int) get(next, LENGTH) : 0;
     }
 
-    /** The run of the new frame that {@link #lengthAt} has found there; null if it is a filler. */
+    /** Returns the run of the frame that {@link #lengthAt} just found, or null for a filler. */
     @Nullable LostEntries runAt(FrameReader first) {
         return get(next, LAST_INDEX) == NO_RUN
                 ? null

@@ -16,7 +16,7 @@ import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
-/** Fields of an order, which its payload has as a JSON object. */
+/** Encodes and parses the JSON payload of a tombstone. */
 public final class OrderFields {
     static final String STREAM = "stream";
     static final String KEY = "partition_key";
@@ -38,34 +38,34 @@ public final class OrderFields {
     private OrderFields() {}
 
     /**
-     * Payload of an order; number, segment and time are no part of it.
+     * Encodes a tombstone's payload, which excludes its number, segment and time.
      *
-     * @param key of its stream; of no meaning for a prefix
-     * @param user who gives it; null if users have no names
+     * @param key the stream's partition key; ignored for a prefix tombstone
+     * @param user the requesting user; null if the server has no named users
      */
-    public static byte[] write(Erasure order, PartitionKey key, @Nullable String user) {
-        return write(order, key, user, TrimDetails.NONE);
+    public static byte[] write(Erasure tombstone, PartitionKey key, @Nullable String user) {
+        return write(tombstone, key, user, TrimDetails.NONE);
     }
 
-    /** The same with the optional fields of a trim. */
+    /** Encodes a tombstone's payload, including the optional fields of a trim. */
     public static byte[] write(
-            Erasure order, PartitionKey key, @Nullable String user, TrimDetails details) {
+            Erasure tombstone, PartitionKey key, @Nullable String user, TrimDetails details) {
         ByteArrayOutputStream text = new ByteArrayOutputStream();
         try (JsonGenerator json = JSON.createGenerator(text)) {
             json.writeStartObject();
-            if (order.expiry() instanceof Expiry.Prefix(String prefix, List<String> others)) {
+            if (tombstone.expiry() instanceof Expiry.Prefix(String prefix, List<String> others)) {
                 json.writeStringField(PREFIX, prefix);
                 json.writeFieldName(EXCEPT);
                 json.writeArray(others.toArray(String[]::new), 0, others.size());
             } else {
-                json.writeStringField(STREAM, order.streamId().toString());
+                json.writeStringField(STREAM, tombstone.streamId().toString());
                 json.writeStringField(KEY, key.toString());
-                json.writeNumberField(FIRST_VERSION, order.firstVersion());
-                json.writeNumberField(LAST_VERSION, order.lastVersion());
+                json.writeNumberField(FIRST_VERSION, tombstone.firstVersion());
+                json.writeNumberField(LAST_VERSION, tombstone.lastVersion());
             }
-            json.writeNumberField(FIRST_SEQUENCE, order.firstSequence());
-            json.writeNumberField(LAST_SEQUENCE, order.lastSequence());
-            if (order.expiry() instanceof Expiry.Trim(boolean isAll, long snapshotsEnd)) {
+            json.writeNumberField(FIRST_SEQUENCE, tombstone.firstSequence());
+            json.writeNumberField(LAST_SEQUENCE, tombstone.lastSequence());
+            if (tombstone.expiry() instanceof Expiry.Trim(boolean isAll, long snapshotsEnd)) {
                 json.writeBooleanField(ALL, isAll);
                 if (snapshotsEnd > 0) {
                     json.writeNumberField(SNAPSHOTS_END, snapshotsEnd);
@@ -77,7 +77,7 @@ public final class OrderFields {
             }
             json.writeEndObject();
         } catch (IOException e) {
-            throw new UncheckedIOException(e); // nothing is written to a disk
+            throw new UncheckedIOException(e); // cannot happen for an in-memory stream
         }
         return text.toByteArray();
     }
@@ -110,7 +110,7 @@ public final class OrderFields {
         return Long.parseLong(text(name));
     }
 
-    /** Null if they are those of an order to erase. */
+    /** Returns null if the tombstone erases events instead of expiring them. */
     @Nullable Expiry expiry() {
         if (values.containsKey(PREFIX)) {
             return new Expiry.Prefix(text(PREFIX), except);

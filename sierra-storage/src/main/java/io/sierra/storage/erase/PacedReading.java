@@ -9,19 +9,18 @@ import java.util.concurrent.locks.LockSupport;
 import java.util.function.BooleanSupplier;
 
 /**
- * Rests while a segment is read beside appends. A thread that verifies frames without a break keeps
- * its processor for a whole time slice, some milliseconds, and an append that needs it waits so
- * long. For one thread.
+ * Throttles a background scan of a segment. Without pauses the scan would keep its CPU for whole
+ * time slices of several milliseconds, which delays appends. Not thread-safe.
  */
 public final class PacedReading {
-    /** Length of a read: about half a millisecond of work. */
+    /** Bytes per read: about half a millisecond of work. */
     private static final int CHUNK_BYTES = 128 << 10;
 
-    /** A rest is so many times as long as the work before it. */
-    private static final int REST_FACTOR = 2;
+    /** Ratio of a pause to the work that precedes it. */
+    private static final int PAUSE_FACTOR = 2;
 
-    /** Longest rest, for when the disk has stalled. */
-    private static final long MAX_REST_NANOS = TimeUnit.MILLISECONDS.toNanos(20);
+    /** Upper bound for a pause, in case the work took long because the disk stalled. */
+    private static final long MAX_PAUSE_NANOS = TimeUnit.MILLISECONDS.toNanos(20);
 
     private final BooleanSupplier isUrgent;
     private long readBytes;
@@ -32,9 +31,9 @@ public final class PacedReading {
     }
 
     /**
-     * A search in a file, which is closed with it.
+     * Returns a throttled search over the file. Closing the search closes the file.
      *
-     * @param isUrgent whether to go on without rests; asked again and again
+     * @param isUrgent polled repeatedly; while true, the scan does not pause
      */
     public static FrameSearch search(SegmentId segment, DeviceFile file, BooleanSupplier isUrgent) {
         int chunkBytes = Math.max(CHUNK_BYTES, file.blockBytes());
@@ -47,7 +46,7 @@ public final class PacedReading {
         readBytes += lengthBytes;
         if (readBytes > CHUNK_BYTES && !isUrgent.getAsBoolean()) {
             long workNanos = System.nanoTime() - workingSinceNanos;
-            LockSupport.parkNanos(Math.min(REST_FACTOR * workNanos, MAX_REST_NANOS));
+            LockSupport.parkNanos(Math.min(PAUSE_FACTOR * workNanos, MAX_PAUSE_NANOS));
             workingSinceNanos = System.nanoTime();
         }
     }

@@ -30,22 +30,19 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Writes a segment into a new file, without what is erased. All frames stay at their offsets, so
- * every index and every checkpoint stays right.
+ * Rewrites a segment into a new file without erased contents. All frames keep their offsets, so
+ * indexes and checkpoints stay valid.
  *
- * <p>Frames that are no part of their log any more may hold copies of erased events, which nobody
- * finds by an index. They become fillers. Expired entries become {@link GoneRuns}.
+ * <p>Dead entries, which are no longer part of their log, may hold unindexed copies of erased
+ * events, so they become fillers. Expired entries become {@link GoneRuns}.
  */
 public final class SegmentEraser {
     private static final int ALIGNMENT_BYTES = 8;
 
-    /** Fewer zeros than this are not left out: each gap takes 8 bytes of the table. */
+    /** Shorter runs of zeros are not omitted, because each gap takes 8 bytes in the table. */
     private static final int LEAST_GAP_BYTES = 16;
 
-    /**
-     * Most bytes that a piece of a packed file takes besides its contents: padding, and two table
-     * entries.
-     */
+    /** Maximum overhead per piece of a packed file: padding and two table entries. */
     private static final int PIECE_BYTES = 24;
 
     private static final int BATCH_BYTES = 256 << 10;
@@ -63,17 +60,17 @@ public final class SegmentEraser {
     private @Nullable GoneRuns runs;
     private boolean isPlanned;
 
-    /** Damage that was met, by its offset; null if damage is an error. */
+    /** Corrupt ranges found so far, by offset; null if corruption throws instead. */
     private @Nullable Map<Long, DamagedPart> damage;
 
-    /** Hash of the entries that were written. */
-    private long expected;
+    /** Hash of the written entries, for {@link #verify}. */
+    private long expectedHash;
 
     /**
-     * Prepares a file without these events.
+     * Prepares to rewrite a segment.
      *
-     * @param isErased tells an event to erase, at which the reader stands
-     * @param isDead tells, by its offset, an entry that is no part of its log
+     * @param isErased tests whether the reader's current event must be erased
+     * @param isDead tests whether the entry at a file offset is no longer part of its log
      */
     public SegmentEraser(SegmentId segment, Predicate<FrameReader> isErased, LongPredicate isDead) {
         this.segment = segment;
@@ -81,18 +78,17 @@ public final class SegmentEraser {
         this.isDead = isDead;
     }
 
-    /** Copies damaged frames as they are from now on, instead of failing: a repair finds them. */
+    /** Makes the rewrite copy corrupt frames unchanged, for a later repair, instead of failing. */
     public SegmentEraser passingDamage() {
         damage = new TreeMap<>();
         return this;
     }
 
     /**
-     * Takes events away altogether from now on.
+     * Makes the rewrite remove expired events.
      *
-     * @param expired tells such an event, at which the reader stands
-     * @param plan for this file alone; null if their frames are to stay, with the events marked as
-     *     expired
+     * @param expired tests whether the reader's current event has expired
+     * @param plan a new plan for this file; null to keep the frames and only mark their events
      */
     public SegmentEraser expiring(Predicate<FrameReader> expired, @Nullable GoneRuns plan) {
         isExpired = expired;
@@ -100,13 +96,13 @@ public final class SegmentEraser {
         return this;
     }
 
-    /** Rests while it only reads from now on, unless that is urgent. */
+    /** Throttles the read-only passes, except while {@code urgency} returns true. */
     public SegmentEraser restingUnless(BooleanSupplier urgency) {
         isUrgent = urgency;
         return this;
     }
 
-    /** Damage that was passed so far; all of it once the file is written, or is not needed. */
+    /** Returns the corrupt ranges found so far. Complete after a full pass over the segment. */
     public List<DamagedPart> damage() {
         return damage == null ? List.of() : List.copyOf(damage.values());
     }
@@ -116,10 +112,10 @@ public final class SegmentEraser {
     }
 
     /**
-     * Whether there is anything to erase. Has to be asked first if there are to be runs.
+     * Returns true if the segment has anything to remove. Also plans the runs of expired entries,
+     * so call this before writing if there is a plan. Closes the source.
      *
-     * @param source the segment's file, which is closed
-     * @param dataEnd exclusive end of its frames
+     * @param dataEnd exclusive end of the segment's frames
      */
     public boolean isNeeded(DeviceFile source, long dataEnd) throws IOException {
         GoneRuns plan = isPlanned ? null : runs;
@@ -139,11 +135,11 @@ public final class SegmentEraser {
         return isNeeded;
     }
 
-    /** Returns whether the frame has events, which all go. */
+    /** Adds a frame to the plan. Returns true if the frame has events and all have expired. */
     private boolean addTo(GoneRuns plan, FrameReader frame) throws IOException {
         FrameKind kind = frame.kind();
         if (isDeadEntry(frame) || kind == FrameKind.FILLER || kind == FrameKind.DURABLE_END) {
-            plan.addRoom(frame);
+            plan.addFreeSpace(frame);
         } else if (plan.isFor(frame.partitionId())
                 && (kind == FrameKind.GONE || isAllExpired(frame))) {
             plan.addExpired(frame);
@@ -154,31 +150,31 @@ public final class SegmentEraser {
         return false;
     }
 
-    /** Marks alone do not count: a replica may get them before the order is old enough. */
+    /** Needs a matching tombstone: a replica may get marked events before the delay has passed. */
     private boolean isAllExpired(FrameReader frame) {
-        boolean isOrdered = false;
+        boolean hasTombstone = false;
         frame.rewindEvents();
         while (frame.kind().hasEvents() && frame.nextEvent()) {
             if (isExpired.test(frame)) {
-                isOrdered = true;
+                hasTombstone = true;
             } else if (!frame.isExpired()) {
                 return false;
             }
         }
-        return isOrdered;
+        return hasTombstone;
     }
 
-    /** The damage that a walk has just met; null if it stands at a frame. */
+    /** Returns the corrupt range at the walk's position, or null if the frame is valid. */
     private @Nullable DamagedPart damageAt(FrameWalk frames) throws IOException {
-        DamagedRange met = frames.damage();
-        if (met == null) {
+        DamagedRange range = frames.damage();
+        if (range == null) {
             return null;
         }
         Map<Long, DamagedPart> passed = damage;
         if (passed == null) {
-            throw frames.search().problemAt(met.start());
+            throw frames.search().problemAt(range.start());
         }
-        DamagedPart part = DamagedPart.of(met, frames.search());
+        DamagedPart part = DamagedPart.of(range, frames.search());
         passed.put(part.start(), part);
         return part;
     }
@@ -208,21 +204,20 @@ public final class SegmentEraser {
         return isFound;
     }
 
-    /** Takes the contents of the new file, from front to back. */
+    /** Receives the contents of the new file in ascending order. */
     private interface Output {
         /** Writes bytes; everything between two calls is zero. */
         void write(ByteBuffer bytes, long fileOffset) throws IOException;
     }
 
     /**
-     * Writes a new file from which the room of erased events is left out, see {@link PackedFile}.
-     * It is durable then, but for its name. Nothing of it counts before that.
+     * Writes and syncs a {@link PackedFile}, which omits the space of removed events. The file's
+     * name is not synced. Closes the source.
      *
-     * @param source the segment's file, which is closed
-     * @param dataEnd exclusive end of its frames
-     * @param nowNanos time of the erasure, by which backups tell the files apart
-     * @param pace asked for again and again
-     * @throws IOException also if a frame is damaged, and that is not passed
+     * @param dataEnd exclusive end of the segment's frames
+     * @param nowNanos time of the compaction, by which backups distinguish the old and new files
+     * @param pace polled repeatedly
+     * @throws IOException also if a frame is corrupt, unless {@link #passingDamage} was called
      */
     public void writePacked(
             DeviceFile source,
@@ -242,16 +237,13 @@ public final class SegmentEraser {
                         pacing.keepPace(writer.writtenBytes());
                     };
             write(source, dataEnd, nowNanos, output);
-            // A file that ended with an entry would be taken for one that was cut off.
+            // Recovery would treat a file that ends with an entry as truncated.
             writer.finish(dataEnd + FrameEncoder.lengthOfEmpty());
             file.sync();
         }
     }
 
-    /**
-     * Returns an upper bound for the length of the file that {@link #writePacked} would write.
-     * Closes the source.
-     */
+    /** Returns an upper bound for the output size of {@link #writePacked}. Closes the source. */
     public long packedBytes(DeviceFile source, long dataEnd) throws IOException {
         long[] length = {0};
         write(
@@ -262,7 +254,7 @@ public final class SegmentEraser {
         return length[0] + 2 * SegmentHeader.LENGTH_BYTES;
     }
 
-    /** Writes a new file with all of its zeros, of which the file system may leave some out. */
+    /** Writes an unpacked file, which has zeros in place of removed events and may be sparse. */
     public void write(DeviceFile source, long dataEnd, long nowNanos, Device target, String path)
             throws IOException {
         target.delete(path);
@@ -278,7 +270,7 @@ public final class SegmentEraser {
         if (runs != null && !isPlanned) {
             throw new IllegalStateException("the runs are not planned");
         }
-        expected = 1;
+        expectedHash = 1;
         try (FrameWalk frames = FrameWalk.upTo(new FrameSearch(segment, source), dataEnd)) {
             FrameReader frame = frames.frame();
             batch.clear().limit(SegmentHeader.LENGTH_BYTES);
@@ -321,9 +313,9 @@ public final class SegmentEraser {
         }
     }
 
-    /** Copies damaged bytes, and leaves the batch empty. */
+    /** Copies corrupt bytes unchanged, and leaves the batch empty. */
     private void copy(DeviceFile source, DamagedPart damaged, Output output) throws IOException {
-        expected = hash(expected, damaged);
+        expectedHash = hash(expectedHash, damaged);
         for (long at = damaged.start(); at < damaged.end(); at += batch.capacity()) {
             batch.clear().limit((int) Math.min(batch.capacity(), damaged.end() - at));
             source.read(batch, at);
@@ -332,7 +324,7 @@ public final class SegmentEraser {
         batch.clear();
     }
 
-    /** Puts a frame, or what takes its place; returns where its contents end in the batch. */
+    /** Adds a frame or its replacement to the batch. Returns the end of its contents there. */
     private int put(FrameReader frame, long nowNanos) {
         int length = Math.toIntExact(frame.lengthBytes());
         if (isDeadEntry(frame) || frame.kind() == FrameKind.FILLER) {
@@ -342,7 +334,7 @@ public final class SegmentEraser {
             return putHole(frame, frame.hole(), length);
         }
         FrameStamp stamp = stampOf(frame);
-        expected = hash(expected, frame);
+        expectedHash = hash(expectedHash, frame);
         if (hasErased(frame) || frame.kind() == FrameKind.ERASED) {
             return aligned(eraser.putWithout(frame, isErased, isExpired, length, batch, stamp));
         }
@@ -354,14 +346,14 @@ public final class SegmentEraser {
         return batch.position();
     }
 
-    /** The same for a gone frame, or a filler if there is no run, in the place of a frame. */
+    /** Like {@link #put}, but adds a {@code GONE} frame, or a filler if {@code run} is null. */
     private int putHole(FrameReader frame, @Nullable LostEntries run, int lengthBytes) {
         int start = batch.position();
         if (run == null) {
             encoder.encodeFiller(batch, stampOf(frame), lengthBytes);
             return start + FrameReader.HEADER_BYTES;
         }
-        expected = hash(expected, frame.fileOffset(), run.digest());
+        expectedHash = hash(expectedHash, frame.fileOffset(), run.digest());
         encoder.encodeGone(batch, stampOf(frame), run, lengthBytes);
         return start + (int) run.lengthBytes();
     }
@@ -375,12 +367,12 @@ public final class SegmentEraser {
     }
 
     /**
-     * Reads the new file.
+     * Reads the new file back.
      *
-     * @throws IOException if it has other entries than were written, or something is damaged
+     * @throws IOException if its entries differ from the written entries, or it has new corruption
      */
     public void verify(DeviceFile written, long dataEnd) throws IOException {
-        if (hashOf(written, dataEnd) != expected) {
+        if (hashOf(written, dataEnd) != expectedHash) {
             throw new IOException(
                     written.name()
                             + " failed verification: the data read back differs from the data"
@@ -388,15 +380,16 @@ public final class SegmentEraser {
         }
     }
 
-    /** Hash of all entries and damaged parts with their places; closes the file. */
+    /** Hashes all entries and corrupt ranges with their offsets. Closes the file. */
     private long hashOf(DeviceFile file, long dataEnd) throws IOException {
         long hash = 1;
         try (FrameWalk frames = pacedWalk(file, dataEnd)) {
             while (frames.next()) {
-                DamagedRange met = frames.damage();
-                DamagedPart copied = met == null || damage == null ? null : damage.get(met.start());
-                if (met != null && copied == null) {
-                    throw frames.search().problemAt(met.start());
+                DamagedRange range = frames.damage();
+                DamagedPart copied =
+                        range == null || damage == null ? null : damage.get(range.start());
+                if (range != null && copied == null) {
+                    throw frames.search().problemAt(range.start());
                 }
                 hash = copied == null ? hash(hash, frames.frame()) : hash(hash, copied);
                 if (copied != null) {

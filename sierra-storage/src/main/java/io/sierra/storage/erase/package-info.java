@@ -1,7 +1,7 @@
 /**
- * Erasing of events: orders, which are events themselves ({@link io.sierra.storage.erase.Erasure}),
- * what they hide ({@link io.sierra.storage.erase.Erasures}), and files that are written again
- * without it ({@link io.sierra.storage.erase.SegmentEraser}).
+ * Deletion of events. Start with {@link io.sierra.storage.erase.Erasure}, the tombstone. {@link
+ * io.sierra.storage.erase.Erasures} hides the covered events from readers, until {@link
+ * io.sierra.storage.erase.SegmentEraser} has rewritten their segments without them.
  */
 @NullMarked
 package io.sierra.storage.erase;

@@ -6,13 +6,13 @@ import io.sierra.storage.segment.DamagedRange;
 import java.util.List;
 
 /**
- * A place where the log of a partition does not go on as it should.
+ * A discontinuity in a partition's log.
  *
- * @param last end of the log before it
- * @param next position at which the log goes on, by an entry or a checkpoint
- * @param location {@link FrameLocation} of that frame
- * @param misfit expected and actual, for people
- * @param causes damage since {@code last} that may have held entries of the partition, in order
+ * @param last the log's position before the gap
+ * @param next the position at which an entry or a checkpoint continues the log
+ * @param location the {@link FrameLocation} of that entry or checkpoint
+ * @param misfit a message with the expected and actual values
+ * @param causes the corrupt ranges since {@code last} that may have held the missing entries
  */
 public record Gap(
         Position last, Position next, long location, String misfit, List<DamagedRange> causes) {

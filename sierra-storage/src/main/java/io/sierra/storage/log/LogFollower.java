@@ -9,21 +9,18 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Follows the log of one partition from frame to frame, in the order of the files. Knows its end,
- * and the entries there that are not confirmed yet.
+ * Tracks the end and the uncommitted suffix of one partition's log, as frames are read in file
+ * order. This class is unrelated to the follower role in replication.
  *
- * <p>An entry belongs to the log if it fits the entry before it: index, sequence and chain go on
- * there, and its term is not lower. It follows the last one, or replaces one that is not confirmed
- * and all after that: <b>the later frame in the file wins, whatever its term</b>, since a leader
- * may have to put back an entry of a lower term than the one that it replaces. A confirmed entry is
- * never replaced.
+ * <p>An entry fits the log if its index, sequence and chain continue the previous entry, and its
+ * term is not lower. It either follows the last entry, or replaces an uncommitted entry and all
+ * later entries. <b>The later frame in the file wins, whatever its term</b>, because a leader may
+ * have to restore an entry with a lower term. A committed entry is never replaced.
  *
- * <p>Confirmations are known from three places: the frames themselves, which carry the partition's
- * watermark of their time ({@link #confirmBelow}); the checkpoint of the next segment, which names
- * confirmed ends ({@link #moveTo}); and, while the store is open, the replicas ({@link
- * #confirmUpTo}).
+ * <p>Commits are learned from the watermark in each frame ({@link #confirmBelow}), from the next
+ * segment's checkpoint ({@link #moveTo}), and at run time from replication ({@link #confirmUpTo}).
  *
- * @param <E> part of an entry that is kept until it is confirmed
+ * @param <E> the data that is kept for an entry until it is committed
  */
 public final class LogFollower<E extends LogFollower.Entry> {
     private final int partitionId;
@@ -31,34 +28,34 @@ public final class LogFollower<E extends LogFollower.Entry> {
     private long lastLogIndex;
     private long lastTerm;
 
-    /** Term of the last confirmed entry: the log falls back to it if all after it is dropped. */
+    /** Term of the last committed entry; becomes the last term if the whole suffix is dropped. */
     private long confirmedTerm;
 
     private long nextSequence;
     private int digest;
 
-    /** An entry that is not confirmed. */
+    /** An uncommitted log entry. */
     public interface Entry {
         /** 1-based index in the log. */
         long logIndex();
 
-        /** The same index, except for lost entries: one frame may stand for several. */
+        /** Equals {@link #logIndex}, unless the frame covers several lost or expired entries. */
         long lastLogIndex();
 
-        /** Term of the leader that made it. */
+        /** Term of the leader that created the entry. */
         long term();
 
-        /** Sequence of its first event, or of the next one if it has none. */
+        /** Sequence of the entry's first event, or of the next event if the entry has none. */
         long firstSequence();
 
-        /** Exclusive end of its sequences. */
+        /** Exclusive end of the entry's sequences. */
         long endSequence();
 
-        /** Digest of the entry before. */
+        /** Digest of the previous entry. */
         int chain();
     }
 
-    /** An entry reduced to its place in the log. */
+    /** An entry reduced to its position in the log. */
     public record Place(
             long logIndex,
             long lastLogIndex,
@@ -67,7 +64,7 @@ public final class LogFollower<E extends LogFollower.Entry> {
             long endSequence,
             int chain)
             implements Entry {
-        /** Place of the entry that the reader stands at. */
+        /** Returns the position of the reader's current entry. */
         public static Place of(FrameReader entry) {
             return new Place(
                     entry.logIndex(),
@@ -79,12 +76,11 @@ public final class LogFollower<E extends LogFollower.Entry> {
         }
     }
 
-    /** Nothing of the partition has been seen yet. */
+    /** Starts with an empty log. */
     public LogFollower(int partitionId) {
         this.partitionId = partitionId;
     }
 
-    /** Partition whose log this is. */
     public int partitionId() {
         return partitionId;
     }
@@ -94,28 +90,26 @@ public final class LogFollower<E extends LogFollower.Entry> {
         return lastLogIndex;
     }
 
-    /** Term of the last entry. */
     public long lastTerm() {
         return lastTerm;
     }
 
-    /** Sequence of the next event. */
     public long nextSequence() {
         return nextSequence;
     }
 
-    /** Digest that the next entry carries as its chain. */
+    /** Returns the last entry's digest, which the next entry stores as its chain value. */
     public int digest() {
         return digest;
     }
 
-    /** Index of the last confirmed entry, 0 if there is none. */
+    /** Index of the last committed entry, 0 if there is none. */
     public long confirmedIndex() {
         E first = unconfirmed.peekFirst();
         return first == null ? lastLogIndex : first.logIndex() - 1;
     }
 
-    /** Reason why an entry neither follows the last one nor replaces one, null if it does. */
+    /** Returns why the entry neither follows nor replaces an entry, or null if it fits the log. */
     public @Nullable String misfitOf(FrameReader entry) {
         if (entry.logIndex() <= lastLogIndex && replacedBy(entry) != null) {
             return null;
@@ -132,32 +126,32 @@ public final class LogFollower<E extends LogFollower.Entry> {
         return entry.term() < lastTerm ? misfit("term", lastTerm, entry.term()) : null;
     }
 
-    /** The unconfirmed entry that this one can replace, or null. */
+    /** Returns the uncommitted entry that the given entry can replace, or null. */
     private @Nullable E replacedBy(FrameReader entry) {
         long termBefore = confirmedTerm;
-        for (E held : unconfirmed) {
-            if (held.logIndex() == entry.logIndex()) {
-                return held.firstSequence() == entry.firstSequence()
-                                && held.chain() == entry.chain()
+        for (E pending : unconfirmed) {
+            if (pending.logIndex() == entry.logIndex()) {
+                return pending.firstSequence() == entry.firstSequence()
+                                && pending.chain() == entry.chain()
                                 && termBefore <= entry.term()
-                        ? held
+                        ? pending
                         : null;
             }
-            termBefore = held.term();
+            termBefore = pending.term();
         }
         return null;
     }
 
-    /** Reason why a checkpoint's position cannot be the confirmed end, null if it can be. */
+    /** Returns why a checkpoint's position cannot be the log's committed end, or null if it can. */
     public @Nullable String misfitOf(Checkpoint.Position position) {
         long index = lastLogIndex;
         long sequence = nextSequence;
         int chain = digest;
-        for (E held : unconfirmed) {
-            if (held.logIndex() == position.lastLogIndex() + 1) {
+        for (E pending : unconfirmed) {
+            if (pending.logIndex() == position.lastLogIndex() + 1) {
                 index = position.lastLogIndex();
-                sequence = held.firstSequence();
-                chain = held.chain();
+                sequence = pending.firstSequence();
+                chain = pending.chain();
                 break;
             }
         }
@@ -181,10 +175,9 @@ public final class LogFollower<E extends LogFollower.Entry> {
     }
 
     /**
-     * Takes an entry that fits: it follows the last one, or replaces an unconfirmed one and all
-     * after that.
+     * Appends an entry that fits the log, replacing any uncommitted entries from its index on.
      *
-     * @param entryDigest digest that the next entry carries as its chain
+     * @param entryDigest the entry's digest, which the next entry stores as its chain value
      */
     public void take(E entry, int entryDigest) {
         dropFrom(entry.logIndex());
@@ -195,11 +188,21 @@ public final class LogFollower<E extends LogFollower.Entry> {
         advancePast(entry, entryDigest);
     }
 
-    /** Goes on after an entry, whether it fits or not. All before it is taken for confirmed. */
-    public void jumpBehind(E entry, int entryDigest) {
+    /** Continues after an entry even if it does not fit, treating all so far as committed. */
+    public void skipPast(E entry, int entryDigest) {
         unconfirmed.clear();
         advancePast(entry, entryDigest);
         confirmedTerm = lastTerm;
+    }
+
+    /**
+     * Continues after an entry even if it does not fit.
+     *
+     * @deprecated use {@link #skipPast}
+     */
+    @Deprecated
+    public void jumpBehind(E entry, int entryDigest) {
+        skipPast(entry, entryDigest);
     }
 
     private void advancePast(E entry, int entryDigest) {
@@ -210,9 +213,9 @@ public final class LogFollower<E extends LogFollower.Entry> {
     }
 
     /**
-     * Drops the unconfirmed entries from an index on.
+     * Drops the uncommitted entries from an index on.
      *
-     * @throws IllegalStateException if that index is confirmed: it may have been acknowledged
+     * @throws IllegalStateException if that index is committed, and so may have been acknowledged
      */
     public void dropFrom(long logIndex) {
         if (logIndex <= confirmedIndex()) {
@@ -230,7 +233,7 @@ public final class LogFollower<E extends LogFollower.Entry> {
         }
     }
 
-    /** Moves to a checkpoint's position. All before it is confirmed, all after it is dropped. */
+    /** Moves to a checkpoint's position, committing earlier entries and dropping later entries. */
     public void moveTo(Checkpoint.Position position) {
         unconfirmed.clear();
         lastLogIndex = position.lastLogIndex();
@@ -240,11 +243,7 @@ public final class LogFollower<E extends LogFollower.Entry> {
         digest = position.digest();
     }
 
-    /**
-     * Confirms the entries up to this index, inclusive.
-     *
-     * @param confirmed is given each of them, in their order
-     */
+    /** Commits the entries up to and including the index, passing each to {@code confirmed}. */
     public void confirmUpTo(long logIndex, Consumer<? super E> confirmed) {
         E entry = unconfirmed.peekFirst();
         while (entry != null && entry.lastLogIndex() <= logIndex) {
@@ -256,11 +255,8 @@ public final class LogFollower<E extends LogFollower.Entry> {
     }
 
     /**
-     * Confirms the entries that a watermark proves: those up to the last one with events below it.
-     * An entry without events has no sequence of its own, so only a later one can prove it.
-     *
-     * @param sequence exclusive
-     * @param confirmed is given each of them, in their order
+     * Commits up to the last entry that has events below the watermark {@code sequence}, passing
+     * each entry to {@code confirmed}. An entry without events commits only with a later entry.
      */
     public void confirmBelow(long sequence, Consumer<? super E> confirmed) {
         long index = 0;
@@ -276,11 +272,9 @@ public final class LogFollower<E extends LogFollower.Entry> {
     }
 
     /**
-     * Confirms the entries that the next checkpoint calls confirmed, and drops the others: they are
-     * dead, or are repeated after that checkpoint. If there is no checkpoint, or it does not fit,
-     * all of them are confirmed.
-     *
-     * @param confirmed is given each of them, in their order
+     * Commits the entries up to the next segment's checkpoint, passing each to {@code confirmed},
+     * and drops the rest, which are dead or were copied to that segment. Commits all entries if the
+     * position is null or does not fit.
      */
     public void endAt(Checkpoint.@Nullable Position position, Consumer<? super E> confirmed) {
         if (position != null && misfitOf(position) == null) {
@@ -289,30 +283,30 @@ public final class LogFollower<E extends LogFollower.Entry> {
         confirmUpTo(lastLogIndex, confirmed);
     }
 
-    /** A copy of the unconfirmed entries, in their order. */
+    /** Returns a copy of the uncommitted entries, in log order. */
     public List<E> unconfirmed() {
         return List.copyOf(unconfirmed);
     }
 
-    /** Replaces what is kept of an unconfirmed entry. */
+    /** Replaces the data that is kept for an uncommitted entry. */
     public void replace(E entry, E by) {
         int size = unconfirmed.size();
-        for (int i = 0; i < size; i++) { // once around
-            E held = unconfirmed.removeFirst();
-            unconfirmed.addLast(held == entry ? by : held);
+        for (int i = 0; i < size; i++) { // rotates the deque once
+            E pending = unconfirmed.removeFirst();
+            unconfirmed.addLast(pending == entry ? by : pending);
         }
     }
 
-    /** Exclusive end of the sequences of confirmed entries. */
+    /** Returns the exclusive end of the committed sequences. */
     public long confirmedSequence() {
         E first = unconfirmed.peekFirst();
         return first == null ? nextSequence : first.firstSequence();
     }
 
     /**
-     * End of the log, as a checkpoint would tell it if all of it were confirmed.
+     * Returns the end of the log as a checkpoint position, as if all entries were committed.
      *
-     * @param damaged whether entries of the partition are lost
+     * @param damaged true if the partition has lost entries
      */
     public Checkpoint.Position position(boolean damaged) {
         return new Checkpoint.Position(
@@ -326,9 +320,9 @@ public final class LogFollower<E extends LogFollower.Entry> {
     }
 
     /**
-     * The confirmed end, as a checkpoint that begins here names it.
+     * Returns the committed end of the log as a checkpoint position.
      *
-     * @param damaged whether entries of the partition are lost
+     * @param damaged true if the partition has lost entries
      */
     public Checkpoint.Position confirmedPosition(boolean damaged) {
         E first = unconfirmed.peekFirst();

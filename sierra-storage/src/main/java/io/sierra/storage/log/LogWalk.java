@@ -20,39 +20,38 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Follows the logs of a bucket's partitions from frame to frame and from segment to segment, and
- * tells its listener what it meets. A start, an index rebuild, erasing, {@code verify}, the scrub,
- * {@code repair}, backups and {@code stats} are listeners, so all of them agree on what a log holds
- * and on what is lost. For one thread.
+ * Replays the logs of a bucket's partitions across frames and segments, and reports to a listener.
+ * Recovery, index rebuilds, compaction, {@code verify}, the scrub, {@code repair}, backups and
+ * {@code stats} all use this class, so they agree on what is stored and lost. Not thread-safe.
  *
  * <pre>
- * met                                           the partition
- * an entry or a checkpoint that fits its log    has lost nothing since the one before
- * one that does not fit: a {@link Gap}                  has a loss
- * damage in an entry whose header can be read   has a loss
- * other damage                                  is in doubt, like all others, until one fits
+ * the walk finds                                so the partition
+ * an entry or checkpoint that fits the log      has lost nothing since the previous one
+ * one that does not fit (a {@link Gap})                 has a loss
+ * a corrupt entry with a readable header        has a loss
+ * other corruption                              is in doubt until its next entry fits
  * </pre>
  */
 public final class LogWalk {
-    /** Takes what a walk meets, in the order of the files. */
+    /** Receives the walk's findings in file order. */
     public interface Listener {
-        /** Whether {@link #onConfirmed} needs the events of entries. */
+        /** Returns true if {@link #onConfirmed} needs the entries' events. */
         default boolean needsEvents() {
             return false;
         }
 
-        /** Whether a log ends at its first loss, as in a server; if not, it goes on after gaps. */
+        /** Returns true if a log ends at its first loss, as in a server; false to skip gaps. */
         default boolean stopsAtLosses() {
             return false;
         }
 
-        /** A valid frame, before the logs follow it. */
+        /** Called for each valid frame, before the frame is applied to its log. */
         default void onFrame(FrameReader frame) {}
 
-        /** An entry is the last one of its log now; a later one may still replace it. */
+        /** Called when an entry is appended to its log. A later entry may still replace it. */
         default void onEntry(FrameReader entry) {}
 
-        /** An entry stays in its log. */
+        /** Called when an entry is known to be committed. */
         default void onConfirmed(int partitionId, UnconfirmedEntry entry) {}
 
         default void onDamage(DamagedRange damage) {}
@@ -64,10 +63,10 @@ public final class LogWalk {
         final LogFollower<UnconfirmedEntry> entries;
         final Consumer<UnconfirmedEntry> confirmed;
 
-        /** Number of the {@link #damages} that came before its last entry or position. */
+        /** Number of {@link #damages} that precede this log's last entry or position. */
         int passedDamages;
 
-        /** Whether a checkpoint has called it damaged, and no entry has come since. */
+        /** True if a checkpoint marked the partition as corrupt, and no entry has followed. */
         boolean isMarked;
 
         @Nullable String loss;
@@ -86,20 +85,20 @@ public final class LogWalk {
     private final Map<Integer, Log> logs = new HashMap<>();
     private final List<DamagedRange> damages = new ArrayList<>();
 
-    private boolean hasMetFrame;
+    private boolean hasSeenFrame;
 
-    /** A walk over the logs of these partitions; it passes over the entries of others. */
+    /** Creates a walk over the given partitions. Entries of other partitions are skipped. */
     public LogWalk(Collection<Integer> partitionIds, Listener listener) {
         this.listener = listener;
         partitionIds.forEach(this::add);
     }
 
-    /** Adds a partition, and reads its entries into the caller's empty log. */
+    /** Adds a partition, whose entries are replayed into the caller's empty log. */
     public void followInto(LogFollower<UnconfirmedEntry> entries) {
         logs.put(entries.partitionId(), new Log(entries));
     }
 
-    /** Adds the partitions that a frame names, for callers who do not know them beforehand. */
+    /** Adds the partitions that a frame mentions, for callers that do not know them in advance. */
     public void followAllIn(FrameReader frame) {
         if (frame.kind() == FrameKind.CHECKPOINT) {
             frame.checkpoint().forEach(position -> add(position.partitionId()));
@@ -112,7 +111,7 @@ public final class LogWalk {
         logs.computeIfAbsent(partitionId, id -> new Log(new LogFollower<>(id)));
     }
 
-    /** Begins at a bookmark, from which the frames go on then. */
+    /** Restores the logs from a bookmark, and positions {@code frames} at the bookmark. */
     public void beginAt(Bookmark bookmark, FrameWalk frames) throws IOException {
         bookmark.positions().forEach(this::adopt);
         for (long offset : bookmark.unconfirmed()) {
@@ -121,7 +120,7 @@ public final class LogWalk {
         frames.from(bookmark.fileOffset());
     }
 
-    /** Follows all frames that are left. */
+    /** Replays all remaining frames. */
     public void read(FrameWalk frames) throws IOException {
         boolean hasMore = true;
         while (hasMore) {
@@ -142,7 +141,7 @@ public final class LogWalk {
         return true;
     }
 
-    /** Follows the next valid frame. */
+    /** Applies the next valid frame. */
     public void follow(FrameReader frame) {
         listener.onFrame(frame);
         switch (frame.kind()) {
@@ -151,10 +150,10 @@ public final class LogWalk {
             case REPLICAS -> frame.replicas().forEach(this::onReplica);
             case DURABLE_END, FILLER -> {}
         }
-        hasMetFrame = true;
+        hasSeenFrame = true;
     }
 
-    /** Takes the next damage, also such that no frame shows: a bad header, a missing file. */
+    /** Records the next corrupt range, which may also be a bad segment header or a missing file. */
     public void noteDamage(DamagedRange damage) {
         damages.add(damage);
         DamagedRange.Header entry = damage.entry();
@@ -164,7 +163,7 @@ public final class LogWalk {
         listener.onDamage(damage);
     }
 
-    /** Notes that a partition has lost entries; the first reason stays. */
+    /** Records that a partition has lost entries. The first reason is kept. */
     public void noteLoss(int partitionId, String reason) {
         Log log = logs.get(partitionId);
         if (log != null && log.loss == null) {
@@ -175,9 +174,9 @@ public final class LogWalk {
     private void onCheckpoint(FrameReader frame) {
         int segment = frame.segment().segmentNumber();
         boolean isFirstSegment =
-                !hasMetFrame
+                !hasSeenFrame
                         && (damages.isEmpty() || damages.getFirst().segmentNumber() == segment);
-        if (isFirstSegment && segment > 0) { // nothing else tells where the logs stand
+        if (isFirstSegment && segment > 0) { // no earlier position is known
             frame.checkpoint().forEach(this::adopt);
             return;
         }
@@ -186,7 +185,7 @@ public final class LogWalk {
         logs.forEach((id, log) -> {
             Position position = named.getOrDefault(id, Position.none(id));
             if (position.damaged()) {
-                log.isMarked = true; // its position is where its loss was noticed
+                log.isMarked = true; // this position is where the loss was detected
             } else if (!named.containsKey(id) && log.entries.lastLogIndex() > 0) {
                 noteGap(
                         frame,
@@ -242,11 +241,11 @@ public final class LogWalk {
             listener.onEntry(frame);
         } else {
             log.entries.endAt(null, log.confirmed);
-            log.entries.jumpBehind(entry, frame.digest());
+            log.entries.skipPast(entry, frame.digest());
             listener.onEntry(frame);
             log.confirmed.accept(entry);
         }
-        // Keeps the unconfirmed suffix short however long the segment is.
+        // Keeps the uncommitted suffix short, however long the segment is.
         log.entries.confirmBelow(frame.watermark(), log.confirmed);
         log.isMarked = false;
         log.passedDamages = damages.size();
@@ -267,44 +266,44 @@ public final class LogWalk {
     }
 
     /**
-     * Ends a segment: confirms what its end calls confirmed, see {@link LogFollower#endAt}.
+     * Ends a segment and commits its entries, see {@link LogFollower#endAt}.
      *
-     * @param end null to confirm all entries
+     * @param end null to commit all entries
      */
     public void endSegment(@Nullable SegmentEnd end) {
         logs.forEach((id, log) ->
                 log.entries.endAt(end == null ? null : end.positionOf(id), log.confirmed));
     }
 
-    /** First reason why a partition has certainly lost something; null if there is none. */
+    /** Returns the first proof that the partition has lost entries, or null if there is none. */
     public @Nullable String lossOf(int partitionId) {
         return logOf(partitionId).loss;
     }
 
-    /** Damage after the last entry or position of a partition that may have held more of it. */
+    /** Returns the corrupt ranges after the partition's last entry that may have held more. */
     public List<DamagedRange> doubtsOf(int partitionId) {
         return damages.subList(logOf(partitionId).passedDamages, damages.size()).stream()
                 .filter(damage -> damage.mayHold(partitionId))
                 .toList();
     }
 
-    /** Whether a partition has neither a loss nor a doubt. */
+    /** Returns true if the partition has neither a proven nor a possible loss. */
     public boolean isWhole(int partitionId) {
         return lossOf(partitionId) == null && doubtsOf(partitionId).isEmpty();
     }
 
-    /** Whether a position is the confirmed end of its log, or can be. */
+    /** Returns true if the position can be the committed end of its partition's log. */
     public boolean fits(Position position) {
         Log log = logs.get(position.partitionId());
         return log != null && log.entries.misfitOf(position) == null;
     }
 
-    /** Position of a partition after its last entry, confirmed or not. */
+    /** Returns the partition's position after its last entry, committed or not. */
     public Position positionOf(int partitionId) {
         return logOf(partitionId).entries.position(/* damaged= */ false);
     }
 
-    /** Those of the partitions that have entries or are marked as damaged, by ascending id. */
+    /** Returns the positions of all non-empty or corrupt partitions, by ascending id. */
     public List<Position> positions() {
         return new TreeMap<>(logs)
                 .values().stream()

@@ -17,18 +17,17 @@ import java.util.UUID;
 import org.jspecify.annotations.Nullable;
 
 /**
- * End of a sealed segment, as far as later segments tell it.
+ * The end of a sealed segment, as recorded in later segments.
  *
- * <p>The header of the next segment holds the end of the frames, and its checkpoint the last entry
- * of each partition. Either may be damaged. The first later frame that concerns a partition can
- * replace the checkpoint: an entry, which carries index and digest of the one before it, or a later
- * checkpoint. All frames up to there are read for that.
+ * <p>The next segment's header holds the end offset, and its checkpoint holds each partition's last
+ * entry. Either may be corrupt. Without the checkpoint, frames are scanned for each partition's
+ * next entry, which has the index and digest of its predecessor, or for a later checkpoint.
  */
 public final class SegmentEnd {
     private final Map<Integer, Position> positions = new HashMap<>();
     private final long dataEnd;
 
-    /** Whether a checkpoint was read, so that a partition without a position has no entry. */
+    /** True once a checkpoint was read, so that a partition without a position has no entry. */
     private boolean isComplete;
 
     private SegmentEnd(long dataEnd) {
@@ -49,14 +48,14 @@ public final class SegmentEnd {
         return end;
     }
 
-    /** The end of a part of a segment. */
+    /** Returns the end of the segment part that the bookmark closes. */
     public static SegmentEnd at(Bookmark bookmark) {
         SegmentEnd end = new SegmentEnd(bookmark.fileOffset());
         end.complete(bookmark.positions());
         return end;
     }
 
-    /** Exclusive end of a segment's frames; {@link FrameWalk#UNKNOWN_END} if no header tells it. */
+    /** Returns the end offset of a segment's frames, or {@link FrameWalk#UNKNOWN_END}. */
     public static long dataEndOf(Device device, SegmentId segment, UUID storeId)
             throws IOException {
         try {
@@ -86,7 +85,7 @@ public final class SegmentEnd {
         isComplete = true;
     }
 
-    /** Whether {@link #dataEnd} is known. */
+    /** Returns true if {@link #dataEnd} is known. */
     public boolean hasDataEnd() {
         return dataEnd != FrameWalk.UNKNOWN_END;
     }
@@ -96,7 +95,7 @@ public final class SegmentEnd {
         return dataEnd;
     }
 
-    /** Confirmed position of a partition at that end; null if it is unknown. */
+    /** Returns the partition's committed position at the segment's end, or null if unknown. */
     public @Nullable Position positionOf(int partitionId) {
         return positions.getOrDefault(partitionId, isComplete ? Position.none(partitionId) : null);
     }

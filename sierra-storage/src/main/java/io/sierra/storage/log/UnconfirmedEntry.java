@@ -11,18 +11,16 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * An entry of a partition's log that is written but not confirmed: no index knows it yet. Or a
- * frame that stands for one or more lost or gone entries.
+ * A log entry that is written but not yet committed, and so is in no index. It can also represent a
+ * frame that covers one or more lost or expired entries.
  *
- * @param lastLogIndex equal to the log index, except for those
- * @param endSequence exclusive
- * @param chain digest of the entry before
- * @param segmentNumber of its frame
- * @param fileOffset of its frame
- * @param lengthBytes of its frame
- * @param events as {@link #putEvent} puts them
- * @param lost versions that such a frame names; null if the entry itself is there
- * @param erasure that the entry orders; null if it does not
+ * @param lastLogIndex equals {@code logIndex}, unless the frame covers several entries
+ * @param endSequence exclusive end of the entry's sequences
+ * @param chain digest of the previous entry
+ * @param lengthBytes length of the frame
+ * @param events index data in the layout of {@link #putEvent}
+ * @param lost the stream versions recorded for lost or expired entries; otherwise null
+ * @param erasure the entry's tombstone, or null if the entry is not a tombstone
  */
 public record UnconfirmedEntry(
         long logIndex,
@@ -41,12 +39,12 @@ public record UnconfirmedEntry(
     private static final int LONGS_PER_EVENT = 6;
     private static final long[] NO_EVENTS = {};
 
-    /** Room for this many events. */
+    /** Allocates an array for the index data of {@code count} events. */
     public static long[] roomForEvents(int count) {
         return new long[count * LONGS_PER_EVENT];
     }
 
-    /** Puts the {@code n}th of an entry's events, as the index will get it. */
+    /** Stores the index data of the entry's {@code n}th event in the array. */
     public static void putEvent(
             long[] events,
             int n,
@@ -64,7 +62,7 @@ public record UnconfirmedEntry(
         events[at + 5] = idLow;
     }
 
-    /** An entry that is not lost. */
+    /** Creates an ordinary entry, which is neither lost nor expired. */
     public static UnconfirmedEntry of(
             long logIndex,
             long term,
@@ -90,7 +88,7 @@ public record UnconfirmedEntry(
                 erasure);
     }
 
-    /** The entry that the reader stands at. */
+    /** Returns the reader's current entry. */
     public static UnconfirmedEntry of(FrameReader frame) {
         return of(frame, eventsOf(frame), Erasure.in(frame));
     }
@@ -112,12 +110,12 @@ public record UnconfirmedEntry(
                 erasure);
     }
 
-    /** The same without its events, whose keys cost a hash each. */
+    /** Returns the reader's current entry without its events, which saves hashing their keys. */
     static UnconfirmedEntry withoutEvents(FrameReader frame) {
         return of(frame, NO_EVENTS, null);
     }
 
-    /** The same entry, with its frame in another place. */
+    /** Returns a copy with another frame location. */
     public UnconfirmedEntry at(int newSegmentNumber, long newFileOffset) {
         return new UnconfirmedEntry(
                 logIndex,
@@ -152,7 +150,7 @@ public record UnconfirmedEntry(
         return events;
     }
 
-    /** Adds the events, or the losses, to the index of the entry's segment. */
+    /** Adds this entry's events, losses and tombstone to the index of its segment. */
     public void addTo(EventSink index, int partitionId) {
         if (lost != null) {
             index.accept(

@@ -1,7 +1,7 @@
 /**
- * The log of a partition as it stands in the frames of its bucket: which entries belong to it, and
- * which of them are confirmed. {@link io.sierra.storage.log.LogFollower} has the rule for one log,
- * and {@link io.sierra.storage.log.LogWalk} applies it to the files of a bucket.
+ * Derives partition logs from the frames of a bucket: which entries belong to a log, and which are
+ * committed. Start with {@link io.sierra.storage.log.LogFollower}, which has the rules for one log;
+ * {@link io.sierra.storage.log.LogWalk} applies them to a bucket's files.
  */
 @NullMarked
 package io.sierra.storage.log;

@@ -32,10 +32,7 @@ import java.util.PriorityQueue;
 import java.util.function.LongConsumer;
 import java.util.stream.Stream;
 
-/**
- * Gathers {@link StoreStats}. Reads only heads and indexes of sealed segments, and all of the open
- * one. Memory is bounded.
- */
+/** Collects {@link StoreStats} in bounded memory, from headers, indexes and open segments. */
 public final class StatsReader {
     private static final String STREAM_INDEX_SUFFIX = ".sidx";
 
@@ -46,7 +43,7 @@ public final class StatsReader {
     private final List<PartitionStats> partitions = new ArrayList<>();
     private final List<StreamStats> streams = new ArrayList<>();
 
-    private record Counted(long keyHigh, long keyLow, long events, int segment, long version) {}
+    private record StreamCount(long keyHigh, long keyLow, long events, int segment, long version) {}
 
     private StatsReader(StoreFiles store, int largest, LongConsumer readBytes) {
         this.store = store;
@@ -54,7 +51,7 @@ public final class StatsReader {
         this.readBytes = readBytes;
     }
 
-    /** Bytes that {@link #read} has to read, as far as is known. */
+    /** Estimates how many bytes {@link #read} will read. */
     public static long plannedBytes(StoreFiles store) throws IOException {
         StatsReader reader = new StatsReader(store, 0, _ -> {});
         long bytes = 0;
@@ -67,11 +64,11 @@ public final class StatsReader {
     }
 
     /**
-     * Reads a store, whether a server has it open or not.
+     * Collects the statistics of a store, which a server may have open.
      *
-     * @param largest how many of the largest streams to name, 0 or more
-     * @param readBytes is told how many bytes have been read since it was told last
-     * @throws IOException also if the newest segment of a bucket is missing, which has the ends
+     * @param largest how many of the largest streams to list, 0 or more
+     * @param readBytes progress callback; receives the bytes read since its previous call
+     * @throws IOException also if a bucket's newest segment, which has the log ends, is missing
      */
     public static StoreStats read(StoreFiles store, int largest, LongConsumer readBytes)
             throws IOException {
@@ -141,15 +138,16 @@ public final class StatsReader {
     private long countStreams(int bucketId, StreamCounts counts, long indexBytes)
             throws IOException {
         long[] streamCount = {0};
-        PriorityQueue<Counted> top = new PriorityQueue<>(Comparator.comparingLong(Counted::events));
+        PriorityQueue<StreamCount> top =
+                new PriorityQueue<>(Comparator.comparingLong(StreamCount::events));
         IndexWalk walk = new IndexWalk(indexBytes, readBytes);
         counts.forEach((high, low, events, segment, version) -> {
             walk.moveTo(high);
             streamCount[0]++;
-            offer(top, new Counted(high, low, events, segment, version));
+            offer(top, new StreamCount(high, low, events, segment, version));
         });
         walk.end();
-        for (Counted counted : top) {
+        for (StreamCount counted : top) {
             StreamStats stream = named(counts, bucketId, counted);
             // Indexes also have keys of streams whose events have all expired.
             if (stream.partitionId() >= 0 || !store.meta().features().contains(Features.EXPIRED)) {
@@ -159,7 +157,7 @@ public final class StatsReader {
         return streamCount[0];
     }
 
-    private void offer(PriorityQueue<Counted> top, Counted counted) {
+    private void offer(PriorityQueue<StreamCount> top, StreamCount counted) {
         if (top.size() < largest) {
             top.add(counted);
         } else if (largest > 0 && counted.events() > top.element().events()) {
@@ -168,7 +166,7 @@ public final class StatsReader {
         }
     }
 
-    private StreamStats named(StreamCounts counts, int bucketId, Counted counted)
+    private StreamStats named(StreamCounts counts, int bucketId, StreamCount counted)
             throws IOException {
         String unknown = "?%016x%016x".formatted(counted.keyHigh(), counted.keyLow());
         var offset =
@@ -181,8 +179,8 @@ public final class StatsReader {
         try (FrameSearch search =
                 new FrameSearch(segment, store.device().openForReading(segment.dataFile()))) {
             FrameReader frame = search.frame();
-            boolean isThere = search.look(offset.get()) == Verdict.VALID;
-            while (isThere && frame.nextEvent()) {
+            boolean isValid = search.look(offset.get()) == Verdict.VALID;
+            while (isValid && frame.nextEvent()) {
                 StreamId id = frame.streamId();
                 StreamKey key = StreamKey.of(id, frame.partitionId());
                 if (key.high() == counted.keyHigh()
@@ -193,7 +191,7 @@ public final class StatsReader {
                 }
             }
         } catch (NoSuchFileException _) {
-            // then without its name
+            // The segment is missing, so report the stream without its name.
         }
         return new StreamStats(unknown, -1, counted.events());
     }
@@ -224,7 +222,7 @@ public final class StatsReader {
                         .sum();
     }
 
-    /** Counts packed files as the disk has them. */
+    /** Sums the sizes on disk, so that a packed file counts with its packed size. */
     private long fileBytes(List<SegmentFile> segments) throws IOException {
         long length = 0;
         for (SegmentFile segment : segments) {

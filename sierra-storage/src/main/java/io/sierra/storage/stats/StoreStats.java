@@ -16,18 +16,17 @@ public record StoreStats(
         @JsonProperty("largest_streams") List<StreamStats> largestStreams) {
 
     /**
-     * One bucket. Sizes are in bytes.
+     * Statistics of one bucket.
      *
-     * @param dataBytes of frames, as far as the segments are filled
-     * @param fileBytes of the segment files, with the room that the open one has ahead
-     * @param indexBytes of the index files of segments
-     * @param runBytes of merged index files
-     * @param spareBytes of the file that the next segment is made of
-     * @param streams that have events in segments with an index
-     * @param segmentsWithoutIndex sealed ones whose index is missing or bad; their streams are not
-     *     counted
-     * @param archivedSegments those of the segments that are in an archive
-     * @param archivedBytes that these take there
+     * @param dataBytes size of all frames
+     * @param fileBytes size of the segment files, including preallocated space
+     * @param indexBytes size of the per-segment index files
+     * @param runBytes size of the merged index files
+     * @param spareBytes size of the preallocated file for the next segment
+     * @param streams number of streams with events in indexed segments
+     * @param segmentsWithoutIndex sealed segments with a missing or corrupt index
+     * @param archivedSegments how many of the segments are in cold storage
+     * @param archivedBytes size of the segments in cold storage
      */
     public record BucketStats(
             @JsonProperty("bucket") int bucketId,
@@ -42,7 +41,7 @@ public record StoreStats(
             @JsonProperty("segments_without_index") List<Integer> segmentsWithoutIndex,
             @JsonProperty("archived_segments") int archivedSegments,
             @JsonProperty("archived_bytes") long archivedBytes) {
-        /** A bucket without archived segments. */
+        /** Creates the statistics of a bucket without archived segments. */
         public BucketStats(
                 int bucketId,
                 int segments,
@@ -71,10 +70,10 @@ public record StoreStats(
     }
 
     /**
-     * One partition.
+     * Statistics of one partition.
      *
-     * @param events how many; the last one's sequence is one less
-     * @param damage reason why it is out of service; empty if it is not
+     * @param events number of events, which is the last sequence plus one
+     * @param damage why the partition is offline; empty if it is online
      */
     public record PartitionStats(
             @JsonProperty("partition") int partitionId,
@@ -83,9 +82,9 @@ public record StoreStats(
             @JsonProperty("damage") String damage) {}
 
     /**
-     * One stream.
+     * Statistics of one stream.
      *
-     * @param name or, if no index tells where it is, its key in hexadecimal digits after {@code ?}
+     * @param name the stream id, or {@code ?} and the hexadecimal key if the id cannot be found
      */
     public record StreamStats(
             @JsonProperty("stream") String name,

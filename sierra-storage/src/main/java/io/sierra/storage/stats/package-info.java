@@ -1,4 +1,4 @@
-/** Contents and sizes of a store, read without opening it, for {@code sierradb stats}. */
+/** Statistics for {@code sierradb stats}. Start with {@link StatsReader}, which takes no lock. */
 @NullMarked
 package io.sierra.storage.stats;
 

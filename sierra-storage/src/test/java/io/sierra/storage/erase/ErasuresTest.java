@@ -37,7 +37,7 @@ final class ErasuresTest {
     void concern_isTrueForWhatAnyOfThemErases() {
         Random random = new Random(1);
         for (int round = 0; round < 200; round++) {
-            ErasuresByStream erasures = new ErasuresByStream();
+            TombstonesByStream erasures = new TombstonesByStream();
             List<Erasure> all = new ArrayList<>();
             for (int i = random.nextInt(24); i >= 0; i--) {
                 long first = random.nextInt(40);

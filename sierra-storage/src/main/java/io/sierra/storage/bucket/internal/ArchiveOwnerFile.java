@@ -20,7 +20,9 @@ public final class ArchiveOwnerFile {
 
     private ArchiveOwnerFile() {}
 
-    /** Returns the data directory that owns a directory; empty if that is not in an archive. */
+    /**
+     * Returns the data directory that owns a cold storage directory; empty for other directories.
+     */
     public static Optional<Path> ownerOf(Path directory) throws IOException {
         Path file = directory.resolve(NAME);
         if (!Files.isRegularFile(file)) {

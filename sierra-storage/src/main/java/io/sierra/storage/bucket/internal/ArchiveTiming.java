@@ -20,12 +20,11 @@ public record ArchiveTiming(Duration grace, LongSupplier nanoTime) {
         }
     }
 
-    /** The current value of the clock. */
     public long nowNanos() {
         return nanoTime.getAsLong();
     }
 
-    /** Whether a duration has passed since the clock had the given value. */
+    /** Returns true if {@code duration} has passed since the clock showed {@code sinceNanos}. */
     public boolean hasPassed(Duration duration, long sinceNanos) {
         return Duration.ofNanos(nowNanos() - sinceNanos).compareTo(duration) >= 0;
     }

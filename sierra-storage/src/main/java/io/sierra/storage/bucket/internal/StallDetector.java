@@ -8,8 +8,8 @@ import java.util.function.BooleanSupplier;
 import java.util.function.LongSupplier;
 
 /**
- * Detects threads that hang in an archive. Such a thread cannot report anything, so it records its
- * progress, and another thread looks at the age of the record. Thread-safe.
+ * Detects threads that hang in cold storage. A hanging thread cannot report anything, so each
+ * thread records its progress, and another thread checks the age of that record. Thread-safe.
  */
 public final class StallDetector {
     /** Time without progress that counts as a stall. */
@@ -18,7 +18,6 @@ public final class StallDetector {
     private final LongSupplier nanoTime;
     private final Map<Thread, Long> lastProgressNanos = new ConcurrentHashMap<>();
 
-    /** Measures with a monotonic clock. */
     public StallDetector(LongSupplier nanoTime) {
         this.nanoTime = nanoTime;
     }
@@ -50,7 +49,7 @@ public final class StallDetector {
         return new ObservedFile(file, this::onProgress);
     }
 
-    /** Whether a watched thread has made no progress for {@link #TIMEOUT}. */
+    /** Returns true if a watched thread has made no progress for {@link #TIMEOUT}. */
     public boolean isStalled() {
         long nowNanos = nanoTime.getAsLong();
         return lastProgressNanos.values().stream()

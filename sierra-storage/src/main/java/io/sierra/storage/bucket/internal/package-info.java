@@ -1,7 +1,4 @@
-/**
- * Implementation classes of the parent package. They are not public API and may change in any
- * release.
- */
+/** Cold storage helpers that other packages need. Not public API; may change in any release. */
 @NullMarked
 package io.sierra.storage.bucket.internal;
 

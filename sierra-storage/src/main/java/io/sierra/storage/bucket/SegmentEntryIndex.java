@@ -19,30 +19,29 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 
-/** Offsets of a segment's entries, by partition and log index. */
+/** An in-memory index of one segment's entries, by partition and log index. */
 @OwnedBy(OwnedBy.Role.BUCKET)
-final class SegmentEntries implements AutoCloseable {
-    /** Read size for single entries, which are far apart: a read has some of them at most. */
+final class SegmentEntryIndex implements AutoCloseable {
+    /** Read size for single entries. Small, because a partition's entries are far apart. */
     private static final int ENTRY_CHUNK_BYTES = 8 * FileWindow.BLOCK_BYTES;
 
-    /** Search that goes from entry to entry. */
     private final FrameSearch entrySearch;
 
     private final int number;
     private final boolean isSealed;
 
-    /** Confirmed ends of the logs, from the next segment; empty for the last one. */
+    /** Last committed log index by partition, from the next checkpoint; empty if not sealed. */
     private final Map<Integer, Long> confirmedEnds = new HashMap<>();
 
-    private final Map<Integer, EntryOffsets> partitions = new HashMap<>();
+    private final Map<Integer, EntryOffsetIndex> partitions = new HashMap<>();
     private long readEnd = SegmentHeader.LENGTH_BYTES;
 
-    /** Whether the last pass has met the end of the frames, or something that it cannot read. */
+    /** True if the last scan stopped at the end of the frames or at an unreadable frame. */
     private boolean hasEnded;
 
     private long heapBytes;
 
-    SegmentEntries(BucketFiles files, int bucketId, int number, boolean isSealed)
+    SegmentEntryIndex(BucketFiles files, int bucketId, int number, boolean isSealed)
             throws IOException {
         SegmentId segment = files.segment(bucketId, number);
         this.number = number;
@@ -60,7 +59,7 @@ final class SegmentEntries implements AutoCloseable {
         return new FrameSearch(segment, file.name(), new FileWindow(file, _ -> {}, length));
     }
 
-    /** Index of the first entry of a partition that can be in this segment. */
+    /** Returns the lowest log index that the partition can have in the given segment. */
     static long firstIndex(BucketFiles files, int bucketId, int number, int partitionId)
             throws IOException {
         return checkpoint(files, bucketId, number).stream()
@@ -71,7 +70,7 @@ final class SegmentEntries implements AutoCloseable {
                 + 1;
     }
 
-    /** Positions of the partitions when a segment began; fails if they cannot be read. */
+    /** Returns the partitions' positions at the start of a segment. Throws if they are corrupt. */
     static List<Checkpoint.Position> checkpoint(BucketFiles files, int bucketId, int number)
             throws IOException {
         SegmentId segment = files.segment(bucketId, number);
@@ -88,17 +87,17 @@ final class SegmentEntries implements AutoCloseable {
         return number;
     }
 
-    /** Whether there was a next segment when this was made. */
+    /** Returns true if the segment was already sealed when this index was created. */
     boolean isSealed() {
         return isSealed;
     }
 
-    /** End of the frames that were read. */
+    /** Returns the file offset up to which the segment has been scanned. */
     long readEnd() {
         return readEnd;
     }
 
-    /** Whether {@link #readUpTo} this end has at most so much left to read. */
+    /** Returns true if at most {@code lengthBytes} remain to be scanned before {@code end}. */
     boolean isNear(long end, long lengthBytes) {
         return hasEnded || end - readEnd <= lengthBytes;
     }
@@ -107,46 +106,46 @@ final class SegmentEntries implements AutoCloseable {
         return heapBytes;
     }
 
-    /** Reads the frames that were added up to this offset, or to the end of the frames. */
+    /** Indexes further frames, up to the given offset or the end of the frames. */
     void readUpTo(long end) throws IOException {
         if (readEnd >= end) {
             return;
         }
         entrySearch.forget();
-        hasEnded = true; // unless it gets there
-        // Not in a file of its own: that may be a new one, with runs where this one has entries.
+        hasEnded = true; // stays true if the scan throws
+        // Reuse the open handle: compaction may have replaced the file at this path.
         FrameWalk frames = FrameWalk.upTo(entrySearch, end).from(readEnd);
         FrameReader frame = frames.frame();
         while (frames.nextIfValid()) {
             if (frame.kind().isLogEntry() && frame.kind() != FrameKind.LOST) {
                 partitions
-                        .computeIfAbsent(frame.partitionId(), _ -> new EntryOffsets())
+                        .computeIfAbsent(frame.partitionId(), _ -> new EntryOffsetIndex())
                         .put(frame.logIndex(), frame.lastLogIndex(), readEnd);
             }
             readEnd = frames.fileOffset();
         }
         entrySearch.forget();
         hasEnded = readEnd < end;
-        heapBytes = partitions.values().stream().mapToLong(EntryOffsets::heapBytes).sum();
+        heapBytes = partitions.values().stream().mapToLong(EntryOffsetIndex::heapBytes).sum();
         if (isSealed && hasEnded) {
             readEnd = Long.MAX_VALUE;
             partitions.forEach(
-                    (id, entries) -> entries.cutBehind(confirmedEnds.getOrDefault(id, 0L)));
+                    (id, entries) -> entries.truncateAfter(confirmedEnds.getOrDefault(id, 0L)));
         }
     }
 
     /**
-     * Whether an entry is here. Of a sealed segment that is known only at its end: the entry may
-     * have moved to the next one. Later frames may replace it in any case.
+     * Returns true if the entry is in this segment, although a later frame may replace it. A sealed
+     * segment must be fully scanned first, because the entry may have moved to the next segment.
      */
     boolean has(int partitionId, long logIndex) {
-        EntryOffsets entries = partitions.get(partitionId);
+        EntryOffsetIndex entries = partitions.get(partitionId);
         return entries != null && entries.has(logIndex) && (!isSealed || readEnd == Long.MAX_VALUE);
     }
 
-    /** Reads an entry that {@link #has} has confirmed to be here. */
+    /** Reads an entry for which {@link #has} is true. */
     EncodedEntry entry(int partitionId, long logIndex) throws IOException {
-        EntryOffsets entries = partitions.get(partitionId);
+        EntryOffsetIndex entries = partitions.get(partitionId);
         if (entries == null) {
             throw new IllegalArgumentException("no entry of partition " + partitionId);
         }

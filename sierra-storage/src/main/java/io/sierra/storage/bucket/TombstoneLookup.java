@@ -15,30 +15,27 @@ import java.util.function.IntFunction;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
-/** Tells the {@link Eraser} what the indexes know about the events of orders. */
-final class OrderLookups {
+/** Uses the indexes to locate the events that tombstones cover, for compaction. */
+final class TombstoneLookup {
     private final BucketIndex index;
     private final IntFunction<@Nullable String> damage;
 
-    /**
-     * Look-ups in these indexes.
-     *
-     * @param damage reason why a partition is out of service, or null
-     */
-    OrderLookups(BucketIndex index, IntFunction<@Nullable String> damage) {
+    /** {@code damage} returns why a partition is offline, or null. */
+    TombstoneLookup(BucketIndex index, IntFunction<@Nullable String> damage) {
         this.index = index;
         this.damage = damage;
     }
 
-    /** Adds the numbers of the segments that may have events of an order. */
-    void addSegmentsOf(Erasure order, Set<Integer> segments, EraseObstacles obstacles)
+    /** Adds the numbers of the segments that may hold events covered by the tombstone. */
+    void addSegmentsOf(
+            Erasure tombstone, Set<Integer> segments, BlockedTombstoneFinder blockedFinder)
             throws IOException {
-        if (order.expiry() instanceof Expiry.Prefix) {
-            int last = segmentOf(order.partitionId(), order.lastSequence());
-            int first = Math.max(0, segmentOf(order.partitionId(), order.firstSequence()));
+        if (tombstone.expiry() instanceof Expiry.Prefix) {
+            int last = segmentOf(tombstone.partitionId(), tombstone.lastSequence());
+            int first = Math.max(0, segmentOf(tombstone.partitionId(), tombstone.firstSequence()));
             IntStream.rangeClosed(first, last).forEach(segments::add);
         }
-        for (Erasure part : order.byStream()) {
+        for (Erasure part : tombstone.byStream()) {
             StreamKey key = StreamKey.of(part.streamId(), part.partitionId());
             FoundEvent found = new FoundEvent();
             long wanted = part.lastVersion();
@@ -46,7 +43,7 @@ final class OrderLookups {
                 long version = index.lastStreamVersionUpTo(key.high(), key.low(), wanted, found);
                 String loss = version < wanted ? damage.apply(part.partitionId()) : null;
                 if (loss != null) {
-                    obstacles.onMissing(order, wanted, loss);
+                    blockedFinder.onMissing(tombstone, wanted, loss);
                 }
                 if (version < part.firstVersion()) {
                     break;
@@ -58,10 +55,10 @@ final class OrderLookups {
     }
 
     /**
-     * Whether the files have none of the events that an order trims; false if that is not known.
-     * One look into each segment tells: an order is carried out for all of it at once.
+     * Returns true if the files are known to hold none of the trimmed events. One probe per segment
+     * suffices, because compaction applies a tombstone to a whole segment atomically.
      */
-    boolean isCarriedOut(Erasure trim, FrameCursor cursor) {
+    boolean isApplied(Erasure trim, FrameCursor cursor) {
         try {
             for (Erasure part : trim.byStream()) {
                 StreamKey key = StreamKey.of(part.streamId(), part.partitionId());
@@ -80,19 +77,19 @@ final class OrderLookups {
             }
             return damage.apply(trim.partitionId()) == null;
         } catch (IOException _) {
-            return false; // its batch tells what is wrong
+            return false; // compaction will report the error
         }
     }
 
-    /** Whether a frame has an event of the order's stream that is not marked as expired. */
-    private static boolean hasEventOf(Erasure order, @Nullable FrameReader frame) {
+    /** Returns true if the frame holds a covered event that is not yet marked as expired. */
+    private static boolean hasEventOf(Erasure tombstone, @Nullable FrameReader frame) {
         if (frame == null) {
             return false;
         }
         frame.rewindEvents();
         while (frame.nextEvent()) {
-            if (frame.hasStreamId(order.streamId().utf8())
-                    && frame.streamVersion() <= order.lastVersion()
+            if (frame.hasStreamId(tombstone.streamId().utf8())
+                    && frame.streamVersion() <= tombstone.lastVersion()
                     && !frame.isExpired()) {
                 return true;
             }
@@ -100,7 +97,7 @@ final class OrderLookups {
         return false;
     }
 
-    /** Segment of the last sequence up to this one; -1 if there is none. */
+    /** Returns the segment of the last event at or before the sequence, or -1 if none. */
     private int segmentOf(int partitionId, long sequence) throws IOException {
         FoundEvent found = new FoundEvent();
         return index.lastSequenceUpTo(partitionId, sequence, found) < 0
@@ -108,10 +105,7 @@ final class OrderLookups {
                 : FrameLocation.segmentNumber(found.location());
     }
 
-    /**
-     * See {@link GoneRuns.LastVersions}. Only versions in tables count as later ones: a power loss
-     * may take others back.
-     */
+    /** See {@link GoneRuns.LastVersions}. Ignores later versions that a power loss could drop. */
     boolean isLastVersion(long keyHigh, long keyLow, long version) throws IOException {
         FoundEvent found = new FoundEvent();
         long later = index.lastStreamVersionUpTo(keyHigh, keyLow, version + 1, found);

@@ -12,59 +12,59 @@ import java.util.List;
 import java.util.stream.Collectors;
 
 /**
- * The file {@value #PATH}: what a node remembers of its clock. Times are milliseconds since the
- * Unix epoch, and lists have a number of segments for each bucket.
+ * The persistent state of the {@link ClockWatch}, in the file {@value #PATH}. Times are
+ * milliseconds since the Unix epoch, and each list holds one segment count per bucket.
  *
  * <pre>
  * look 1798286400000 0 12,11,12,13
  * doubt 1797000000000 7,7,8,7 9,8,8,8
  * </pre>
  *
- * @param lookMillis time of the last look; {@link #NO_LOOK} while the clock is not watched
- * @param jumpMillis first jump that nobody has confirmed; 0 if there is none
- * @param segments those that had begun at the last look before that jump
+ * @param checkedMillis time of the last clock check; {@link #UNCHECKED} while checks are paused
+ * @param jumpMillis size of the first jump that no operator has confirmed; 0 if there is none
+ * @param segments segment counts at the last check before that jump
  */
-record ClockNotes(long lookMillis, long jumpMillis, List<Integer> segments, List<Doubt> doubts) {
+record ClockStateFile(
+        long checkedMillis,
+        long jumpMillis,
+        List<Integer> segments,
+        List<UntrustedRange> untrusted) {
     static final String PATH = "clock.txt";
-    static final long NO_LOOK = Long.MIN_VALUE;
+    static final long UNCHECKED = Long.MIN_VALUE;
 
-    /** Segments that were begun while the clock was in doubt, and when the doubt has ended. */
-    record Doubt(long confirmedMillis, List<Integer> first, List<Integer> end) {
-        boolean has(int bucketId, int segmentNumber) {
+    /** The segments created while the clock was untrusted, and when an operator confirmed it. */
+    record UntrustedRange(long confirmedMillis, List<Integer> first, List<Integer> end) {
+        boolean contains(int bucketId, int segmentNumber) {
             return first.get(bucketId) <= segmentNumber && segmentNumber < end.get(bucketId);
         }
     }
 
-    /** Notes of a clock that was never watched. */
-    static ClockNotes none(int bucketCount) {
-        return new ClockNotes(NO_LOOK, 0, Collections.nCopies(bucketCount, 0), List.of());
+    /** Returns the state before the first clock check. */
+    static ClockStateFile none(int bucketCount) {
+        return new ClockStateFile(UNCHECKED, 0, Collections.nCopies(bucketCount, 0), List.of());
     }
 
-    /**
-     * Reads the file.
-     *
-     * @throws IllegalArgumentException if it is damaged
-     */
-    static ClockNotes read(Device device, int bucketCount) throws IOException {
+    /** Reads the file. Throws {@link IllegalArgumentException} if the file is corrupt. */
+    static ClockStateFile read(Device device, int bucketCount) throws IOException {
         if (!device.exists(PATH)) {
             return none(bucketCount);
         }
         List<String> lines = new String(AtomicFile.read(device, PATH), UTF_8).lines().toList();
         String[] look = wordsOf(lines.isEmpty() ? "" : lines.getFirst(), "look");
-        List<Doubt> doubts = new ArrayList<>();
+        List<UntrustedRange> untrusted = new ArrayList<>();
         for (String line : lines.subList(1, lines.size())) {
             String[] words = wordsOf(line, "doubt");
-            doubts.add(
-                    new Doubt(
+            untrusted.add(
+                    new UntrustedRange(
                             Long.parseLong(words[1]),
                             listOf(words[2], bucketCount),
                             listOf(words[3], bucketCount)));
         }
-        return new ClockNotes(
+        return new ClockStateFile(
                 Long.parseLong(look[1]),
                 Long.parseLong(look[2]),
                 listOf(look[3], bucketCount),
-                doubts);
+                untrusted);
     }
 
     private static String[] wordsOf(String line, String first) {
@@ -85,8 +85,9 @@ record ClockNotes(long lookMillis, long jumpMillis, List<Integer> segments, List
 
     void write(Device device) throws IOException {
         StringBuilder text =
-                new StringBuilder("look " + lookMillis + " " + jumpMillis + " " + textOf(segments));
-        for (Doubt doubt : doubts) {
+                new StringBuilder(
+                        "look " + checkedMillis + " " + jumpMillis + " " + textOf(segments));
+        for (UntrustedRange doubt : untrusted) {
             text.append("\ndoubt ").append(doubt.confirmedMillis);
             text.append(' ').append(textOf(doubt.first)).append(' ').append(textOf(doubt.end));
         }
@@ -97,10 +98,10 @@ record ClockNotes(long lookMillis, long jumpMillis, List<Integer> segments, List
         return numbers.stream().map(String::valueOf).collect(Collectors.joining(","));
     }
 
-    /** Time at which a segment counts as begun, given the one in its header. */
+    /** Returns a segment's creation time: its header's, unless the clock was untrusted. */
     long beginOf(int bucketId, int segmentNumber, long headerMillis) {
-        for (Doubt doubt : doubts.reversed()) {
-            if (doubt.has(bucketId, segmentNumber)) {
+        for (UntrustedRange doubt : untrusted.reversed()) {
+            if (doubt.contains(bucketId, segmentNumber)) {
                 return doubt.confirmedMillis;
             }
         }

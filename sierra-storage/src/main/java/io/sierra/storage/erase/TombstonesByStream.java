@@ -9,17 +9,17 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Orders that name a stream, found by it. Most streams have one or two, and a list of these takes
- * far less memory than {@link ErasuresOfStream}. One thread at a time may change them.
+ * Indexes tombstones by stream. Most streams have one or two, for which a list takes far less
+ * memory than {@link TombstoneRangeIndex}. Only one thread at a time may modify the index.
  */
-final class ErasuresByStream {
+final class TombstonesByStream {
     private static final int MAX_LISTED = 8;
 
-    private final Map<Name, Orders> streams = new ConcurrentHashMap<>();
+    private final Map<Name, StreamTombstones> streams = new ConcurrentHashMap<>();
 
     /**
-     * Key of a stream. Readers look up each event, and the id's own hash costs a SHA-1. Being
-     * comparable keeps the map fast when names are chosen to collide.
+     * Map key that avoids the SHA-1 in the stream id's own hash, because readers look up every
+     * event. Being comparable keeps the map fast if names are chosen to collide.
      */
     private record Name(StreamId id) implements Comparable<Name> {
         @Override
@@ -38,55 +38,51 @@ final class ErasuresByStream {
         }
     }
 
-    /**
-     * Orders of one stream.
-     *
-     * @param listed the first ones
-     * @param more null unless there were too many for the list
-     */
-    private record Orders(List<Erasure> listed, @Nullable ErasuresOfStream more) {
-        static final Orders NONE = new Orders(List.of(), null);
+    /** One stream's tombstones: the first few in {@code listed}, and any others in {@code more}. */
+    private record StreamTombstones(List<Erasure> listed, @Nullable TombstoneRangeIndex more) {
+        static final StreamTombstones NONE = new StreamTombstones(List.of(), null);
     }
 
-    /** Returns whether it is new. */
-    boolean add(Erasure order) {
-        Name name = new Name(order.streamId());
-        Orders known = streams.getOrDefault(name, Orders.NONE);
-        if (known.listed.stream().anyMatch(other -> isSame(other, order))) {
+    /** Returns true if the tombstone was not yet present. */
+    boolean add(Erasure tombstone) {
+        Name name = new Name(tombstone.streamId());
+        StreamTombstones known = streams.getOrDefault(name, StreamTombstones.NONE);
+        if (known.listed.stream().anyMatch(other -> isSame(other, tombstone))) {
             return false;
         }
         if (known.more != null) {
-            return known.more.add(order);
+            return known.more.add(tombstone);
         }
         if (known.listed.size() < MAX_LISTED) {
-            List<Erasure> listed = Stream.concat(known.listed.stream(), Stream.of(order)).toList();
-            streams.put(name, new Orders(listed, null));
+            List<Erasure> listed =
+                    Stream.concat(known.listed.stream(), Stream.of(tombstone)).toList();
+            streams.put(name, new StreamTombstones(listed, null));
         } else {
-            ErasuresOfStream more = new ErasuresOfStream();
-            more.add(order);
-            streams.put(name, new Orders(known.listed, more));
+            TombstoneRangeIndex more = new TombstoneRangeIndex();
+            more.add(tombstone);
+            streams.put(name, new StreamTombstones(known.listed, more));
         }
         return true;
     }
 
-    /** Returns whether it was there. */
-    boolean remove(Erasure order) {
-        Name name = new Name(order.streamId());
-        Orders known = streams.getOrDefault(name, Orders.NONE);
+    /** Returns true if the tombstone was present. */
+    boolean remove(Erasure tombstone) {
+        Name name = new Name(tombstone.streamId());
+        StreamTombstones known = streams.getOrDefault(name, StreamTombstones.NONE);
         List<Erasure> listed =
-                known.listed.stream().filter(other -> !isSame(other, order)).toList();
+                known.listed.stream().filter(other -> !isSame(other, tombstone)).toList();
         boolean isFound =
                 listed.size() < known.listed.size()
-                        || (known.more != null && known.more.remove(order));
+                        || (known.more != null && known.more.remove(tombstone));
         if (listed.isEmpty() && (known.more == null || known.more.isEmpty())) {
             streams.remove(name);
         } else {
-            streams.put(name, new Orders(listed, known.more));
+            streams.put(name, new StreamTombstones(listed, known.more));
         }
         return isFound;
     }
 
-    /** An order that has given way to another leader's may have had the number of a later one. */
+    /** Compares the versions too, because a new leader may reuse a dropped tombstone's number. */
     private static boolean isSame(Erasure one, Erasure other) {
         return one.partitionId() == other.partitionId()
                 && one.number() == other.number()
@@ -98,19 +94,17 @@ final class ErasuresByStream {
         return streams.isEmpty();
     }
 
-    /** Whether they name a stream. */
     boolean has(StreamId stream) {
         return streams.containsKey(new Name(stream));
     }
 
-    /** Streams that they name, so many at most. */
     List<StreamId> streams(int limit) {
         return streams.keySet().stream().limit(limit).map(Name::id).toList();
     }
 
-    /** Whether a tombstone with a number below {@code endNumber} covers this event. */
+    /** Returns true if a tombstone with a number below {@code endNumber} covers this event. */
     boolean concern(StreamId stream, int partitionId, long version, long sequence, long endNumber) {
-        Orders known = streams.getOrDefault(new Name(stream), Orders.NONE);
+        StreamTombstones known = streams.getOrDefault(new Name(stream), StreamTombstones.NONE);
         for (int i = 0; i < known.listed.size(); i++) {
             Erasure tombstone = known.listed.get(i);
             if (tombstone.number() < endNumber

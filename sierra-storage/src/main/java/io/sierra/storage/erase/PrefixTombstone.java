@@ -8,15 +8,15 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
 
-/** An order with a {@link Expiry.Prefix}, made ready to judge events. */
-final class PrefixOrder {
-    private final Erasure order;
+/** A tombstone with an {@link Expiry.Prefix}, prepared for matching against events. */
+final class PrefixTombstone {
+    private final Erasure tombstone;
     private final byte[] prefix;
     private final Set<String> exceptNames = new HashSet<>();
     private final List<byte[]> exceptPrefixes = new ArrayList<>();
 
-    PrefixOrder(Erasure order, Expiry.Prefix expiry) {
-        this.order = order;
+    PrefixTombstone(Erasure tombstone, Expiry.Prefix expiry) {
+        this.tombstone = tombstone;
         this.prefix = expiry.prefix().getBytes(StandardCharsets.UTF_8);
         for (String pattern : expiry.except()) {
             if (pattern.endsWith("*")) {
@@ -34,30 +34,30 @@ final class PrefixOrder {
     }
 
     long number() {
-        return order.number();
+        return tombstone.number();
     }
 
-    /** Whether it lets an event of its partition expire. */
+    /** Returns true if this tombstone expires the given event of its partition. */
     boolean concerns(StreamId stream, long sequence) {
-        return order.firstSequence() <= sequence
-                && sequence <= order.lastSequence()
+        return tombstone.firstSequence() <= sequence
+                && sequence <= tombstone.lastSequence()
                 && covers(stream);
     }
 
     boolean covers(StreamId stream) {
         byte[] name = stream.utf8();
-        if (name[0] == '$' || !begins(name, prefix)) {
+        if (name[0] == '$' || !startsWith(name, prefix)) {
             return false;
         }
         for (byte[] other : exceptPrefixes) {
-            if (begins(name, other)) {
+            if (startsWith(name, other)) {
                 return false;
             }
         }
         return exceptNames.isEmpty() || !exceptNames.contains(stream.toString());
     }
 
-    private static boolean begins(byte[] name, byte[] prefix) {
+    private static boolean startsWith(byte[] name, byte[] prefix) {
         return name.length >= prefix.length
                 && Arrays.equals(name, 0, prefix.length, prefix, 0, prefix.length);
     }

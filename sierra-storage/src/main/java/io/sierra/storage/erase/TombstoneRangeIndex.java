@@ -7,13 +7,13 @@ import java.util.concurrent.ConcurrentNavigableMap;
 import java.util.concurrent.ConcurrentSkipListMap;
 
 /**
- * Erasures of one stream, found by version. There may be very many: somebody may erase each event
- * by itself.
+ * Indexes one stream's tombstones by version. There can be one tombstone for each event.
  *
- * <p>They are kept by their length, in powers of two. Among those of about one length only the ones
- * that begin shortly before a version can concern it. One thread at a time may change them.
+ * <p>Tombstones are grouped by the length of their range, in powers of two. Within a group, only
+ * tombstones that start shortly before a version can cover it. Only one thread at a time may modify
+ * the index.
  */
-final class ErasuresOfStream {
+final class TombstoneRangeIndex {
     private final Map<Integer, ConcurrentNavigableMap<Key, Erasure>> byMagnitude =
             new ConcurrentHashMap<>();
 
@@ -33,14 +33,14 @@ final class ErasuresOfStream {
         }
     }
 
-    /** Number of bits of the distance between the first and the last version. */
+    /** Returns the bit length of the distance between the first and the last version. */
     private static int magnitudeOf(Erasure erasure) {
         return Long.SIZE
                 - Long.numberOfLeadingZeros(
                         Math.max(0, erasure.lastVersion() - erasure.firstVersion()));
     }
 
-    /** Returns whether it is new. */
+    /** Returns true if the tombstone was not yet present. */
     boolean add(Erasure erasure) {
         return byMagnitude
                         .computeIfAbsent(magnitudeOf(erasure), _ -> new ConcurrentSkipListMap<>())
@@ -48,13 +48,13 @@ final class ErasuresOfStream {
                 == null;
     }
 
-    /** Returns whether it was there. */
+    /** Returns true if the tombstone was present. */
     boolean remove(Erasure erasure) {
         int magnitude = magnitudeOf(erasure);
-        Map<Key, Erasure> alike =
+        Map<Key, Erasure> group =
                 byMagnitude.getOrDefault(magnitude, new ConcurrentSkipListMap<>());
-        boolean isFound = alike.remove(Key.of(erasure)) != null;
-        if (isFound && alike.isEmpty()) {
+        boolean isFound = group.remove(Key.of(erasure)) != null;
+        if (isFound && group.isEmpty()) {
             byMagnitude.remove(magnitude);
         }
         return isFound;
@@ -64,14 +64,14 @@ final class ErasuresOfStream {
         return byMagnitude.isEmpty();
     }
 
-    /** Whether a tombstone with a number below {@code endNumber} covers this event. */
+    /** Returns true if a tombstone with a number below {@code endNumber} covers this event. */
     boolean concern(int partitionId, long version, long sequence, long endNumber) {
         Key end = new Key(version, Integer.MAX_VALUE, Long.MAX_VALUE);
-        for (Map.Entry<Integer, ConcurrentNavigableMap<Key, Erasure>> alike :
+        for (Map.Entry<Integer, ConcurrentNavigableMap<Key, Erasure>> group :
                 byMagnitude.entrySet()) {
-            long longest = (1L << alike.getKey()) - 1;
+            long longest = (1L << group.getKey()) - 1;
             Key start = new Key(version - longest, Integer.MIN_VALUE, Long.MIN_VALUE);
-            for (Erasure erasure : alike.getValue().subMap(start, end).values()) {
+            for (Erasure erasure : group.getValue().subMap(start, end).values()) {
                 if (erasure.number() < endNumber
                         && erasure.concerns(partitionId, version, sequence)) {
                     return true;

@@ -5,31 +5,30 @@ import java.util.Deque;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Configurations in the log of a partition: the last confirmed one and all after it. The last one
- * is valid as soon as it is written; if it is dropped, the one before is valid again.
+ * The replica configurations in a partition's log, from the last committed one onwards. A
+ * configuration takes effect as soon as it is written, and is reverted if its entry is dropped.
  */
-final class Configurations {
+final class ConfigurationHistory {
     private static final byte[] NONE = {};
 
     private final Deque<Entry> entries = new ArrayDeque<>();
 
-    /** A configuration, as its log entry holds it. */
     private record Entry(long logIndex, byte[] configuration) {}
 
-    /** Adds the configuration at this log index, which comes after all others. */
+    /** Adds a configuration, replacing any at or after its log index. */
     void add(long logIndex, byte[] configuration) {
         dropFrom(logIndex);
         entries.addLast(new Entry(logIndex, configuration));
     }
 
-    /** Drops the configurations from this log index on: they are not part of the log. */
+    /** Drops the configurations at or after this log index. */
     void dropFrom(long logIndex) {
         while (!entries.isEmpty() && entries.getLast().logIndex >= logIndex) {
             entries.removeLast();
         }
     }
 
-    /** Forgets configurations that are outdated when the log is confirmed up to this index. */
+    /** Discards the configurations that are superseded by one committed up to this log index. */
     void confirmUpTo(long logIndex) {
         while (entries.size() > 1) {
             Entry first = entries.removeFirst();
@@ -51,13 +50,13 @@ final class Configurations {
         return configurationOf(entries.peekLast());
     }
 
-    /** Log index of the valid configuration if all after this index is dropped; 0 if none is. */
+    /** Returns the log index of the configuration in effect at the given index, or 0 if none. */
     long indexAt(long logIndex) {
         Entry valid = at(logIndex);
         return valid == null ? 0 : valid.logIndex;
     }
 
-    /** Configuration at {@link #indexAt}; empty if there is none. */
+    /** Returns the configuration in effect at the given index, or an empty array if none. */
     byte[] validAt(long logIndex) {
         return configurationOf(at(logIndex));
     }

@@ -20,11 +20,11 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Finds the erasures of a batch that damage keeps from being carried out: bytes that do not verify
- * may still show what was in them. All others go on. For one thread.
+ * Finds the tombstones of a batch that corruption blocks. Corrupt bytes are copied unchanged, and
+ * may still reveal the events that they held. Other tombstones proceed. Not thread-safe.
  */
-final class EraseObstacles {
-    /** Longest damage that is searched for ids of streams; longer one may have any. */
+final class BlockedTombstoneFinder {
+    /** Largest corrupt range to search for stream ids. A larger range may hold any stream. */
     private static final int MAX_SEARCHED_BYTES = 64 << 10;
 
     private static final String REMEDY_ALONE =
@@ -38,7 +38,7 @@ final class EraseObstacles {
     private final String remedy;
     private final Map<Erasure, String> reasons = new HashMap<>();
 
-    EraseObstacles(
+    BlockedTombstoneFinder(
             BucketFiles files, BucketIndex index, List<Erasure> batch, boolean isReplicated) {
         this.files = files;
         this.index = index;
@@ -46,17 +46,17 @@ final class EraseObstacles {
         this.remedy = isReplicated ? REMEDY_IN_CLUSTER : REMEDY_ALONE;
     }
 
-    /** Reason why an erasure has to wait, and what to do about it; null if it need not. */
+    /** Returns why the tombstone is blocked and how to fix that, or null if it is not blocked. */
     @Nullable String reasonOf(Erasure erasure) {
         return reasons.get(erasure);
     }
 
-    /** Notes an event that damage has taken out of the indexes. */
+    /** Blocks a tombstone because corruption has removed one of its events from the indexes. */
     void onMissing(Erasure erasure, long version, String problem) {
-        hold(erasure, "version " + version, problem);
+        block(erasure, "version " + version, problem);
     }
 
-    private void hold(Erasure erasure, String what, String problem) {
+    private void block(Erasure erasure, String what, String problem) {
         String streams =
                 erasure.expiry() instanceof Expiry.Prefix prefix
                         ? prefix.prefix() + "*"
@@ -67,7 +67,7 @@ final class EraseObstacles {
                         .formatted(EraseStatus.DAMAGE, what, streams, problem, remedy));
     }
 
-    /** Notes the erasures that have an event in the damaged parts of a segment. */
+    /** Blocks the tombstones that cover an event in the corrupt parts of a segment. */
     void onDamage(SegmentId segment, List<DamagedPart> damage) throws IOException {
         for (Erasure erasure : batch) {
             if (erasure.expiry() instanceof Expiry.Prefix) {
@@ -75,7 +75,7 @@ final class EraseObstacles {
                         .filter(part ->
                                 part.partitionId() == DamagedPart.UNKNOWN
                                         || part.partitionId() == erasure.partitionId())
-                        .forEach(part -> hold(erasure, "a possible event", part.problem()));
+                        .forEach(part -> block(erasure, "a possible event", part.problem()));
             }
             for (Erasure ofStream : erasure.byStream()) {
                 if (!reasons.containsKey(erasure)) {
@@ -86,48 +86,48 @@ final class EraseObstacles {
     }
 
     private void findEventIn(
-            int segmentNumber, List<DamagedPart> damage, Erasure erasure, Erasure order)
+            int segmentNumber, List<DamagedPart> damage, Erasure erasure, Erasure tombstone)
             throws IOException {
         StreamKey key = StreamKey.of(erasure.streamId(), erasure.partitionId());
         FoundEvent found = new FoundEvent();
         long version =
                 index.lastStreamVersionUpTo(key.high(), key.low(), erasure.lastVersion(), found);
         while (version >= erasure.firstVersion()) {
-            boolean isThere = FrameLocation.segmentNumber(found.location()) == segmentNumber;
-            for (DamagedPart part : isThere ? damage : List.<DamagedPart>of()) {
+            boolean isInSegment = FrameLocation.segmentNumber(found.location()) == segmentNumber;
+            for (DamagedPart part : isInSegment ? damage : List.<DamagedPart>of()) {
                 if (part.covers(FrameLocation.fileOffset(found.location()))) {
-                    hold(order, "version " + version, part.problem());
+                    block(tombstone, "version " + version, part.problem());
                     return;
                 }
             }
-            long before = (isThere ? version : found.firstInSegment()) - 1;
+            long before = (isInSegment ? version : found.firstInSegment()) - 1;
             version = index.lastStreamVersionUpTo(key.high(), key.low(), before, found);
         }
     }
 
     /**
-     * Notes the erasures of whose events a damaged segment may have copies to which no index leads,
-     * see {@link ReplacedEntries}.
+     * Blocks the tombstones whose events may have unindexed copies in the corrupt parts of a
+     * segment, see {@link DeadEntryFinder}.
      *
-     * @param unsure partitions whose dead entries are not all known
+     * @param unsure partitions whose replaced entries are not all known
      */
     void onDamageAmongDeadEntries(SegmentId segment, List<DamagedPart> damage, Set<Integer> unsure)
             throws IOException {
         for (DamagedPart part : damage) {
-            boolean isOfAny = part.partitionId() == DamagedPart.UNKNOWN;
-            String bytes = isOfAny ? bytesOf(segment, part) : "";
+            boolean isUnattributed = part.partitionId() == DamagedPart.UNKNOWN;
+            String bytes = isUnattributed ? bytesOf(segment, part) : "";
             for (Erasure erasure : batch) {
                 if (erasure.partitionId() == part.partitionId()
                         || unsure.contains(erasure.partitionId())
                         || bytes == null
                         || bytes.contains(new String(erasure.streamId().utf8(), ISO_8859_1))) {
-                    hold(erasure, "a possible copy of an event", part.problem());
+                    block(erasure, "a possible copy of an event", part.problem());
                 }
             }
         }
     }
 
-    /** One character for each byte; null if there are too many. */
+    /** Returns the corrupt bytes as a Latin-1 string, or null if the range is too large. */
     private @Nullable String bytesOf(SegmentId segment, DamagedPart part) throws IOException {
         if (part.end() - part.start() > MAX_SEARCHED_BYTES) {
             return null;

@@ -6,8 +6,8 @@ import java.util.Random;
 import java.util.TreeMap;
 import org.junit.jupiter.api.Test;
 
-final class EntryOffsetsTest {
-    private final EntryOffsets offsets = new EntryOffsets();
+final class EntryOffsetIndexTest {
+    private final EntryOffsetIndex offsets = new EntryOffsetIndex();
 
     @Test
     void put_withReplacementsAndGaps_keepsTheLastFrameOfEachIndex() {

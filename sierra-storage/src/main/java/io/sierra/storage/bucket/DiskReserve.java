@@ -3,32 +3,26 @@ package io.sierra.storage.bucket;
 import io.sierra.protocol.id.OwnStreams;
 import io.sierra.protocol.id.PartitionKey;
 
-/**
- * Writes that may use the disk space that appends must leave free, and how much each must leave
- * itself.
- */
-enum Reserve {
+/** Kinds of writes that may use the disk reserve, each with the free space that it must leave. */
+enum DiskReserve {
     /** Tombstones and retention policies: deleting is the way out of a full disk. */
     DELETION(SegmentAllocator.STEP_BYTES),
 
-    /**
-     * Entries that a leader accepted before most of its replicas became full. A tombstone cannot be
-     * committed before them.
-     */
+    /** Entries accepted before most replicas became full. They must commit before any tombstone. */
     BACKLOG(SegmentAllocator.RESERVED_BYTES / 2);
 
     private final long floorBytes;
 
-    Reserve(long floorBytes) {
+    DiskReserve(long floorBytes) {
         this.floorBytes = floorBytes;
     }
 
-    /** Whether transactions under this partition key are tombstones or retention policies. */
+    /** Returns true if this partition key is reserved for tombstones or retention policies. */
     static boolean isForDeletion(PartitionKey key) {
         return OwnStreams.isKeyOfOrders(key) || key.equals(OwnStreams.KEY_OF_RULES);
     }
 
-    /** Whether a disk with this much free space can take a write of this kind. */
+    /** Returns true if a disk with this much free space can take a write of this kind. */
     boolean allows(long usableBytes, long lengthBytes) {
         return usableBytes - lengthBytes >= floorBytes;
     }

@@ -15,8 +15,8 @@ import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** A transaction with all that the bucket's thread has decided about it. */
-final class Transaction {
+/** An append being staged, with the ids, versions and timestamps assigned to its events. */
+final class StagedTransaction {
     private final PartitionKey partitionKey;
     private final int partitionId;
     private final List<NewEvent> events;
@@ -28,7 +28,7 @@ final class Transaction {
     final EventId[] ids;
     final long[] timestampsNanos;
 
-    Transaction(
+    StagedTransaction(
             PartitionKey partitionKey,
             int partitionId,
             List<NewEvent> events,
@@ -59,28 +59,24 @@ final class Transaction {
         return events;
     }
 
-    /** Bytes that its frame takes, the gap to the next one included. */
+    /** Returns the size of the transaction's frame, including padding. */
     long frameLengthBytes() {
         return frameLengthBytes;
     }
 
-    /** Feature that {@link FeatureGate} has to allow; null if there is none. */
+    /** Returns the format feature that the transaction needs, or null. See {@link FeatureGate}. */
     @Nullable String neededFeature() {
         return Features.neededBy(partitionId, partitionKey, events);
     }
 
-    /** Whether it is an order to erase events or to let them expire. */
-    boolean isErasure() {
+    /** Returns true if the transaction is a tombstone. */
+    boolean isTombstone() {
         return size() == 1 && Erasure.isOrder(partitionId, partitionKey, events.getFirst());
     }
 
-    /**
-     * The erasure that it orders; null if it does not.
-     *
-     * @param segmentNumber in which it is stored
-     */
+    /** Parses the tombstone, stored in the given segment. Returns null for other events. */
     @Nullable Erasure erasure(int segmentNumber) {
-        return isErasure()
+        return isTombstone()
                 ? Erasure.parse(
                         partitionId,
                         streamVersions[0],
@@ -94,19 +90,19 @@ final class Transaction {
         return streams.length;
     }
 
-    /** Whether an event or condition may rest on an earlier event of the transaction. */
-    boolean restsOnItself() {
+    /** Returns true if an event or check may depend on an earlier event of this transaction. */
+    boolean hasInternalDependencies() {
         return size() > 1 || !checks.isEmpty();
     }
 
-    /** Takes the next condition if it comes before the event with this index. */
+    /** Consumes the next check if it precedes the event with this index, otherwise returns null. */
     @Nullable StreamCheck nextCheck(int event) {
         return checked < checks.size() && checks.get(checked).eventsBefore() <= event
                 ? checks.get(checked++)
                 : null;
     }
 
-    /** Data of the events, as {@link UnconfirmedEntry#events} keeps it. */
+    /** Returns the events' index data, in the layout of {@link UnconfirmedEntry#events}. */
     long[] unconfirmedEvents() {
         long[] unconfirmed = UnconfirmedEntry.roomForEvents(size());
         for (int i = 0; i < size(); i++) {
@@ -123,7 +119,7 @@ final class Transaction {
         return unconfirmed;
     }
 
-    /** The answer once everything is confirmed. */
+    /** Returns the result that the client receives once the transaction is committed. */
     AppendResult.Appended appendedAt(long firstSequence) {
         List<AppendedEvent> appended = new ArrayList<>(size());
         for (int i = 0; i < size(); i++) {

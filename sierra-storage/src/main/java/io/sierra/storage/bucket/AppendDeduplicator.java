@@ -24,41 +24,40 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Recognises a transaction that is stored already by the event ids that its client chose, and gives
- * the first answer again. Stored events are found through the event index, however old they are;
- * the unconfirmed ones, which no index knows, are remembered here.
+ * Detects retried appends by their event ids, and returns the original result. Committed events of
+ * any age are found through the event index; uncommitted events are tracked in memory.
  *
- * <p>Only ids that a client chose are looked up: no client can repeat an append with an id that the
- * server made up for that append.
+ * <p>Only client-supplied ids are looked up, because a retry cannot contain a server-generated id.
  */
 @OwnedBy(OwnedBy.Role.BUCKET)
-final class RepeatedAppends {
+final class AppendDeduplicator {
     private final BucketReader reader;
-    private final AppendPrefetch prefetch;
-    private final Map<Key, Unconfirmed> unconfirmed = new HashMap<>();
+    private final AppendPrefetcher prefetch;
+    private final Map<Key, UncommittedEvent> unconfirmed = new HashMap<>();
 
-    /** Unconfirmed events by partition, in the order of its log, in which they are confirmed. */
-    private final Map<Integer, Deque<Unconfirmed>> byPartition = new HashMap<>();
+    /** Uncommitted events by partition, in log order, which is also the commit order. */
+    private final Map<Integer, Deque<UncommittedEvent>> byPartition = new HashMap<>();
 
-    /** An id may occur once in each partition. */
+    /** Event ids are unique only within a partition. */
     private record Key(int partitionId, EventId id) {}
 
-    private record Unconfirmed(Transaction transaction, long firstSequence, int eventIndex) {
+    private record UncommittedEvent(
+            StagedTransaction transaction, long firstSequence, int eventIndex) {
         EventId id() {
             return transaction.ids[eventIndex];
         }
     }
 
-    RepeatedAppends(BucketReader reader, AppendPrefetch prefetch) {
+    AppendDeduplicator(BucketReader reader, AppendPrefetcher prefetch) {
         this.prefetch = prefetch;
         this.reader = reader;
     }
 
     /**
-     * The answer to a transaction of which at least one event is stored: the first one, or a
-     * conflict. Null if none is stored and all the ids are different.
+     * Returns the original result if the transaction is a retry, a rejection if it reuses an event
+     * id in any other way, or null if all its ids are new and distinct.
      */
-    @Nullable AppendResult answerTo(Transaction transaction) throws IOException {
+    @Nullable AppendResult findDuplicate(StagedTransaction transaction) throws IOException {
         AppendResult answer = null;
         Set<EventId> seen = transaction.size() > 1 ? new HashSet<>() : Set.of();
         for (NewEvent event : transaction.events()) {
@@ -72,54 +71,54 @@ final class RepeatedAppends {
                                 "event id " + id + " occurs twice in one transaction"));
             }
             if (answer == null) {
-                answer = answerTo(transaction, id);
+                answer = findDuplicate(transaction, id);
             }
         }
         return answer;
     }
 
-    /** Remembers the client's ids of a transaction until it is confirmed. */
-    void staged(Transaction transaction, long firstSequence) {
+    /** Tracks the client-supplied ids of a staged transaction until it is committed. */
+    void staged(StagedTransaction transaction, long firstSequence) {
         for (int i = 0; i < transaction.size(); i++) {
             EventId id = transaction.events().get(i).id();
             if (id != null) {
-                Unconfirmed held = new Unconfirmed(transaction, firstSequence, i);
-                unconfirmed.put(new Key(transaction.partitionId(), id), held);
+                UncommittedEvent pending = new UncommittedEvent(transaction, firstSequence, i);
+                unconfirmed.put(new Key(transaction.partitionId(), id), pending);
                 byPartition
                         .computeIfAbsent(transaction.partitionId(), _ -> new ArrayDeque<>())
-                        .addLast(held);
+                        .addLast(pending);
             }
         }
     }
 
-    /** Forgets confirmed events: the indexes know them now. */
-    void forgetConfirmed(StreamHeads.Confirmed confirmed) {
+    /** Stops tracking committed events, which the indexes now contain. */
+    void forgetCommitted(StreamHeadCache.WatermarkSource confirmed) {
         if (!unconfirmed.isEmpty()) {
             byPartition.forEach((partitionId, waiting) ->
                     forget(partitionId, waiting, confirmed.end(partitionId)));
         }
     }
 
-    private void forget(int partitionId, Deque<Unconfirmed> waiting, long end) {
+    private void forget(int partitionId, Deque<UncommittedEvent> waiting, long end) {
         while (!waiting.isEmpty() && waiting.getFirst().firstSequence < end) {
-            Unconfirmed held = waiting.removeFirst();
-            unconfirmed.remove(new Key(partitionId, held.id()));
+            UncommittedEvent pending = waiting.removeFirst();
+            unconfirmed.remove(new Key(partitionId, pending.id()));
         }
     }
 
-    /** Forgets the events of a partition: they may have been dropped from its log. */
+    /** Stops tracking a partition's events, which may have been dropped from its log. */
     void forget(int partitionId) {
-        Deque<Unconfirmed> waiting = byPartition.get(partitionId);
+        Deque<UncommittedEvent> waiting = byPartition.get(partitionId);
         if (waiting != null) {
             forget(partitionId, waiting, Long.MAX_VALUE);
         }
     }
 
-    private @Nullable AppendResult answerTo(Transaction transaction, EventId id)
+    private @Nullable AppendResult findDuplicate(StagedTransaction transaction, EventId id)
             throws IOException {
-        Unconfirmed held = unconfirmed.get(new Key(transaction.partitionId(), id));
-        if (held != null) {
-            return answerFromUnconfirmed(transaction, held);
+        UncommittedEvent pending = unconfirmed.get(new Key(transaction.partitionId(), id));
+        if (pending != null) {
+            return answerFromUncommitted(transaction, pending);
         }
         ReadHint hint = prefetch.hintOfEvent(id);
         if (hint.saysNothingIsThere()) {
@@ -135,24 +134,25 @@ final class RepeatedAppends {
         });
     }
 
-    private static AppendResult answerFromUnconfirmed(Transaction repeated, Unconfirmed held) {
-        Transaction first = held.transaction;
-        AppendResult.Appended stored = first.appendedAt(held.firstSequence);
-        int offset = repeated.size() == 1 ? held.eventIndex : 0;
+    private static AppendResult answerFromUncommitted(
+            StagedTransaction retry, UncommittedEvent pending) {
+        StagedTransaction first = pending.transaction;
+        AppendResult.Appended stored = first.appendedAt(pending.firstSequence);
+        int offset = retry.size() == 1 ? pending.eventIndex : 0;
         boolean equal =
-                (repeated.size() == 1 || repeated.size() == first.size())
-                        && repeated.partitionKey().equals(first.partitionKey());
-        for (int i = 0; equal && i < repeated.size(); i++) {
+                (retry.size() == 1 || retry.size() == first.size())
+                        && retry.partitionKey().equals(first.partitionKey());
+        for (int i = 0; equal && i < retry.size(); i++) {
             equal =
                     isSame(
-                            repeated.events().get(i),
+                            retry.events().get(i),
                             first.events().get(offset + i),
                             first.ids[offset + i]);
         }
         if (!equal) {
-            return conflict(stored.events().get(held.eventIndex));
+            return conflict(stored.events().get(pending.eventIndex));
         }
-        return stored.part(offset, repeated.size());
+        return stored.part(offset, retry.size());
     }
 
     private static boolean isSame(NewEvent event, NewEvent first, EventId firstId) {
@@ -163,33 +163,33 @@ final class RepeatedAppends {
                 && Arrays.equals(event.payload(), first.payload());
     }
 
-    /** Answers from the stored event at the cursor, whose frame is the whole transaction. */
-    private static AppendResult answerFromLog(Transaction repeated, FrameCursor cursor) {
+    /** Compares the retry with the stored frame at the cursor, which holds a whole transaction. */
+    private static AppendResult answerFromLog(StagedTransaction retry, FrameCursor cursor) {
         FrameReader frame = cursor.frame();
         AppendedEvent stored = storedEvent(frame);
-        if (!frame.partitionKey().equals(repeated.partitionKey())) {
+        if (!frame.partitionKey().equals(retry.partitionKey())) {
             return conflict(stored);
         }
-        if (repeated.size() == 1) {
-            return isSame(repeated.events().getFirst(), cursor)
-                    ? appended(repeated, frame.partitionSequence(), List.of(stored))
+        if (retry.size() == 1) {
+            return isSame(retry.events().getFirst(), cursor)
+                    ? appended(retry, frame.partitionSequence(), List.of(stored))
                     : conflict(stored);
         }
-        if (repeated.size() != frame.eventCount()) {
+        if (retry.size() != frame.eventCount()) {
             return conflict(stored);
         }
-        List<AppendedEvent> all = new ArrayList<>(repeated.size());
+        List<AppendedEvent> all = new ArrayList<>(retry.size());
         frame.rewindEvents();
-        for (NewEvent event : repeated.events()) {
+        for (NewEvent event : retry.events()) {
             if (!frame.nextEvent() || !isSame(event, cursor)) {
                 return conflict(stored);
             }
             all.add(storedEvent(frame));
         }
-        return appended(repeated, frame.firstSequence(), all);
+        return appended(retry, frame.firstSequence(), all);
     }
 
-    /** Compares what is left of the stored event: erased contents count as the same. */
+    /** Compares an event with the stored event. An erased payload and metadata match anything. */
     private static boolean isSame(NewEvent event, FrameCursor cursor) {
         FrameReader frame = cursor.frame();
         EventId id = event.id();
@@ -213,9 +213,9 @@ final class RepeatedAppends {
     }
 
     private static AppendResult appended(
-            Transaction repeated, long firstSequence, List<AppendedEvent> events) {
+            StagedTransaction retry, long firstSequence, List<AppendedEvent> events) {
         return new AppendResult.Appended(
-                repeated.partitionKey(), repeated.partitionId(), firstSequence, events);
+                retry.partitionKey(), retry.partitionId(), firstSequence, events);
     }
 
     private static AppendResult conflict(AppendedEvent stored) {

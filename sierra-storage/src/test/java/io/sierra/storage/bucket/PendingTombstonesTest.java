@@ -14,17 +14,17 @@ import org.junit.jupiter.api.Test;
 
 /** When orders are due, and when they are forgotten. */
 @DisplayName("orders that wait")
-final class WaitingOrdersTest {
+final class PendingTombstonesTest {
     private static final long HOUR = 3_600_000;
     private static final long NOW = 1_700_000_000_000L;
 
     private final Erasures hidden = new Erasures();
-    private final WaitingOrders waiting = new WaitingOrders(hidden, new Erasures(), HOUR);
+    private final PendingTombstones waiting = new PendingTombstones(hidden, new Erasures(), HOUR);
     private long numbers;
 
     private Erasure trim(long givenMillis) {
         long number = numbers++;
-        Erasure order =
+        Erasure tombstone =
                 new Erasure(
                         0,
                         number,
@@ -36,8 +36,8 @@ final class WaitingOrdersTest {
                         0,
                         9,
                         new Expiry.Trim(/* isAll= */ true, /* snapshotsEnd= */ 0));
-        waiting.add(order, NOW);
-        return order;
+        waiting.add(tombstone, NOW);
+        return tombstone;
     }
 
     private List<Erasure> carryOut(long nowMillis) {
@@ -100,7 +100,7 @@ final class WaitingOrdersTest {
         trim(NOW);
 
         assertThat(carryOut(NOW + 1_000)).hasSize(20_000);
-        waiting.forgetDone(NOW + 62_000);
+        waiting.removeApplied(NOW + 62_000);
         assertThat(hidden.count()).isEqualTo(1);
     }
 

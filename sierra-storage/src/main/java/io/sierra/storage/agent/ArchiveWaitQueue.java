@@ -9,17 +9,17 @@ import java.util.Queue;
 import java.util.function.Predicate;
 
 /**
- * Appends that wait for a frame from the archive, and the later appends of the same caller to the
- * same partition, which must not overtake them. Other callers are not held up.
+ * Queues appends that wait for a frame from cold storage, and the same caller's later appends to
+ * that partition, which must not overtake them. Other callers are not delayed.
  */
 @OwnedBy(OwnedBy.Role.BUCKET)
-final class ArchiveWaits {
+final class ArchiveWaitQueue {
     private record Key(int partitionId, Object origin) {}
 
     private final Partitioning partitioning;
     private final Map<Key, Queue<AppendRequest>> queues = new LinkedHashMap<>();
 
-    ArchiveWaits(Partitioning partitioning) {
+    ArchiveWaitQueue(Partitioning partitioning) {
         this.partitioning = partitioning;
     }
 
@@ -27,7 +27,7 @@ final class ArchiveWaits {
         return queues.isEmpty();
     }
 
-    /** Whether an earlier append that this one must follow is waiting. */
+    /** Returns true if the request must queue behind an earlier waiting append. */
     boolean holdsBack(AppendRequest request) {
         return !queues.isEmpty() && queues.containsKey(keyOf(request));
     }
@@ -36,10 +36,7 @@ final class ArchiveWaits {
         queues.computeIfAbsent(keyOf(request), _ -> new ArrayDeque<>()).add(request);
     }
 
-    /**
-     * Offers the appends of each queue in order, until {@code attempt} returns false for one that
-     * must wait on.
-     */
+    /** Retries each queue's appends in order, stopping when {@code attempt} returns false. */
     void retry(Predicate<AppendRequest> attempt) {
         queues.values()
                 .removeIf(queue -> {

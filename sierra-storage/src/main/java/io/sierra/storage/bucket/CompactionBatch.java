@@ -13,46 +13,46 @@ import java.util.Map;
 import java.util.NavigableSet;
 import java.util.TreeSet;
 
-/** Orders that the {@link Eraser} carries out together, and how far that is. For one thread. */
-final class EraseBatch {
-    private final List<Erasure> orders;
+/** Tombstones that are compacted together, and the progress of that work. Not thread-safe. */
+final class CompactionBatch {
+    private final List<Erasure> tombstones;
     private final Erasures erasures = new Erasures();
     private final NavigableSet<Integer> segments = new TreeSet<>();
-    private final EraseObstacles obstacles;
-    private final CompactedSizes sizes = new CompactedSizes();
+    private final BlockedTombstoneFinder blockedFinder;
+    private final SmallestSegmentChooser sizes = new SmallestSegmentChooser();
 
-    /** First segment that may have dead entries; none does in a store that is no replica. */
+    /** First segment that may hold replaced entries. Only replicated stores have such entries. */
     private final int firstUnexamined;
 
     private int examinedEnd;
 
     /**
-     * Finds the segments of these orders.
+     * Finds the segments that the tombstones affect.
      *
      * @param examinedSegments see {@link EraseNotes#examinedSegments}
      */
-    EraseBatch(
-            List<Erasure> orders,
+    CompactionBatch(
+            List<Erasure> tombstones,
             BucketFiles files,
             BucketIndex index,
-            OrderLookups lookups,
+            TombstoneLookup lookups,
             int examinedSegments)
             throws IOException {
         boolean isReplicated = files.features().has(Features.REPLICAS);
-        this.orders = orders;
-        this.obstacles = new EraseObstacles(files, index, orders, isReplicated);
+        this.tombstones = tombstones;
+        this.blockedFinder = new BlockedTombstoneFinder(files, index, tombstones, isReplicated);
         this.firstUnexamined = isReplicated ? examinedSegments : Integer.MAX_VALUE;
         this.examinedEnd = examinedSegments;
-        for (Erasure order : orders) {
-            erasures.add(order);
-            lookups.addSegmentsOf(order, segments, obstacles);
-            while (isReplicated && examinedEnd <= order.segmentNumber()) {
+        for (Erasure tombstone : tombstones) {
+            erasures.add(tombstone);
+            lookups.addSegmentsOf(tombstone, segments, blockedFinder);
+            while (isReplicated && examinedEnd <= tombstone.segmentNumber()) {
                 segments.add(examinedEnd++);
             }
         }
     }
 
-    /** The orders, made ready to judge events. */
+    /** Returns the batch's tombstones, indexed for matching against events. */
     Erasures erasures() {
         return erasures;
     }
@@ -61,32 +61,32 @@ final class EraseBatch {
         return segments.size();
     }
 
-    /** Number of the oldest segment that is left. */
+    /** Returns the number of the oldest segment that remains to be compacted. */
     int nextSegment() {
         return segments.first();
     }
 
-    /** The segments that are left, in ascending order. */
+    /** Returns the segments that remain to be compacted, in ascending order. */
     NavigableSet<Integer> segments() {
         return Collections.unmodifiableNavigableSet(segments);
     }
 
     /** Number of tombstones. */
     int size() {
-        return orders.size();
+        return tombstones.size();
     }
 
     /** Sizes that segments will have after compaction, as far as they were measured. */
-    CompactedSizes sizes() {
+    SmallestSegmentChooser sizes() {
         return sizes;
     }
 
-    /** Notes a segment as done, but for its damage. */
+    /** Marks a segment as compacted, and blocks the tombstones that its corrupt parts affect. */
     void onDone(SegmentId segment, SegmentReplacer.Outcome outcome) throws IOException {
         if (!outcome.damage().isEmpty()) {
-            obstacles.onDamage(segment, outcome.damage());
+            blockedFinder.onDamage(segment, outcome.damage());
             if (segment.segmentNumber() >= firstUnexamined) {
-                obstacles.onDamageAmongDeadEntries(segment, outcome.damage(), outcome.unsure());
+                blockedFinder.onDamageAmongDeadEntries(segment, outcome.damage(), outcome.unsure());
                 examinedEnd = Math.min(examinedEnd, segment.segmentNumber());
             }
         }
@@ -94,23 +94,25 @@ final class EraseBatch {
         sizes.remove(segment.segmentNumber());
     }
 
-    /** {@link EraseNotes#examinedSegments} once no segment is left. */
+    /** Returns the value for {@link EraseNotes#examinedSegments} once the batch is complete. */
     int examinedSegments() {
         return examinedEnd;
     }
 
-    /** Orders that are carried out once no segment is left. */
-    List<Erasure> carriedOut() {
-        return orders.stream().filter(order -> obstacles.reasonOf(order) == null).toList();
+    /** Returns the tombstones that are fully applied once the batch is complete. */
+    List<Erasure> applied() {
+        return tombstones.stream()
+                .filter(tombstone -> blockedFinder.reasonOf(tombstone) == null)
+                .toList();
     }
 
-    /** The other ones, with the reason. */
-    Map<Erasure, String> heldUp() {
+    /** Returns the tombstones that corruption blocks, each with the reason. */
+    Map<Erasure, String> blocked() {
         Map<Erasure, String> reasons = new LinkedHashMap<>();
-        for (Erasure order : orders) {
-            String reason = obstacles.reasonOf(order);
+        for (Erasure tombstone : tombstones) {
+            String reason = blockedFinder.reasonOf(tombstone);
             if (reason != null) {
-                reasons.put(order, reason);
+                reasons.put(tombstone, reason);
             }
         }
         return reasons;

@@ -12,34 +12,34 @@ import java.util.concurrent.Executor;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 
-/** Executors of a store's work beside its callers' threads. */
-interface Background extends AutoCloseable {
+/** The executors and threads on which a store does its background work. */
+interface BackgroundExecutors extends AutoCloseable {
 
-    /** Allocates room ahead of the writers. */
+    /** Returns the executor that preallocates disk space ahead of the writers. */
     Executor allocation();
 
-    /** Options of the indexes, with the executors that write and merge them. */
+    /** Returns the index options, including the executors that write and merge indexes. */
     IndexOptions indexes();
 
     /**
-     * Runs all tasks, several at a time, and returns when they are done. Interrupts of the caller
-     * do not reach them: they would close the files that a task works on.
+     * Runs the tasks in parallel and waits for them. An interrupt of the caller is not propagated,
+     * because it would close the files that a task is using.
      */
     void runAll(List<? extends Runnable> tasks);
 
-    /** Threads for agents, not yet started. They end when the agents are closed. */
+    /** Returns an unstarted thread for each agent. A thread ends when its agent is closed. */
     List<Thread> threadsFor(List<BucketAgent> agents);
 
-    /** Lets an agent without a thread of its own go on with what it was given. */
-    default void goOn(BucketAgent agent) {}
+    /** Runs an agent's queued work on the calling thread, if the agent has no thread of its own. */
+    default void runInline(BucketAgent agent) {}
 
-    /** Starts no more work and waits for the work under way. */
+    /** Stops accepting work and waits for running tasks. */
     @Override
     void close();
 
-    /** Threads of its own, as a server wants them. */
-    static Background threads() {
-        return new Background() {
+    /** Returns the production implementation, which uses dedicated threads. */
+    static BackgroundExecutors threads() {
+        return new BackgroundExecutors() {
             private final IndexMaintenance maintenance = new IndexMaintenance();
             private final ExecutorService allocation =
                     Executors.newSingleThreadExecutor(

@@ -31,36 +31,35 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Carries out the orders of a bucket, to erase events or to let them expire. Readers follow an
- * order at once ({@link Erasures}); the bytes go later, when several orders have come together
- * ({@link WaitingOrders}): a background thread writes each segment that has such events again
- * ({@link SegmentReplacer}).
+ * Compacts a bucket's segments by applying its tombstones. A tombstone hides its events from
+ * readers immediately ({@link Erasures}). The bytes are removed later, in batches ({@link
+ * PendingTombstones}): a background thread rewrites each affected segment ({@link
+ * SegmentReplacer}).
  *
  * <pre>
- * step                                         after a crash
- * the new file is written and read again       a start deletes it
- * the catalogue notes the events that expire   noted again, unless they are gone
- * it takes the name of the old one             one of them is there, both are whole
- * a copy in the archive is deleted             its note is there, see {@link BucketArchive}
- * the segment's index is made again            the stale one leads to the segment
- * the catalogue takes the noted events off     the notes are there
- * erased.json notes the orders                 they are gone through again
+ * step                                        after a crash
+ * write and verify the new file               startup deletes the new file
+ * record the expiring events in the catalogue recorded again, unless already removed
+ * rename the new file over the old file       either file exists; both are complete
+ * delete the copy in cold storage             its note remains, see {@link BucketArchive}
+ * rebuild the segment's index                 the stale index still leads to the segment
+ * subtract the events from the catalogue      the records remain
+ * record the tombstones in erased.json        the tombstones are processed again
  * </pre>
  *
- * <p>Damage stays as it is in the new file, and holds up only the orders whose events may be in it
- * ({@link EraseObstacles}).
+ * <p>Corrupt bytes are copied unchanged, and block only the tombstones whose events they may hold
+ * ({@link BlockedTombstoneFinder}).
  *
- * <p>On a full disk compaction starts without delay. While the disk lacks room for a whole segment,
- * the segment with the fewest survivors goes first ({@link CompactedSizes}).
+ * <p>On a full disk compaction starts without delay. While the disk lacks space for a whole
+ * segment, the segment with the fewest surviving bytes goes first ({@link SmallestSegmentChooser}).
  *
- * <p>Only confirmed orders change files. The methods are for any thread, except where they say
- * otherwise.
+ * <p>Only committed tombstones change files. Methods are thread-safe unless they say otherwise.
  */
-final class Eraser implements AutoCloseable {
-    private static final Logger LOG = LoggerFactory.getLogger(Eraser.class);
+final class SegmentCompactor implements AutoCloseable {
+    private static final Logger LOG = LoggerFactory.getLogger(SegmentCompactor.class);
 
-    /** Pause between two looks at what is due. */
-    private static final long LOOK_MILLIS = 1_000;
+    /** Minimum interval between two checks for due tombstones. */
+    private static final long CHECK_INTERVAL_MILLIS = 1_000;
 
     private static final int NO_SEGMENT = -1;
 
@@ -68,9 +67,7 @@ final class Eraser implements AutoCloseable {
     private static final long MIN_FREE_BYTES =
             SegmentAllocator.RESERVED_BYTES + SegmentAllocator.STEP_BYTES;
 
-    /**
-     * Pending tombstones from which retention policies pause when half of the reserve is used up.
-     */
+    /** Retention pauses at this many pending tombstones once half of the disk reserve is used. */
     private static final int MAX_PENDING_IN_RESERVE = 1_000;
 
     private final int bucketId;
@@ -78,23 +75,23 @@ final class Eraser implements AutoCloseable {
     private final BucketIndex index;
     private final BucketArchive archive;
     private final Supplier<Catalogue> catalogue;
-    private final WaitingOrders waiting;
-    private final OrderLookups lookups;
+    private final PendingTombstones waiting;
+    private final TombstoneLookup lookups;
     private final BackgroundTask task;
     private final SegmentReplacer replacer;
 
-    /** Partitions of the bucket; set before any order is known. */
+    /** The bucket's partitions; set before any tombstone is added. */
     private List<Integer> partitionIds = List.of();
 
-    /** Null between two batches. Background thread only. */
-    private @Nullable EraseBatch underWay;
+    /** The batch in progress, or null. Background thread only. */
+    private @Nullable CompactionBatch currentBatch;
 
     /** Bucket's thread only. */
-    private long lastLookMillis;
+    private long lastCheckMillis;
 
     @Published private volatile @Nullable EraseNotes notes;
     @Published private volatile int segmentsLeft;
-    @Published private volatile int segmentToEnd = NO_SEGMENT;
+    @Published private volatile int segmentToRoll = NO_SEGMENT;
 
     /** Bucket's thread only. */
     private final CompactionThrottle throttle = new CompactionThrottle();
@@ -105,16 +102,16 @@ final class Eraser implements AutoCloseable {
     /** Space that must be freed before the next segment can be compacted; 0 if there is enough. */
     @Published private volatile long missingBytes;
 
-    /** Reason why the open segment cannot end yet. */
-    @Published private volatile @Nullable String endProblem;
+    /** Why the open segment cannot be rolled for compaction yet, or null. */
+    @Published private volatile @Nullable String rollProblem;
 
     /**
-     * Begins without orders.
+     * Creates a compactor without tombstones.
      *
-     * @param catalogue asked for once there is work
-     * @param damage reason why a partition is out of service, or null
+     * @param catalogue first called when there is work
+     * @param damage returns why a partition is offline, or null
      */
-    Eraser(
+    SegmentCompactor(
             int bucketId,
             BucketFiles files,
             BucketIndex index,
@@ -128,14 +125,14 @@ final class Eraser implements AutoCloseable {
         this.index = index;
         this.archive = archive;
         this.catalogue = catalogue;
-        this.waiting = new WaitingOrders(hidden, confirmed, files.eraseDelayMillis());
-        this.lookups = new OrderLookups(index, damage);
+        this.waiting = new PendingTombstones(hidden, confirmed, files.eraseDelayMillis());
+        this.lookups = new TombstoneLookup(index, damage);
         this.task =
                 new BackgroundTask(
                         "compaction of bucket " + bucketId,
                         index.options().rebuilding(),
                         index.options(),
-                        this::carryOutNext);
+                        this::runStep);
         this.replacer =
                 new SegmentReplacer(
                         bucketId,
@@ -147,40 +144,38 @@ final class Eraser implements AutoCloseable {
     }
 
     /**
-     * Finds the orders that a start has to go on with. A partition goes out of service if one of
-     * them is damaged: it may show what was erased.
+     * Loads the pending tombstones at startup. A partition with a corrupt tombstone goes offline,
+     * because it could otherwise reveal erased events.
      *
-     * @param logs of the bucket
-     * @param openSegment number of its last segment
-     * @throws IOException if the disk does not tell; the bucket must not be read then
+     * @throws IOException if the disk cannot be read; the bucket must not be served then
      */
     void begin(Collection<PartitionLog> logs, BucketReader reader, int openSegment)
             throws IOException {
         partitionIds = logs.stream().map(PartitionLog::partitionId).toList();
-        boolean hasOrders =
+        boolean hasTombstones =
                 files.features().has(Features.ERASURES) || files.features().has(Features.EXPIRED);
-        if (hasOrders) {
+        if (hasTombstones) {
             replacer.deleteLeftOver();
         } else if (!files.features().has(Features.REPLICAS)) {
-            return; // only a replica of an older release stores an order as any other event
+            return; // only an older release's replica stores a tombstone without the feature
         }
         for (PartitionLog log : logs) {
             try {
-                MappedPages.read(() -> readOrders(log.partitionId(), reader, openSegment));
+                MappedPages.read(() -> readTombstones(log.partitionId(), reader, openSegment));
             } catch (CorruptSegmentException | PartitionFailedException e) {
-                if (hasOrders) {
+                if (hasTombstones) {
                     log.fail("a tombstone cannot be read: " + e.getMessage());
                 }
             }
         }
-        if (!waiting.isEmpty() && !hasOrders) {
+        if (!waiting.isEmpty() && !hasTombstones) {
             var _ = files.features().allow(Features.ERASURES, /* isNew= */ false);
         }
     }
 
-    private boolean readOrders(int partitionId, BucketReader reader, int openSegment)
+    private boolean readTombstones(int partitionId, BucketReader reader, int openSegment)
             throws IOException {
-        ScanRange orders =
+        ScanRange tombstones =
                 new ScanRange(
                         notes().next(partitionId),
                         Long.MAX_VALUE,
@@ -190,7 +185,7 @@ final class Eraser implements AutoCloseable {
                 partitionId,
                 Erasure.STREAM,
                 Erasure.keyOf(partitionId),
-                orders,
+                tombstones,
                 Long.MAX_VALUE,
                 /* watermark= */ Long.MAX_VALUE,
                 event -> {
@@ -203,7 +198,7 @@ final class Eraser implements AutoCloseable {
                                     openSegment,
                                     event.timestampNanos(),
                                     payload);
-                    if (erasure != null && !isLongDone(erasure, reader)) {
+                    if (erasure != null && !isAlreadyApplied(erasure, reader)) {
                         onConfirmed(erasure);
                     }
                     return true;
@@ -212,18 +207,19 @@ final class Eraser implements AutoCloseable {
     }
 
     /**
-     * Whether a start can leave an order out. Without its notes, as after a restore, it meets all
-     * that were ever given: rules give more than the heap holds.
+     * Returns true if startup can skip a tombstone. Without the checkpoint, as after a restore,
+     * startup reads every tombstone ever written, and they may not all fit in the heap.
      */
-    private boolean isLongDone(Erasure order, BucketReader reader) {
-        long ageMillis = files.clock().millis() - TimeUnit.NANOSECONDS.toMillis(order.timeNanos());
-        if (!(order.expiry() instanceof Expiry.Trim)
+    private boolean isAlreadyApplied(Erasure tombstone, BucketReader reader) {
+        long ageMillis =
+                files.clock().millis() - TimeUnit.NANOSECONDS.toMillis(tombstone.timeNanos());
+        if (!(tombstone.expiry() instanceof Expiry.Trim)
                 || ageMillis < files.eraseDelayMillis()
-                || !waiting.areMany()) {
+                || !waiting.shouldCheckFilesAtStartup()) {
             return false;
         }
         try (FrameCursor cursor = reader.cursor()) {
-            return lookups.isCarriedOut(order, cursor);
+            return lookups.isApplied(tombstone, cursor);
         }
     }
 
@@ -238,30 +234,30 @@ final class Eraser implements AutoCloseable {
         return known;
     }
 
-    /** See {@link WaitingOrders#add}. */
-    void onConfirmed(Erasure order) {
-        waiting.add(order, files.clock().millis());
+    void onConfirmed(Erasure tombstone) {
+        waiting.add(tombstone, files.clock().millis());
     }
 
-    /** Number of the first order of a partition that is not carried out. */
+    /** Returns the number of the partition's first tombstone that compaction has not applied. */
     long next(int partitionId) {
         return notes().next(partitionId);
     }
 
-    WaitingOrders waiting() {
+    PendingTombstones waiting() {
         return waiting;
     }
 
-    /** Whether there is something to do. To be asked now and then by the bucket's thread. */
+    /** Returns true if a batch is due or in progress. The bucket thread calls this periodically. */
     boolean isDue(int openSegment) {
         long now = files.clock().millis();
         if (waiting.isEmpty()
-                || now - lastLookMillis < Math.min(LOOK_MILLIS, files.eraseDelayMillis())) {
+                || now - lastCheckMillis
+                        < Math.min(CHECK_INTERVAL_MILLIS, files.eraseDelayMillis())) {
             return false;
         }
-        lastLookMillis = now;
-        if (waiting.isFarewellDue(now)) {
-            task.request(); // thousands of them would hold up appends
+        lastCheckMillis = now;
+        if (waiting.isReaderGraceOver(now)) {
+            task.request(); // in the background: removing thousands would stall appends
         }
         checkSpace();
         long intervalMillis = throttle.intervalMillis(openSegment, files.eraseDelayMillis());
@@ -289,38 +285,38 @@ final class Eraser implements AutoCloseable {
         return MIN_FREE_BYTES + files.segmentSizeBytes();
     }
 
-    /** Whether retention policies should issue no more tombstones for now. */
-    boolean isCrowded() {
-        return waiting.isCrowded()
-                || (!Reserve.BACKLOG.allows(usableBytes, 0)
+    /** Returns true if retention policies should issue no more tombstones for now. */
+    boolean shouldPauseRetention() {
+        return waiting.shouldPauseRetention()
+                || (!DiskReserve.BACKLOG.allows(usableBytes, 0)
                         && waiting.all().size() >= MAX_PENDING_IN_RESERVE);
     }
 
     /**
-     * Goes on in the background. All orders that are confirmed have to be durable: files would
-     * change without a reason if a power loss could take one back.
+     * Starts or resumes compaction in the background. All committed tombstones must be durable, or
+     * a power loss could drop a tombstone whose events are already removed.
      *
-     * @return whether the open segment has to end: it has events that are to be erased
+     * @return true if the open segment must be rolled, because it has events to remove
      */
-    boolean goOn(int openSegment) {
+    boolean resume(int openSegment) {
         waiting.onDurable();
         task.request();
-        if (openSegment == segmentToEnd) {
+        if (openSegment == segmentToRoll) {
             throttle.onRollRequested(openSegment);
         }
         return throttle.isRollRequested(openSegment);
     }
 
-    /** Notes why the open segment cannot end; null if it can, or need not. */
-    void noteEndProblem(@Nullable String found) {
-        if (found != null && endProblem == null) {
+    /** Records why the open segment cannot be rolled; null clears the problem. */
+    void setRollProblem(@Nullable String found) {
+        if (found != null && rollProblem == null) {
             LOG.info(
                     "bucket {}: compaction is delayed because the open segment cannot be sealed"
                             + " yet: {}",
                     bucketId,
                     found);
         }
-        endProblem = found;
+        rollProblem = found;
     }
 
     /** See {@link SegmentReplacer#takeReplaced}. */
@@ -328,15 +324,15 @@ final class Eraser implements AutoCloseable {
         return replacer.takeReplaced();
     }
 
-    /** Does one piece of the work; returns whether there is more that can be done now. */
-    private boolean carryOutNext() throws IOException {
-        waiting.forgetDone(files.clock().millis());
-        EraseBatch batch = underWay == null ? beginBatch() : underWay;
+    /** Runs one step of the compaction. Returns true if another step can follow immediately. */
+    private boolean runStep() throws IOException {
+        waiting.removeApplied(files.clock().millis());
+        CompactionBatch batch = currentBatch == null ? beginBatch() : currentBatch;
         if (batch == null) {
             return false;
         }
         if (batch.segmentsLeft() > 0) {
-            return eraseNext(batch); // one at a time: a stop and other buckets wait for it
+            return compactNext(batch); // one per step, so that shutdown and other buckets can run
         }
         if (batch.erasures().hasExpiries()) {
             index.renewRuns();
@@ -348,26 +344,26 @@ final class Eraser implements AutoCloseable {
         return false;
     }
 
-    /** Goes through the next segment of a batch; returns false if that has to wait. */
-    private boolean eraseNext(EraseBatch batch) throws IOException {
+    /** Compacts the batch's next segment. Returns false if that segment must wait. */
+    private boolean compactNext(CompactionBatch batch) throws IOException {
         checkSpace();
         if (usableBytes < ampleBytes()) {
-            return eraseSmallest(batch);
+            return compactSmallest(batch);
         }
         missingBytes = 0;
-        return erase(batch, batch.nextSegment());
+        return compact(batch, batch.nextSegment());
     }
 
-    /** Does the same while the disk lacks room for a whole segment. */
-    private boolean eraseSmallest(EraseBatch batch) throws IOException {
+    /** Like {@link #compactNext}, while the disk lacks space for a whole segment. */
+    private boolean compactSmallest(CompactionBatch batch) throws IOException {
         int sealed = index.sealedSegments();
-        CompactedSizes sizes = batch.sizes();
+        SmallestSegmentChooser sizes = batch.sizes();
         // Archived segments come last: compacting them frees no local space.
         Stream<Integer> candidates =
                 batch.segments().headSet(sealed).stream()
                         .sorted(Comparator.comparing(archive::has));
         int unmeasured = sizes.nextToMeasure(candidates, usableBytes);
-        if (unmeasured != CompactedSizes.NONE) {
+        if (unmeasured != SmallestSegmentChooser.NONE) {
             sizes.put(
                     unmeasured,
                     replacer.measure(
@@ -375,24 +371,24 @@ final class Eraser implements AutoCloseable {
             return true;
         }
         missingBytes = sizes.missingBytes(usableBytes);
-        if (missingBytes == 0 && sizes.smallest() != CompactedSizes.NONE) {
-            return erase(batch, sizes.smallest());
+        if (missingBytes == 0 && sizes.smallest() != SmallestSegmentChooser.NONE) {
+            return compact(batch, sizes.smallest());
         }
         Integer unsealed = batch.segments().ceiling(sealed);
         if (missingBytes > 0 && waiting.all().size() > batch.size()) {
             // Start again with the newer tombstones, which may leave fewer survivors.
-            underWay = null;
+            currentBatch = null;
             waiting.onEnd(List.of(), Map.of(), files.clock().millis());
         } else if (unsealed != null) {
-            segmentToEnd = unsealed;
+            segmentToRoll = unsealed;
         }
         return false;
     }
 
-    private boolean erase(EraseBatch batch, int next) throws IOException {
+    private boolean compact(CompactionBatch batch, int next) throws IOException {
         if (next >= index.sealedSegments()) {
-            segmentToEnd = next;
-            return false; // the bucket's thread ends it
+            segmentToRoll = next;
+            return false; // the bucket thread rolls the segment
         }
         if (batch.erasures().hasExpiries()
                 && !catalogue.get().isReadyForExpiry(next, batch.nextSegment(), task::request)) {
@@ -408,53 +404,49 @@ final class Eraser implements AutoCloseable {
         if (outcome.isIndexStale()) {
             index.renew(next);
         }
-        batch.onDone(segment, outcome); // not after a failure, such as a full disk
+        batch.onDone(segment, outcome); // skipped after a failure, so the segment is retried
         segmentsLeft = batch.segmentsLeft();
         return true;
     }
 
-    /** Returns null if there are no orders for one. */
-    private @Nullable EraseBatch beginBatch() throws IOException {
+    /** Returns null if no tombstone is due. */
+    private @Nullable CompactionBatch beginBatch() throws IOException {
         long now = files.clock().millis();
-        List<Erasure> orders = waiting.nextBatch(now, isUrgent());
-        if (orders.isEmpty()) {
+        List<Erasure> tombstones = waiting.nextBatch(now, isUrgent());
+        if (tombstones.isEmpty()) {
             return null;
         }
-        EraseBatch batch =
-                new EraseBatch(orders, files, index, lookups, notes().examinedSegments());
+        CompactionBatch batch =
+                new CompactionBatch(tombstones, files, index, lookups, notes().examinedSegments());
         waiting.onBegin(batch.erasures().hasExpiries(), now);
         segmentsLeft = batch.segmentsLeft();
-        underWay = batch;
+        currentBatch = batch;
         return batch;
     }
 
-    private void end(EraseBatch batch) throws IOException {
-        List<Erasure> carriedOut = batch.carriedOut();
-        Map<Erasure, String> heldUp = batch.heldUp();
-        notes().onCarriedOut(waiting.lastNumbersAfter(carriedOut));
+    private void end(CompactionBatch batch) throws IOException {
+        List<Erasure> carriedOut = batch.applied();
+        Map<Erasure, String> blocked = batch.blocked();
+        notes().onApplied(waiting.lastNumbersAfter(carriedOut));
         notes().onExamined(batch.examinedSegments());
         notes().save();
         if (!carriedOut.isEmpty()) {
             LOG.info("bucket {}: compaction applied {} tombstones", bucketId, carriedOut.size());
         }
-        if (!heldUp.isEmpty()) {
+        if (!blocked.isEmpty()) {
             LOG.warn(
                     "bucket {}: {} tombstones cannot be applied: {}",
                     bucketId,
-                    heldUp.size(),
-                    heldUp.values().iterator().next());
+                    blocked.size(),
+                    blocked.values().iterator().next());
         }
-        segmentToEnd = NO_SEGMENT;
+        segmentToRoll = NO_SEGMENT;
         missingBytes = 0;
-        underWay = null;
-        waiting.onEnd(carriedOut, heldUp, files.clock().millis());
+        currentBatch = null;
+        waiting.onEnd(carriedOut, blocked, files.clock().millis());
     }
 
-    /**
-     * How far the work is.
-     *
-     * @param streamId whose orders count; null for all
-     */
+    /** Returns the progress for one stream's tombstones, or for all if the stream is null. */
     EraseStatus status(@Nullable StreamId streamId) {
         List<Erasure> left =
                 waiting.all().stream()
@@ -469,7 +461,7 @@ final class Eraser implements AutoCloseable {
                 segmentsLeft,
                 TimeUnit.NANOSECONDS.toMillis(
                         left.stream().mapToLong(Erasure::timeNanos).min().orElse(0)),
-                failure == null ? waiting.obstacleOf(left) : failure);
+                failure == null ? waiting.blockReasonOf(left) : failure);
     }
 
     /** Reason why compaction makes no progress, other than corruption; null if there is none. */
@@ -479,7 +471,7 @@ final class Eraser implements AutoCloseable {
                     .formatted(missingBytes, bucketId);
         }
         String failure = task.lastError();
-        failure = failure == null ? endProblem : failure;
+        failure = failure == null ? rollProblem : failure;
         if (failure == null && waiting.hasExpiries()) {
             failure = catalogue.get().lastError();
         }

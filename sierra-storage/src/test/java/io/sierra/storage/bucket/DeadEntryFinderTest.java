@@ -16,7 +16,7 @@ import java.io.IOException;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
-final class ReplacedEntriesTest {
+final class DeadEntryFinderTest {
     @Test
     void follow_entriesThatLaterFramesCallConfirmed_keepsNoneOfThem() throws IOException {
         MemoryDevice disk = new MemoryDevice();
@@ -35,7 +35,7 @@ final class ReplacedEntriesTest {
                 store.append(event);
             }
             SegmentId segment = new SegmentId(0, 0, SegmentId.saltOf(store.meta().storeId()));
-            ReplacedEntries entries = new ReplacedEntries();
+            DeadEntryFinder entries = new DeadEntryFinder();
 
             try (FrameWalk frames =
                     FrameWalk.ofNewest(

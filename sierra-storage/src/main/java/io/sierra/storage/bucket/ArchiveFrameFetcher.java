@@ -21,26 +21,26 @@ import java.util.concurrent.atomic.AtomicInteger;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Reads in the archive for the bucket's thread, on other threads. An append needs a frame from
- * there if it repeats the id of an archived event, or if the end of its stream is archived. If that
- * frame does not come at once, the append is held back ({@link BucketStore#WAITS_FOR_ARCHIVE}), and
- * a later attempt finds the frame in memory.
+ * Fetches frames from cold storage on background threads, so that the bucket thread never blocks.
+ * An append needs such a frame if it reuses the id of an archived event, or if its stream's head is
+ * archived. If the frame does not arrive quickly, the append is held back ({@link
+ * BucketStore#WAITS_FOR_ARCHIVE}), and a later attempt finds the frame in memory.
  */
 @OwnedBy(OwnedBy.Role.BUCKET)
-final class ArchiveReads implements ArchivedFrames {
-    /** Wait for a frame, about that for a sync: enough for a disk, and not for a network. */
-    private static final long PATIENCE_MILLIS = 5;
+final class ArchiveFrameFetcher implements ArchivedFrames {
+    /** How long the bucket thread waits for a frame: enough for a disk, but not a network. */
+    private static final long WAIT_MILLIS = 5;
 
-    /** Time for which the pages of a frame that was read are taken to be in memory. */
+    /** How long the pages of a fetched frame are assumed to stay in the page cache. */
     private static final long FRESH_NANOS = TimeUnit.MINUTES.toNanos(1);
 
-    /** Time for which a failure is told to further attempts: the archive may be back. */
+    /** How long a failed read is cached. After that, cold storage is tried again. */
     private static final long FAILED_NANOS = TimeUnit.SECONDS.toNanos(1);
 
     /** Time without a completed read after which waiting appends fail. */
     private static final long TIMEOUT_SECONDS = 5;
 
-    /** Frames that are remembered: those of a client's longest pipeline. */
+    /** Maximum number of tracked frames; enough for a client's longest pipeline. */
     private static final int MAX_FRAMES = 4_096;
 
     private static final int THREADS = 4;
@@ -57,31 +57,31 @@ final class ArchiveReads implements ArchivedFrames {
                     new LinkedBlockingQueue<>(),
                     Thread.ofPlatform().daemon().name("sierra-archive-read").factory());
 
-    /** Reads of frames, by their locations, the oldest first. */
+    /** Pending and completed reads by frame location, oldest first. */
     private final LinkedHashMap<Long, CompletableFuture<Outcome>> frames = new LinkedHashMap<>();
 
-    private final AtomicInteger framesUnderWay = new AtomicInteger();
+    private final AtomicInteger readsInFlight = new AtomicInteger();
 
     /** When a read last completed, or began while none was in flight. */
     @Published private volatile long lastProgressNanos;
 
-    /** End of the read of a frame. */
+    /** Completion time of a read, and its exception if it failed. */
     private record Outcome(long nanos, @Nullable IOException failure) {
         boolean isStale() {
             return System.nanoTime() - nanos > (failure == null ? FRESH_NANOS : FAILED_NANOS);
         }
     }
 
-    /** A frame is on its way from the archive. */
-    static final class NotYetException extends IOException {
+    /** Thrown while a frame is still being fetched from cold storage. */
+    static final class FetchPendingException extends IOException {
         private static final long serialVersionUID = 1;
 
-        NotYetException() {
+        FetchPendingException() {
             super("a frame is being read from cold storage");
         }
     }
 
-    ArchiveReads(BucketArchive archive, BucketReader reader) {
+    ArchiveFrameFetcher(BucketArchive archive, BucketReader reader) {
         this.archive = archive;
         this.reader = reader;
         threads.allowCoreThreadTimeOut(true);
@@ -92,7 +92,7 @@ final class ArchiveReads implements ArchivedFrames {
         return archive.has(segmentNumber);
     }
 
-    /** Number of the first segment behind all archived ones. */
+    /** Returns the highest archived segment number plus one, or 0 if none is archived. */
     int end() {
         return archive.end();
     }
@@ -103,32 +103,32 @@ final class ArchiveReads implements ArchivedFrames {
             return;
         }
         CompletableFuture<Outcome> read = frames.get(location);
-        long patienceMillis = 0;
+        long waitMillis = 0;
         if (read == null || isStale(read)) {
-            // Frames that are still under way show that the archive is slow.
-            patienceMillis = framesUnderWay.get() == 0 ? PATIENCE_MILLIS : 0;
+            // If earlier reads are still in flight, cold storage is slow, so do not wait.
+            waitMillis = readsInFlight.get() == 0 ? WAIT_MILLIS : 0;
             read = begin(location);
         }
         try {
-            IOException failure = read.get(patienceMillis, TimeUnit.MILLISECONDS).failure;
+            IOException failure = read.get(waitMillis, TimeUnit.MILLISECONDS).failure;
             if (failure != null) {
                 frames.remove(location);
                 throw failure;
             }
         } catch (TimeoutException _) {
-            throw notYet();
+            throw pendingOrTimedOut();
         } catch (InterruptedException _) {
             Thread.currentThread().interrupt();
-            throw new NotYetException();
+            throw new FetchPendingException();
         } catch (ExecutionException e) {
             frames.remove(location);
             throw new IOException(e.getCause());
         }
     }
 
-    private IOException notYet() {
+    private IOException pendingOrTimedOut() {
         return System.nanoTime() - lastProgressNanos < TimeUnit.SECONDS.toNanos(TIMEOUT_SECONDS)
-                ? new NotYetException()
+                ? new FetchPendingException()
                 : new UnreachableException(
                         "cold storage has not responded for %d seconds; nothing was written"
                                 .formatted(TIMEOUT_SECONDS));
@@ -139,10 +139,10 @@ final class ArchiveReads implements ArchivedFrames {
     }
 
     private CompletableFuture<Outcome> begin(long location) throws IOException {
-        if (framesUnderWay.get() >= MAX_FRAMES) {
-            throw notYet();
+        if (readsInFlight.get() >= MAX_FRAMES) {
+            throw pendingOrTimedOut();
         }
-        if (framesUnderWay.getAndIncrement() == 0) {
+        if (readsInFlight.getAndIncrement() == 0) {
             lastProgressNanos = System.nanoTime();
         }
         CompletableFuture<Outcome> read =
@@ -150,13 +150,13 @@ final class ArchiveReads implements ArchivedFrames {
                     try (FrameCursor cursor = reader.cursor()) {
                         MappedPages.read(() ->
                                 cursor.moveToUnlessGone(location)
-                                        != null); // its checksum needs every page
+                                        != null); // the checksum faults in every page
                         return new Outcome(System.nanoTime(), /* failure= */ null);
                     } catch (IOException e) {
                         return new Outcome(System.nanoTime(), e);
                     } finally {
                         lastProgressNanos = System.nanoTime();
-                        framesUnderWay.decrementAndGet();
+                        readsInFlight.decrementAndGet();
                     }
                 });
         frames.putLast(location, read);
@@ -166,7 +166,6 @@ final class ArchiveReads implements ArchivedFrames {
         return read;
     }
 
-    /** Has another thread read. */
     <T> CompletableFuture<T> submit(Callable<T> read) {
         CompletableFuture<T> result = new CompletableFuture<>();
         threads.execute(() -> {
@@ -179,7 +178,7 @@ final class ArchiveReads implements ArchivedFrames {
         return result;
     }
 
-    /** Begins no more reads, and waits for none: the archive may hang. */
+    /** Cancels queued reads, without waiting for running reads: cold storage may hang. */
     void close() {
         threads.getQueue().clear();
         threads.shutdown();

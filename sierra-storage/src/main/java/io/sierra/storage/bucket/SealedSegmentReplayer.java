@@ -30,13 +30,13 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Replays the events of sealed segments, to rebuild an index. A partition that lost an entry in a
- * segment is reported as damaged, and its later events there are left out. Its later entries or the
- * {@link SegmentEnd} prove whether it lost one; without proof it is taken for damaged. The {@link
- * DamageNotes} keep the reports. A segment whose file is missing has lost all of its entries.
+ * Replays the events of sealed segments to rebuild their indexes. A partition that has lost an
+ * entry goes offline, and its later events in that segment are skipped. A partition also goes
+ * offline unless its later entries or the {@link SegmentEnd} prove that it has lost nothing. Losses
+ * are recorded in the {@link DamageNotes}. A missing file counts as a loss of all its entries.
  */
-final class SealedSegments implements SegmentEvents {
-    private static final Logger LOG = LoggerFactory.getLogger(SealedSegments.class);
+final class SealedSegmentReplayer implements SegmentEvents {
+    private static final Logger LOG = LoggerFactory.getLogger(SealedSegmentReplayer.class);
 
     private static final EventSink NOTHING = _ -> {};
 
@@ -45,13 +45,7 @@ final class SealedSegments implements SegmentEvents {
     private final Map<Integer, PartitionLog> logs;
     private final DamageNotes notes;
 
-    /**
-     * The sealed segments of a bucket.
-     *
-     * @param logs of the bucket's partitions, to report damage to
-     * @param notes to keep what was reported
-     */
-    SealedSegments(
+    SealedSegmentReplayer(
             BucketFiles files, int bucketId, Map<Integer, PartitionLog> logs, DamageNotes notes) {
         this.files = files;
         this.bucketId = bucketId;
@@ -79,7 +73,7 @@ final class SealedSegments implements SegmentEvents {
                             files.segment(bucketId, segmentNumber),
                             files.storeId());
         } catch (IOException _) {
-            return UNKNOWN_LENGTH; // reads of that file say what is wrong with it
+            return UNKNOWN_LENGTH; // a later read reports the error
         }
     }
 
@@ -92,18 +86,18 @@ final class SealedSegments implements SegmentEvents {
         try (DeviceFile file = files.device().openForReading(path)) {
             return file.size();
         } catch (UnreachableException _) {
-            return files.segmentSizeBytes(); // the replay waits for it
+            return files.segmentSizeBytes(); // an estimate; the replay waits for the file
         }
     }
 
     /**
-     * Reports losses in segments whose file is missing or too short, without reading the others.
-     * Corruption in those is found by reads and by the scrub.
+     * Reports losses in segments whose file is missing or truncated, without reading other
+     * segments. Reads and the scrub find corruption in those.
      *
      * @param openSegment number of the first segment that is not sealed
      */
     void reportMissing(int openSegment) throws IOException {
-        for (int number : missingOrCutOff(openSegment)) {
+        for (int number : missingOrTruncated(openSegment)) {
             if (isMissing(number)) {
                 reportMissingSegment(number);
             } else {
@@ -114,11 +108,10 @@ final class SealedSegments implements SegmentEvents {
     }
 
     /**
-     * Segments whose file is missing, or shorter than its frames by the next segment's header. The
-     * newest comes first, since each header tells the length of the file before. Each start checks
-     * all segments, so each file is opened only once.
+     * Finds the segments that are missing, or shorter than the next segment's header says. Every
+     * startup runs this check, so it iterates from newest to oldest and opens each file only once.
      */
-    private SortedSet<Integer> missingOrCutOff(int openSegment) throws IOException {
+    private SortedSet<Integer> missingOrTruncated(int openSegment) throws IOException {
         SortedSet<Integer> found = new TreeSet<>();
         long neededBytes = 0;
         for (int number = openSegment; number >= 0; number--) {
@@ -136,7 +129,7 @@ final class SealedSegments implements SegmentEvents {
                 found.add(number);
                 neededBytes = 0;
             } catch (IOException _) {
-                neededBytes = 0; // not known; reads of it say what is wrong
+                neededBytes = 0; // unknown; a later read reports the error
             }
         }
         found.remove(openSegment);
@@ -148,7 +141,7 @@ final class SealedSegments implements SegmentEvents {
         return header.isOfStore(files.storeId()) ? header.previousDataEnd() : 0;
     }
 
-    /** A start does not open such a segment: the archive may be slow, or hang. */
+    /** Startup does not open archived segments, because cold storage may be slow or hang. */
     private boolean isArchived(int segmentNumber) throws IOException {
         return files.device()
                 .linkTarget(files.segment(bucketId, segmentNumber).dataFile())
@@ -163,7 +156,7 @@ final class SealedSegments implements SegmentEvents {
         return files.device().exists(files.segment(bucketId, segmentNumber).directory());
     }
 
-    /** Reports the partitions whose position after the segment differs from that before it. */
+    /** Reports the partitions whose log positions before and after the missing segment differ. */
     private void reportMissingSegment(int segmentNumber) throws IOException {
         String file = files.device().describe(files.segment(bucketId, segmentNumber).dataFile());
         LOG.error("corruption detected: {} is missing", file);
@@ -213,7 +206,7 @@ final class SealedSegments implements SegmentEvents {
         if (isMissing(segmentNumber)) {
             reportMissingSegment(segmentNumber);
             notes.saveIfPossible();
-            return 0; // the index is rebuilt should the file come back
+            return 0; // the index is rebuilt if the file reappears
         }
         return replay(segmentNumber, Part.WHOLE, sink);
     }
@@ -226,7 +219,7 @@ final class SealedSegments implements SegmentEvents {
     @Override
     public long eventsBefore(int segmentNumber) {
         try {
-            return Checkpoint.events(SegmentEntries.checkpoint(files, bucketId, segmentNumber));
+            return Checkpoint.events(SegmentEntryIndex.checkpoint(files, bucketId, segmentNumber));
         } catch (IOException _) {
             return 0;
         }
@@ -234,7 +227,7 @@ final class SealedSegments implements SegmentEvents {
 
     @Override
     public boolean canGoOnAt(int segmentNumber, Bookmark bookmark) throws IOException {
-        try (FrameSearch search = files.lookInto(files.segment(bucketId, segmentNumber))) {
+        try (FrameSearch search = files.openForLookup(files.segment(bucketId, segmentNumber))) {
             for (long offset : bookmark.unconfirmed()) {
                 if (search.look(offset) != Verdict.VALID || !search.frame().kind().isLogEntry()) {
                     return false;
@@ -244,8 +237,8 @@ final class SealedSegments implements SegmentEvents {
         }
     }
 
-    /** Deletes an index, so that the next start finds the damage if it cannot be noted before. */
-    private void haveItReadAgain(int segmentNumber) {
+    /** Deletes a segment's index, so that the next startup rediscovers unrecorded corruption. */
+    private void forceReplayAtStartup(int segmentNumber) {
         try {
             IndexFiles.forgetEvents(
                     files.device(), SegmentId.bucketDirectory(bucketId), segmentNumber);
@@ -266,7 +259,7 @@ final class SealedSegments implements SegmentEvents {
             this.sink = sink;
         }
 
-        /** Returns the end of the frames. */
+        /** Replays the given part, and returns the file offset at which its frames end. */
         long run(int segmentNumber, Part part) throws IOException {
             SegmentId segment = files.segment(bucketId, segmentNumber);
             Bookmark from = part.from();
@@ -285,8 +278,8 @@ final class SealedSegments implements SegmentEvents {
                 walk.read(frames);
                 logs.keySet().forEach(id -> reportLoss(id, end, frames.frame().file()));
                 walk.endSegment(end);
-                // The next start may not look here: an index that is bad now may be good then.
-                if (!notes.saveIfPossible()) haveItReadAgain(segmentNumber);
+                // The next startup may skip this segment if its index has become readable again.
+                if (!notes.saveIfPossible()) forceReplayAtStartup(segmentNumber);
                 return dataEnd == FrameWalk.UNKNOWN_END ? frames.fileOffset() : dataEnd;
             }
         }
@@ -312,8 +305,9 @@ final class SealedSegments implements SegmentEvents {
         }
 
         /**
-         * Reports a partition that may lack entries: neither a gapless read up to a known end nor a
-         * later position disproves it. If the next segment is missing, logs are compared across it.
+         * Reports a partition unless a gapless read up to a known end, or a later position, proves
+         * that it has lost nothing. If the next segment is missing, positions are compared across
+         * it.
          */
         private void reportLoss(int id, @Nullable SegmentEnd end, String file) {
             String loss = walk.lossOf(id);

@@ -18,37 +18,33 @@ import java.util.Set;
 import java.util.stream.Collectors;
 
 /**
- * Entries in a sealed segment that are no part of their log: a later leader has replaced them, or
- * they were carried to the next segment. No index leads to them. Only replicas have such entries.
+ * Finds the dead entries in a sealed segment: entries that a later leader replaced, or that were
+ * copied to the next segment while uncommitted. No index refers to them. Only replicas have any.
  */
-final class ReplacedEntries implements LogWalk.Listener {
-    /** Offsets of the entries that are not confirmed, by partition: few of a segment's million. */
+final class DeadEntryFinder implements LogWalk.Listener {
+    /** Offsets of the entries not yet seen to be committed, by partition. Usually very few. */
     private final Map<Integer, Set<Long>> offsets = new HashMap<>();
 
     private final Set<Integer> withGaps = new HashSet<>();
     private boolean hasDamage;
 
     /**
-     * Result of a search.
+     * The result of a search.
      *
-     * @param offsets in the file, of dead entries
-     * @param unsure partitions that may have more: damage has taken entries that would tell
-     * @param unproven these, and the others whose logs do not fit, so that nothing was called dead
+     * @param offsets file offsets of the dead entries
+     * @param unsure partitions that may have more dead entries, which corruption hides
+     * @param unproven the unsure partitions and those with inconsistent logs; none of their entries
+     *     is reported as dead
      */
     record Found(Set<Long> offsets, Set<Integer> unsure, Set<Integer> unproven) {
-        /** Result in a store that is no replica. */
+        /** The result for a store that is not replicated. */
         static final Found NOTHING = new Found(Set.of(), Set.of(), Set.of());
     }
 
-    /**
-     * Finds these entries.
-     *
-     * @param search in the segment, which is closed then
-     * @param end of the segment
-     */
+    /** Scans a segment for dead entries, and closes {@code search}. */
     static Found in(FrameSearch search, SegmentEnd end, Collection<Integer> partitionIds)
             throws IOException {
-        ReplacedEntries entries = new ReplacedEntries();
+        DeadEntryFinder entries = new DeadEntryFinder();
         LogWalk walk = new LogWalk(partitionIds, entries);
         try (FrameWalk frames = FrameWalk.upTo(search, end.dataEnd())) {
             walk.read(frames);
@@ -84,7 +80,7 @@ final class ReplacedEntries implements LogWalk.Listener {
 
     @Override
     public void onGap(Gap gap) {
-        offsetsOf(gap.partitionId()).clear(); // entries are lost, so nothing proves what is dead
+        offsetsOf(gap.partitionId()).clear(); // after a gap, no entry is provably dead
         withGaps.add(gap.partitionId());
     }
 
@@ -97,7 +93,7 @@ final class ReplacedEntries implements LogWalk.Listener {
         return offsets.computeIfAbsent(partitionId, _ -> new HashSet<>());
     }
 
-    /** Offsets of the entries that are dead, or may be. */
+    /** Returns the offsets of the entries that are or may be dead. */
     Set<Long> kept() {
         return offsets.values().stream().flatMap(Set::stream).collect(Collectors.toSet());
     }

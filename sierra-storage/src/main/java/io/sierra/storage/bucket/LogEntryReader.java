@@ -14,65 +14,62 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Finds entries by log index, which no index file knows, for replicas that lack them. Checkpoints
- * tell in which segment an entry is, and one pass over that segment locates all of its entries.
+ * Reads entries by log index for replicas that lag. No index file maps log indexes, so checkpoints
+ * identify the segment, and one scan of that segment locates all its entries.
  *
- * <p>That pass would hold the bucket's thread up for seconds. So callers ask whether an entry
- * {@link #isAtHand}, and the thread goes on with the {@link #search} between its other work. There
- * is one search at a time: several could push each other out of memory for ever.
+ * <p>A whole scan would block the bucket thread for seconds. Callers therefore check {@link
+ * #isAtHand} first, and the thread advances the scan with {@link #search} between other work. Only
+ * one scan runs at a time, because concurrent scans could keep evicting each other.
  */
 @OwnedBy(OwnedBy.Role.BUCKET)
-final class StoredEntries implements AutoCloseable {
-    private static final Logger LOG = LoggerFactory.getLogger(StoredEntries.class);
+final class LogEntryReader implements AutoCloseable {
+    private static final Logger LOG = LoggerFactory.getLogger(LogEntryReader.class);
 
-    /** Limit of segments: replicas that lag far are at different places. */
+    /** Maximum number of cached segments. Lagging replicas may each need a different one. */
     private static final int MAX_SEGMENTS = 16;
 
-    /** Limit of their heap; one with a million entries takes 2 to 3 MB. */
+    /** Heap limit of the cache. A segment with a million entries takes 2 to 3 MB. */
     private static final long MAX_HEAP_BYTES = 14 << 20;
 
-    /** Most that one step of a search reads: more than a round of appends adds. */
+    /** Maximum bytes per scan step; more than one round of appends adds. */
     private static final long MAX_STEP_BYTES = 4 << 20;
 
-    /** Steps for a full segment, at least, so that short segments are searched like long ones. */
+    /** Minimum scan steps per segment, so that small segments behave like large ones. */
     private static final int MIN_STEPS = 8;
 
     private final int bucketId;
     private final BucketFiles files;
-    private final ArchiveReads archive;
+    private final ArchiveFrameFetcher archive;
     private final long stepBytes;
 
-    /** Segments by number, the most recently used at the end. */
-    private final Map<Integer, SegmentEntries> segments =
+    /** Cached segments by number, least recently used first. */
+    private final Map<Integer, SegmentEntryIndex> segments =
             new LinkedHashMap<>(MAX_SEGMENTS, 0.75f, /* accessOrder= */ true);
 
-    private @Nullable SegmentEntries searched;
+    private @Nullable SegmentEntryIndex scanning;
 
-    /** Pass over an archived segment, on another thread; null if there is none. */
+    /** The background scan of an archived segment, or null. */
     private @Nullable Fetch fetch;
 
-    /** Whether the log has said that the archive is away. */
+    /** True once the current outage of cold storage has been logged. */
     private boolean hasWarned;
 
     private record Fetch(
-            int partitionId, long logIndex, CompletableFuture<SegmentEntries> result) {}
+            int partitionId, long logIndex, CompletableFuture<SegmentEntryIndex> result) {}
 
-    StoredEntries(int bucketId, BucketFiles files, ArchiveReads archive) {
+    LogEntryReader(int bucketId, BucketFiles files, ArchiveFrameFetcher archive) {
         this.bucketId = bucketId;
         this.files = files;
         this.archive = archive;
         this.stepBytes = Math.min(MAX_STEP_BYTES, files.segmentSizeBytes() / MIN_STEPS);
     }
 
-    /**
-     * Whether {@link #read} needs no long pass for this entry, be it to fail. If it would, a search
-     * begins unless one is under way.
-     */
+    /** Returns true if {@link #read} needs no long scan. Otherwise starts a scan if none runs. */
     boolean isAtHand(int partitionId, long logIndex, int lastSegment, long writtenEnd) {
         try {
-            SegmentEntries segment = knownSegmentWith(partitionId, logIndex, lastSegment);
+            SegmentEntryIndex segment = knownSegmentWith(partitionId, logIndex, lastSegment);
             if (segment == null) {
-                if (searched != null) {
+                if (scanning != null) {
                     return false;
                 }
                 if (mayBeArchived(partitionId, logIndex)) {
@@ -83,7 +80,7 @@ final class StoredEntries implements AutoCloseable {
             if (segment.isNear(endOf(segment, writtenEnd), stepBytes)) {
                 return true;
             }
-            searched = searched == null ? segment : searched;
+            scanning = scanning == null ? segment : scanning;
             return false;
         } catch (UnreachableException _) {
             return false;
@@ -95,12 +92,11 @@ final class StoredEntries implements AutoCloseable {
 
     private boolean mayBeArchived(int partitionId, long logIndex) throws IOException {
         int end = archive.end();
-        return end > 0 && logIndex < SegmentEntries.firstIndex(files, bucketId, end, partitionId);
+        return end > 0
+                && logIndex < SegmentEntryIndex.firstIndex(files, bucketId, end, partitionId);
     }
 
-    /**
-     * Has another thread make the pass. The caller asks again, for as long as the archive is away.
-     */
+    /** Starts or polls the background scan of an archived segment. Returns true once it is done. */
     private boolean isFetched(int partitionId, long logIndex) throws IOException {
         Fetch last = fetch;
         if (last == null) {
@@ -118,30 +114,31 @@ final class StoredEntries implements AutoCloseable {
         fetch = null;
         boolean isForThis = last.partitionId == partitionId && last.logIndex == logIndex;
         if (last.result.isCompletedExceptionally()) {
-            if (!(last.result.exceptionNow() instanceof UnreachableException away)) {
-                return isForThis; // the read tells why
+            if (!(last.result.exceptionNow() instanceof UnreachableException outage)) {
+                return isForThis; // read() reports the error
             }
             if (!hasWarned) {
                 LOG.warn(
                         "bucket {}: cannot read the entries that a replica needs: {}",
                         bucketId,
-                        away.getMessage());
+                        outage.getMessage());
             }
             hasWarned = true;
             return false;
         }
         hasWarned = false;
-        SegmentEntries segment = last.result.resultNow();
+        SegmentEntryIndex segment = last.result.resultNow();
         add(segment);
-        readUpTo(segment, Long.MAX_VALUE); // reads nothing, and makes room for it
+        readUpTo(segment, Long.MAX_VALUE); // reads nothing, but evicts other segments
         return isForThis || segment.has(partitionId, logIndex);
     }
 
-    /** Uses nothing of the bucket's thread. */
-    private SegmentEntries readArchived(int partitionId, long logIndex, int end)
+    /** Runs on a background thread, so it must not touch the bucket thread's state. */
+    private SegmentEntryIndex readArchived(int partitionId, long logIndex, int end)
             throws IOException {
         int number = numberOfSegmentWith(partitionId, logIndex, 0, end - 1);
-        SegmentEntries segment = new SegmentEntries(files, bucketId, number, /* isSealed= */ true);
+        SegmentEntryIndex segment =
+                new SegmentEntryIndex(files, bucketId, number, /* isSealed= */ true);
         try {
             segment.readUpTo(Long.MAX_VALUE);
             return segment;
@@ -152,53 +149,53 @@ final class StoredEntries implements AutoCloseable {
     }
 
     boolean isSearching() {
-        return searched != null;
+        return scanning != null;
     }
 
-    /** Makes a step of the search that is under way. */
+    /** Advances the current scan by one step. */
     void search(int lastSegment, long writtenEnd) {
-        SegmentEntries segment = searched;
-        searched = null;
+        SegmentEntryIndex segment = scanning;
+        scanning = null;
         if (segment == null || !isCurrent(segment, lastSegment)) {
             return;
         }
         long end = endOf(segment, writtenEnd);
         try {
             readUpTo(segment, segment.readEnd() + Math.min(stepBytes, end - segment.readEnd()));
-            searched = segment.isNear(end, /* lengthBytes= */ 0) ? null : segment;
+            scanning = segment.isNear(end, /* lengthBytes= */ 0) ? null : segment;
         } catch (IOException e) {
             LOG.debug("the search in segment {} ends; a read will tell", segment.number(), e);
         }
     }
 
-    private static long endOf(SegmentEntries segment, long writtenEnd) {
+    private static long endOf(SegmentEntryIndex segment, long writtenEnd) {
         return segment.isSealed() ? Long.MAX_VALUE : writtenEnd;
     }
 
-    /** Reads on, and gives up other segments for the heap that this takes. */
-    private void readUpTo(SegmentEntries segment, long end) throws IOException {
-        segments.put(segment.number(), segment); // used last
+    /** Scans up to {@code end}, evicting old segments to stay within {@link #MAX_HEAP_BYTES}. */
+    private void readUpTo(SegmentEntryIndex segment, long end) throws IOException {
+        segments.put(segment.number(), segment); // marks it as most recently used
         segment.readUpTo(end);
         while (segments.size() > 1 && heapBytes() > MAX_HEAP_BYTES) {
-            forget(segments.values().iterator().next());
+            evict(segments.values().iterator().next());
         }
     }
 
     private long heapBytes() {
-        return segments.values().stream().mapToLong(SegmentEntries::heapBytes).sum();
+        return segments.values().stream().mapToLong(SegmentEntryIndex::heapBytes).sum();
     }
 
     /**
-     * Entries from an index on, as far as one segment has them.
+     * Reads entries from an index on, up to the end of their segment.
      *
-     * @param lastSegment number of the segment that is written to
-     * @param writtenEnd end of the frames in it
-     * @throws UnreachableException if the archive has gone since they were {@link #isAtHand}
+     * @param lastSegment number of the open segment
+     * @param writtenEnd end of the frames in the open segment
+     * @throws UnreachableException if cold storage has become unavailable since {@link #isAtHand}
      */
     List<EncodedEntry> read(
             int partitionId, long logIndex, int maxBytes, int lastSegment, long writtenEnd)
             throws IOException {
-        SegmentEntries segment = knownSegmentWith(partitionId, logIndex, lastSegment);
+        SegmentEntryIndex segment = knownSegmentWith(partitionId, logIndex, lastSegment);
         if (segment == null) {
             segment = findSegmentWith(partitionId, logIndex, lastSegment);
             return read(segment, partitionId, logIndex, maxBytes, writtenEnd);
@@ -209,14 +206,18 @@ final class StoredEntries implements AutoCloseable {
             if (!archive.areIn(segment.number())) {
                 throw e;
             }
-            // Files of a lost mount fail even when it is back. A new pass tells damage from that.
-            forget(segment);
+            // Handles stay stale after a remount. A new scan distinguishes that from corruption.
+            evict(segment);
             throw new UnreachableException(String.valueOf(e.getMessage()));
         }
     }
 
     private List<EncodedEntry> read(
-            SegmentEntries segment, int partitionId, long logIndex, int maxBytes, long writtenEnd)
+            SegmentEntryIndex segment,
+            int partitionId,
+            long logIndex,
+            int maxBytes,
+            long writtenEnd)
             throws IOException {
         readUpTo(segment, endOf(segment, writtenEnd));
         List<EncodedEntry> entries = new ArrayList<>();
@@ -234,9 +235,9 @@ final class StoredEntries implements AutoCloseable {
         return entries;
     }
 
-    private @Nullable SegmentEntries knownSegmentWith(
+    private @Nullable SegmentEntryIndex knownSegmentWith(
             int partitionId, long logIndex, int lastSegment) throws IOException {
-        for (SegmentEntries segment : segments.values()) {
+        for (SegmentEntryIndex segment : segments.values()) {
             if (isCurrent(segment, lastSegment) && segment.has(partitionId, logIndex)) {
                 return segment(segment.number(), lastSegment);
             }
@@ -244,7 +245,7 @@ final class StoredEntries implements AutoCloseable {
         return null;
     }
 
-    private SegmentEntries findSegmentWith(int partitionId, long logIndex, int lastSegment)
+    private SegmentEntryIndex findSegmentWith(int partitionId, long logIndex, int lastSegment)
             throws IOException {
         int first = mayBeArchived(partitionId, logIndex) ? 0 : archive.end();
         return segment(numberOfSegmentWith(partitionId, logIndex, first, lastSegment), lastSegment);
@@ -254,9 +255,9 @@ final class StoredEntries implements AutoCloseable {
             throws IOException {
         int low = first;
         int high = last;
-        while (low < high) { // the last one whose checkpoint is before the entry
+        while (low < high) { // finds the last segment whose checkpoint precedes the entry
             int middle = (low + high + 1) >>> 1;
-            if (SegmentEntries.firstIndex(files, bucketId, middle, partitionId) <= logIndex) {
+            if (SegmentEntryIndex.firstIndex(files, bucketId, middle, partitionId) <= logIndex) {
                 low = middle;
             } else {
                 high = middle - 1;
@@ -265,59 +266,57 @@ final class StoredEntries implements AutoCloseable {
         return low;
     }
 
-    /**
-     * Whether the known entries of a segment are up to date. When it ends, unconfirmed entries move
-     * to the next one.
-     */
-    private static boolean isCurrent(SegmentEntries segment, int lastSegment) {
+    /** Returns false if the segment was sealed after its scan, which moves uncommitted entries. */
+    private static boolean isCurrent(SegmentEntryIndex segment, int lastSegment) {
         return segment.isSealed() == segment.number() < lastSegment;
     }
 
-    private SegmentEntries segment(int number, int lastSegment) throws IOException {
-        SegmentEntries known = segments.get(number);
+    private SegmentEntryIndex segment(int number, int lastSegment) throws IOException {
+        SegmentEntryIndex known = segments.get(number);
         if (known != null && isCurrent(known, lastSegment)) {
             return known;
         }
 
-        SegmentEntries opened =
-                new SegmentEntries(files, bucketId, number, /* isSealed= */ number < lastSegment);
+        SegmentEntryIndex opened =
+                new SegmentEntryIndex(
+                        files, bucketId, number, /* isSealed= */ number < lastSegment);
         add(opened);
         return opened;
     }
 
-    private void add(SegmentEntries segment) throws IOException {
-        SegmentEntries known = segments.get(segment.number());
+    private void add(SegmentEntryIndex segment) throws IOException {
+        SegmentEntryIndex known = segments.get(segment.number());
         if (known != null) {
-            forget(known); // it may have ended since
+            evict(known); // it may have been sealed since
         }
         segments.put(segment.number(), segment);
         if (segments.size() > MAX_SEGMENTS) {
-            forget(segments.values().iterator().next());
+            evict(segments.values().iterator().next());
         }
     }
 
-    private void forget(SegmentEntries segment) throws IOException {
+    private void evict(SegmentEntryIndex segment) throws IOException {
         segments.remove(segment.number());
-        if (segment.equals(searched)) {
-            searched = null;
+        if (segment.equals(scanning)) {
+            scanning = null;
         }
         segment.close();
     }
 
     @Override
     public void close() throws IOException {
-        searched = null;
+        scanning = null;
         if (fetch != null) {
-            var _ = fetch.result.thenAccept(StoredEntries::closeUnread);
+            var _ = fetch.result.thenAccept(LogEntryReader::closeUnread);
             fetch = null;
         }
-        for (SegmentEntries segment : segments.values()) {
+        for (SegmentEntryIndex segment : segments.values()) {
             segment.close();
         }
         segments.clear();
     }
 
-    private static void closeUnread(SegmentEntries segment) {
+    private static void closeUnread(SegmentEntryIndex segment) {
         try {
             segment.close();
         } catch (IOException e) {

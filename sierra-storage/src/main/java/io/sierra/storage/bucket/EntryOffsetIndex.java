@@ -7,70 +7,69 @@ import org.agrona.collections.IntArrayList;
 import org.agrona.collections.LongArrayList;
 
 /**
- * File offsets of one partition's entries in a segment, by log index, in two bytes each. Offsets
- * ascend and are multiples of 8: an entry has its place within a page of 512 KiB, and a page is
- * noted once, with its first entry.
+ * Maps the log indexes of one partition to file offsets in a segment, in two bytes per entry.
+ * Offsets ascend and are multiples of 8, so each entry stores only its offset within a 512 KiB
+ * page, and each page is recorded once with its first entry.
  */
 @OwnedBy(OwnedBy.Role.BUCKET)
-final class EntryOffsets {
+final class EntryOffsetIndex {
     private static final int ALIGNMENT_BITS = 3;
     private static final int PAGE_BITS = Character.SIZE + ALIGNMENT_BITS;
 
-    /** Heap of the objects themselves, roughly. */
+    /** Approximate heap overhead of an empty instance. */
     private static final int FIXED_BYTES = 256;
 
     private final IntArrayList pages = new IntArrayList();
 
-    /** Position in {@link #places} of the first entry of each of the {@link #pages}. */
+    /** Position in {@link #pageOffsets} of the first entry of each of the {@link #pages}. */
     private final IntArrayList pageStarts = new IntArrayList();
 
-    private char[] places = {};
+    private char[] pageOffsets = {};
     private int count;
 
-    /** Positions of the frames that stand for several entries, and the last index of each. */
+    /** Positions of multi-entry frames; {@link #runEnds} has their last log indexes. */
     private final IntArrayList runs = new IntArrayList();
 
     private final LongArrayList runEnds = new LongArrayList();
 
     private long firstIndex;
 
-    /** Adds an entry; it replaces the one at its index and all after that. */
+    /** Adds an entry, replacing all entries at or after its index. */
     void put(long logIndex, long fileOffset) {
         put(logIndex, logIndex, fileOffset);
     }
 
-    /** The same for a frame that stands for all entries up to an index. */
+    /** Adds a frame that covers all entries from {@code logIndex} to {@code lastLogIndex}. */
     void put(long logIndex, long lastLogIndex, long fileOffset) {
         assert fileOffset % (1 << ALIGNMENT_BITS) == 0 : fileOffset;
-        boolean isBehindGap = logIndex > endIndex(); // after lost entries
-        if (logIndex < firstIndex || isBehindGap) {
-            cutAt(0);
+        boolean followsGap = logIndex > endIndex(); // entries were lost
+        if (logIndex < firstIndex || followsGap) {
+            truncateAt(0);
             firstIndex = logIndex;
         }
-        cutBehind(logIndex - 1);
+        truncateAfter(logIndex - 1);
         int page = (int) (fileOffset >>> PAGE_BITS);
         if (pages.isEmpty() || pages.getInt(pages.size() - 1) != page) {
             pages.addInt(page);
             pageStarts.addInt(count);
         }
-        if (count == places.length) {
-            places = Arrays.copyOf(places, count + count / 4 + 16);
+        if (count == pageOffsets.length) {
+            pageOffsets = Arrays.copyOf(pageOffsets, count + count / 4 + 16);
         }
         if (lastLogIndex > logIndex) {
             runs.addInt(count);
             runEnds.addLong(lastLogIndex);
         }
-        places[count++] = (char) (fileOffset >>> ALIGNMENT_BITS);
+        pageOffsets[count++] = (char) (fileOffset >>> ALIGNMENT_BITS);
     }
 
-    /** Forgets the entries after this one. */
-    void cutBehind(long logIndex) {
+    void truncateAfter(long logIndex) {
         if (logIndex + 1 < endIndex()) {
-            cutAt(logIndex < firstIndex ? 0 : positionOf(logIndex) + 1);
+            truncateAt(logIndex < firstIndex ? 0 : positionOf(logIndex) + 1);
         }
     }
 
-    private void cutAt(int position) {
+    private void truncateAt(int position) {
         count = position;
         while (!runs.isEmpty() && runs.getInt(runs.size() - 1) >= count) {
             runs.removeAt(runs.size() - 1);
@@ -101,17 +100,17 @@ final class EntryOffsets {
         return (int) (next < runs.size() ? Math.min(position, runs.getInt(next)) : position);
     }
 
-    /** Offset of an entry that it {@link #has}. */
+    /** Returns the file offset of an entry for which {@link #has} is true. */
     long fileOffset(long logIndex) {
         int position = positionOf(logIndex);
         int found = Collections.binarySearch(pageStarts, position);
         long page = pages.getInt(found >= 0 ? found : -found - 2);
-        return (page << PAGE_BITS) | ((long) places[position] << ALIGNMENT_BITS);
+        return (page << PAGE_BITS) | ((long) pageOffsets[position] << ALIGNMENT_BITS);
     }
 
     long heapBytes() {
         return FIXED_BYTES
-                + (long) places.length * Character.BYTES
+                + (long) pageOffsets.length * Character.BYTES
                 + (long) runs.capacity() * (Integer.BYTES + Long.BYTES)
                 + 2L * pages.capacity() * Integer.BYTES;
     }

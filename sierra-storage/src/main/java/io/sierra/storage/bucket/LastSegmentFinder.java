@@ -15,15 +15,15 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Finds the last segment of a bucket, and tells one that a crash has left unfinished from one that
- * has lost its beginning.
+ * Finds a bucket's last segment, and distinguishes a segment whose creation a crash interrupted
+ * from a segment that has lost its beginning.
  *
- * <p>A segment's header, checkpoint and name are durable before the index of the segment before is
- * written. An index therefore proves that the next segment had begun, whatever is left of it. A
- * start keeps this true, since it may find a beginning that is in the page cache only.
+ * <p>A segment's header, checkpoint and name are durable before the previous segment's index is
+ * written, so that index proves that the segment was created. Startup preserves this invariant by
+ * syncing a header that may exist only in the page cache.
  */
-final class LastSegment {
-    private static final Logger LOG = LoggerFactory.getLogger(LastSegment.class);
+final class LastSegmentFinder {
+    private static final Logger LOG = LoggerFactory.getLogger(LastSegmentFinder.class);
 
     private final BucketFiles files;
     private final int bucketId;
@@ -32,13 +32,7 @@ final class LastSegment {
     /** Largest offset at which the first frame after a checkpoint can begin. */
     private final long headEnd;
 
-    /**
-     * The segments of a bucket.
-     *
-     * @param partitions of the bucket
-     * @param notes of the bucket
-     */
-    LastSegment(BucketFiles files, int bucketId, int partitions, DamageNotes notes) {
+    LastSegmentFinder(BucketFiles files, int bucketId, int partitions, DamageNotes notes) {
         this.notes = notes;
         this.files = files;
         this.bucketId = bucketId;
@@ -46,10 +40,10 @@ final class LastSegment {
     }
 
     /**
-     * Number of the last segment that has begun, or -1. Removes one that has not. Missing
-     * directories before it are created again; their contents are lost.
+     * Returns the number of the last fully created segment, or -1. Deletes a partially created
+     * segment, and recreates missing directories of earlier segments.
      *
-     * @throws IOException if it cannot be told which one is the last
+     * @throws IOException if the last segment cannot be determined
      */
     int find() throws IOException {
         NavigableSet<Integer> numbers = numbers();
@@ -60,7 +54,7 @@ final class LastSegment {
         SegmentId segment = files.segment(bucketId, last);
         if (isIndexed(last) || isIndexed(last - 1)) {
             makeMissingDirectories(numbers);
-            return isIndexed(last) ? last + 1 : last; // not even its directory is left
+            return isIndexed(last) ? last + 1 : last; // + 1: the whole directory is missing
         }
         if (hasBegun(segment)) {
             makeHeadDurable(segment);
@@ -73,7 +67,7 @@ final class LastSegment {
                             .formatted(files.device().describe(segment.directory())));
         }
         files.device().delete(segment.dataFile());
-        files.device().syncDirectory(segment.directory()); // or it might be back after a crash
+        files.device().syncDirectory(segment.directory()); // or a crash could restore the file
         return last - 1;
     }
 
@@ -110,14 +104,14 @@ final class LastSegment {
         if (!hasHeader(segment)) {
             return false;
         }
-        try (FrameSearch search = files.lookInto(segment)) {
+        try (FrameSearch search = files.openForLookup(segment)) {
             return search.hasBegun(headEnd)
                     || notes.unreadOffset(segment.segmentNumber()) >= 0
                     || isOfAnotherStore(segment);
         }
     }
 
-    /** Whether there is a file that is long enough for a header, whatever it holds. */
+    /** Returns true if the segment's file exists and is at least as long as a header. */
     boolean hasHeader(SegmentId segment) throws IOException {
         if (!files.device().exists(segment.dataFile())) {
             return false;
@@ -127,7 +121,7 @@ final class LastSegment {
         }
     }
 
-    /** Whether the segment is another store's: it does not verify here, but is not worthless. */
+    /** Returns true if the segment belongs to another store, and so must not be deleted. */
     private boolean isOfAnotherStore(SegmentId segment) throws IOException {
         try (DeviceFile file = files.device().openForReading(segment.dataFile())) {
             return !SegmentHeader.read(file, segment).isOfStore(files.storeId());
@@ -137,8 +131,8 @@ final class LastSegment {
     }
 
     /**
-     * Writes the beginning once more and syncs it. Its creator may have been killed before a sync,
-     * or after a failed one that left the pages in the cache, taken for written.
+     * Rewrites and syncs the header and checkpoint. The previous process may have been killed
+     * before its sync, or a failed sync may have left the pages marked as clean in the cache.
      */
     private void makeHeadDurable(SegmentId segment) throws IOException {
         try (DeviceFile file = files.device().open(segment.dataFile())) {
@@ -147,8 +141,8 @@ final class LastSegment {
                 file.read(head, 0);
                 file.write(head.flip(), 0);
             } catch (IOException e) {
-                // It may be damaged. Or the disk is full, which must not keep the store closed; it
-                // takes no index then either.
+                // The file may be corrupt. Or the disk is full, which must not prevent startup; no
+                // index can be written then either.
                 LOG.warn(
                         "{}: failed to rewrite the start of the file: {}",
                         file.name(),
@@ -156,11 +150,11 @@ final class LastSegment {
             }
             file.sync();
         }
-        files.device().syncDirectory(SegmentId.bucketDirectory(bucketId)); // the spare's name
+        files.device().syncDirectory(SegmentId.bucketDirectory(bucketId)); // the spare's rename
         files.device().syncDirectory(segment.directory());
     }
 
-    /** Describes the loss for people. Creates an empty file where there is none, to be opened. */
+    /** Describes a segment without a header. Creates an empty file if the file is missing. */
     String describeLoss(SegmentId segment) throws IOException {
         String path = segment.dataFile();
         String file = files.device().describe(path);

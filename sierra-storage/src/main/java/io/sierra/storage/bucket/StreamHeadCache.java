@@ -21,25 +21,25 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Ends of a bucket's streams, unconfirmed events included, against which appends are judged.
+ * Tracks the head of each stream in a bucket, including uncommitted events, to validate appends.
  *
- * <p>A set-associative cache of fixed size in front of the indexes. A head that rests on an
- * unconfirmed event is known only here and never evicted; if a set is full of such heads, a new one
- * goes to an overflow map until it is confirmed.
+ * <p>This is a fixed-size, set-associative cache in front of the indexes. An uncommitted head
+ * exists only here, so it is never evicted. If a set is full of such heads, further heads go to an
+ * overflow map until they are committed.
  */
 @OwnedBy(OwnedBy.Role.BUCKET)
-final class StreamHeads {
+final class StreamHeadCache {
     /**
-     * End of a stream.
+     * The head of a stream.
      *
-     * @param streamVersion of its last event, which may be lost
-     * @param partitionSequence of the last event that is there; 0 if the head is from an index,
-     *     which knows confirmed ones only. It tells whether that event is confirmed
-     * @param millis time of that event; {@link #UNKNOWN_TIME} if the head is from an index
+     * @param streamVersion version of the last event, which may be lost
+     * @param partitionSequence sequence of the last existing event, to check whether it is
+     *     committed; 0 if the head came from an index, which holds only committed events
+     * @param millis timestamp of that event; {@link #UNKNOWN_TIME} if the head came from an index
      */
-    record StreamEnd(
+    record StreamHead(
             long streamVersion, PartitionKey partitionKey, long partitionSequence, long millis) {
-        StreamEnd(long streamVersion, PartitionKey partitionKey, long partitionSequence) {
+        StreamHead(long streamVersion, PartitionKey partitionKey, long partitionSequence) {
             this(streamVersion, partitionKey, partitionSequence, UNKNOWN_TIME);
         }
     }
@@ -48,7 +48,7 @@ final class StreamHeads {
 
     private static final int WAYS = 8;
 
-    /** Longs of a head: high half of the stream key, time, version, key, sequence, partition. */
+    /** Longs per slot: high half of the stream key, time, version, key (2), sequence, partition. */
     private static final int LONGS = 7;
 
     private static final int TIME = 1;
@@ -56,7 +56,7 @@ final class StreamHeads {
     private static final int PARTITION_KEY = 3;
     private static final int SEQUENCE = 5;
 
-    /** The partition's id in the lower 16 bits, its generation above. */
+    /** Holds the partition id in the low 16 bits, and its cache generation above them. */
     private static final int PARTITION = 6;
 
     private static final int ID_BITS = 16;
@@ -65,24 +65,24 @@ final class StreamHeads {
     static final int BYTES_PER_HEAD = (LONGS + 1) * Long.BYTES;
 
     private final BucketReader reader;
-    private final AppendPrefetch prefetch;
-    private final Confirmed confirmed;
+    private final AppendPrefetcher prefetch;
+    private final WatermarkSource confirmed;
     private final @Nullable Page[] pages;
     private final int setMask;
     private final Map<StreamKey, Overflow> overflow = new HashMap<>();
 
-    /** Unconfirmed orders that end lives, by their streams: readers do not know them yet. */
-    private final Map<StreamKey, LifeEnd> lifeEnds = new HashMap<>();
+    /** Uncommitted tombstones that delete a whole stream, which readers do not see yet. */
+    private final Map<StreamKey, PendingDeletion> pendingDeletions = new HashMap<>();
 
     private int victim;
 
     /**
-     * Number of times that a partition's heads were forgotten, by partition id: heads of earlier
-     * generations are invalid. Partitions after the end were never forgotten.
+     * Cache generation by partition id; 0 beyond the array. {@link #forget} increments the
+     * generation, which invalidates the partition's cached heads.
      */
     private int[] generations = {};
 
-    /** Sum that nobody needs; without it the reads of {@link #touch} could be left out. */
+    /** Keeps the JIT from eliminating the reads in {@link #touch}. */
     @SuppressWarnings("unused")
     private long touched;
 
@@ -90,9 +90,8 @@ final class StreamHeads {
     private final Counter misses = new Counter();
 
     /**
-     * Group of sets, allocated when the first of them is used: a start need not wait for the memory
-     * of all. Streams are spread over all pages, so only a store with few streams never takes them
-     * all.
+     * A group of sets, allocated on first use to keep startup fast. Streams hash to all pages, so
+     * only a store with few streams leaves pages unallocated.
      */
     private static final class Page {
         /** 128 KiB of heads and tags. */
@@ -100,10 +99,7 @@ final class StreamHeads {
 
         final long[] heads;
 
-        /**
-         * The low halves of the stream keys, apart so that a look into a set reads two cache lines
-         * at most.
-         */
+        /** Low halves of the stream keys, stored apart so that a probe reads two cache lines. */
         final long[] tags;
 
         Page(int sets) {
@@ -112,24 +108,22 @@ final class StreamHeads {
         }
     }
 
-    /** Tells how far a partition is confirmed. */
-    interface Confirmed {
-        /** Exclusive end of the confirmed sequences of a partition. */
+    /** Supplies the watermark of a partition. */
+    interface WatermarkSource {
+        /** Returns the exclusive end of the partition's committed sequences. */
         long end(int partitionId);
     }
 
-    private record Overflow(int partitionId, StreamEnd head) {}
+    private record Overflow(int partitionId, StreamHead head) {}
 
-    private record LifeEnd(int partitionId, long lastVersion, long orderSequence) {}
+    private record PendingDeletion(int partitionId, long lastVersion, long tombstoneSequence) {}
 
-    /**
-     * Heads of the bucket with these indexes.
-     *
-     * @param prefetch hints about them
-     * @param capacityBytes of the cache; rounded down to a power of two, at least one set
-     */
-    StreamHeads(
-            BucketReader reader, AppendPrefetch prefetch, Confirmed confirmed, long capacityBytes) {
+    /** {@code capacityBytes} is rounded down to a power of two, but to at least one set. */
+    StreamHeadCache(
+            BucketReader reader,
+            AppendPrefetcher prefetch,
+            WatermarkSource confirmed,
+            long capacityBytes) {
         this.prefetch = prefetch;
         this.reader = reader;
         this.confirmed = confirmed;
@@ -139,29 +133,29 @@ final class StreamHeads {
         this.setMask = sets - 1;
     }
 
-    /** Look-ups that the cache answered. */
+    /** Number of lookups that hit the cache. */
     long hits() {
         return hits.get();
     }
 
-    /** Look-ups that went to the indexes. */
+    /** Number of lookups that went to the indexes. */
     long misses() {
         return misses.get();
     }
 
     /**
-     * End of a stream, or null if it has no event.
+     * Returns the head of a stream, or null if the stream has no event.
      *
-     * @param asked key that the stream is asked for with; it is taken for the stream's if all of
-     *     its events are lost or gone
+     * @param requestedKey the append's partition key; assumed to be the stream's key if all the
+     *     stream's events are lost or expired
      */
-    @Nullable StreamEnd find(
-            int partitionId, StreamId streamId, StreamKey stream, PartitionKey asked)
+    @Nullable StreamHead find(
+            int partitionId, StreamId streamId, StreamKey stream, PartitionKey requestedKey)
             throws IOException {
         if (!overflow.isEmpty()) {
-            Overflow held = overflow.get(stream);
-            if (held != null) {
-                return held.head();
+            Overflow entry = overflow.get(stream);
+            if (entry != null) {
+                return entry.head();
             }
         }
         Page page = pageOf(stream);
@@ -172,27 +166,26 @@ final class StreamHeads {
         }
         misses.add(1);
         ReadHint hint = prefetch.hintOfStream(stream);
-        // In these two cases no file is read, so the slow check for failed pages is not needed.
+        // These two cases read no file, so they skip the slow check for failed page reads.
         if (hint.saysNothingIsThere()) {
             return null;
         }
         if (hint.number() >= 0 && hint.hasDefaultPartitionKey()) {
             return put(partitionId, stream, headOf(streamId, hint.number()));
         }
-        return MappedPages.read(() -> readHead(partitionId, streamId, stream, asked, hint));
+        return MappedPages.read(() -> readHead(partitionId, streamId, stream, requestedKey, hint));
     }
 
     /**
-     * Brings into the processor's caches the places where the heads of these streams are looked
-     * for, and those where they will be put if none of them is there, the case that matters (see
-     * {@link io.sierra.storage.index.Prefetch}).
+     * Loads into the CPU cache the slots where these streams will be looked up, and where they will
+     * be inserted after a miss (see {@link io.sierra.storage.index.Prefetch}).
      */
     void touch(List<StreamKey> streams) {
         long sum = 0;
         for (int i = 0; i < streams.size(); i++) {
             long[] tags = pageOf(streams.get(i)).tags;
             int first = firstSlot(streams.get(i)) / LONGS;
-            sum += tags[first] + tags[first + WAYS - 1]; // mostly in two cache lines
+            sum += tags[first] + tags[first + WAYS - 1]; // usually two cache lines
         }
         for (int i = 0; i < streams.size(); i++) {
             long[] heads = pageOf(streams.get(i)).heads;
@@ -202,13 +195,16 @@ final class StreamHeads {
         touched = sum;
     }
 
-    /** Whether the end of a stream is found without the indexes. */
     boolean isCached(StreamKey stream) {
         return slotOf(pageOf(stream), stream) >= 0 || overflow.containsKey(stream);
     }
 
-    private @Nullable StreamEnd readHead(
-            int partitionId, StreamId streamId, StreamKey stream, PartitionKey asked, ReadHint hint)
+    private @Nullable StreamHead readHead(
+            int partitionId,
+            StreamId streamId,
+            StreamKey stream,
+            PartitionKey requestedKey,
+            ReadHint hint)
             throws IOException {
         FoundEvent found = new FoundEvent();
         long version = reader.lastVersion(stream, hint, found);
@@ -216,41 +212,45 @@ final class StreamHeads {
             return null;
         }
         if (found.hasDefaultPartitionKey()) {
-            return keep(partitionId, stream, headOf(streamId, version));
+            return cache(partitionId, stream, headOf(streamId, version));
         }
         PartitionKey listed = reader.archivedKeyOf(streamId, partitionId, version, found);
         if (listed != null) {
-            return keep(
+            return cache(
                     partitionId,
                     stream,
-                    new StreamEnd(version, listed, /* partitionSequence= */ 0));
+                    new StreamHead(version, listed, /* partitionSequence= */ 0));
         }
         try (FrameCursor cursor = reader.cursorOfWriter()) {
             FrameReader frame = cursor.moveToUnlessGone(found.location());
             if (frame != null && !frame.kind().isHole()) {
-                // A frame has one key: no need to find the event among maybe thousands.
-                return keep(partitionId, stream, new StreamEnd(version, frame.partitionKey(), 0));
+                // All events of a frame share one key, so there is no need to locate the event.
+                return cache(partitionId, stream, new StreamHead(version, frame.partitionKey(), 0));
             }
             if (reader.moveToLast(cursor, streamId, stream, version, found) < 0) {
-                return new StreamEnd(version, asked, /* partitionSequence= */ 0);
+                return new StreamHead(version, requestedKey, /* partitionSequence= */ 0);
             }
             PartitionKey key = cursor.frame().partitionKey();
-            return keep(
-                    partitionId, stream, new StreamEnd(version, key, cursor.partitionSequence()));
+            return cache(
+                    partitionId, stream, new StreamHead(version, key, cursor.partitionSequence()));
         }
     }
 
-    /** Notes an unconfirmed order that ends the life of a stream behind a version. */
-    void putLifeEnd(int partitionId, StreamId streamId, long lastVersion, long orderSequence) {
-        lifeEnds.merge(
+    /** Records an uncommitted tombstone that ends a stream generation at {@code lastVersion}. */
+    void putPendingDeletion(
+            int partitionId, StreamId streamId, long lastVersion, long tombstoneSequence) {
+        pendingDeletions.merge(
                 StreamKey.of(streamId, partitionId),
-                new LifeEnd(partitionId, lastVersion, orderSequence),
+                new PendingDeletion(partitionId, lastVersion, tombstoneSequence),
                 (earlier, later) -> earlier.lastVersion() >= later.lastVersion() ? earlier : later);
     }
 
-    /** Whether the last event of a stream has expired, and with it all others. */
-    boolean hasExpired(int partitionId, StreamId streamId, StreamEnd head) throws IOException {
-        LifeEnd end = lifeEnds.isEmpty() ? null : lifeEnds.get(StreamKey.of(streamId, partitionId));
+    /** Returns true if the stream's last event, and therefore all its events, have expired. */
+    boolean hasExpired(int partitionId, StreamId streamId, StreamHead head) throws IOException {
+        PendingDeletion end =
+                pendingDeletions.isEmpty()
+                        ? null
+                        : pendingDeletions.get(StreamKey.of(streamId, partitionId));
         if (end != null && end.lastVersion() == head.streamVersion()) {
             return true;
         }
@@ -261,8 +261,8 @@ final class StreamHeads {
         });
     }
 
-    /** A time, or that of the last event of a stream with this head if that is later. */
-    long notBeforeLast(long millis, int partitionId, StreamId streamId, StreamEnd head)
+    /** Returns the later of {@code millis} and the timestamp of the stream's last event. */
+    long notBeforeLast(long millis, int partitionId, StreamId streamId, StreamHead head)
             throws IOException {
         return head.millis() != UNKNOWN_TIME
                 ? Math.max(millis, head.millis())
@@ -292,7 +292,7 @@ final class StreamHeads {
         }
     }
 
-    /** Whether a segment is known to have no later event, which saves a read of a cold frame. */
+    /** Returns true if the segment has no event after {@code millis}, which saves a frame read. */
     private boolean endsBy(int segmentNumber, long millis) {
         return reader.times()
                 .of(segmentNumber)
@@ -300,20 +300,20 @@ final class StreamHeads {
                 .isPresent();
     }
 
-    /** Head from the indexes alone, which tell that the stream has its default partition key. */
-    private static StreamEnd headOf(StreamId streamId, long version) {
-        return new StreamEnd(version, streamId.defaultPartitionKey(), /* partitionSequence= */ 0);
+    /** Creates the head of a stream that, according to the index, has its default partition key. */
+    private static StreamHead headOf(StreamId streamId, long version) {
+        return new StreamHead(version, streamId.defaultPartitionKey(), /* partitionSequence= */ 0);
     }
 
-    /** Caches a head that was read, unless a page error makes it invalid. */
-    private StreamEnd keep(int partitionId, StreamKey stream, StreamEnd head) {
+    /** Caches a head that was read from disk, unless a failed page read has invalidated it. */
+    private StreamHead cache(int partitionId, StreamKey stream, StreamHead head) {
         MappedPages.throwPendingError();
         return put(partitionId, stream, head);
     }
 
     void forget(int partitionId) {
-        overflow.values().removeIf(held -> held.partitionId() == partitionId);
-        lifeEnds.values().removeIf(end -> end.partitionId() == partitionId);
+        overflow.values().removeIf(entry -> entry.partitionId() == partitionId);
+        pendingDeletions.values().removeIf(end -> end.partitionId() == partitionId);
         if (partitionId >= generations.length) {
             generations = Arrays.copyOf(generations, partitionId + 1);
         }
@@ -324,7 +324,7 @@ final class StreamHeads {
         return partitionId < generations.length ? generations[partitionId] : 0;
     }
 
-    private boolean isForgotten(long partition) {
+    private boolean isInvalidated(long partition) {
         return partition >>> ID_BITS != generationOf(idOf(partition));
     }
 
@@ -332,8 +332,8 @@ final class StreamHeads {
         return (int) partition & ((1 << ID_BITS) - 1);
     }
 
-    /** Notes the new end of a stream, and returns it. */
-    StreamEnd put(int partitionId, StreamKey stream, StreamEnd head) {
+    /** Stores and returns the new head of a stream. */
+    StreamHead put(int partitionId, StreamKey stream, StreamHead head) {
         if (!overflow.isEmpty()) {
             overflow.remove(stream);
         }
@@ -366,7 +366,7 @@ final class StreamHeads {
                 int slot = first + way * LONGS;
                 if (heads[slot] == stream.high()
                         && heads[slot + VERSION] != 0
-                        && !isForgotten(heads[slot + PARTITION])) {
+                        && !isInvalidated(heads[slot + PARTITION])) {
                     return slot;
                 }
             }
@@ -374,13 +374,12 @@ final class StreamHeads {
         return -1;
     }
 
-    /** A slot of the stream's set that may be overwritten, or -1 if all are unconfirmed. */
+    /** Returns a reusable slot in the stream's set, or -1 if all slots hold uncommitted heads. */
     private int evict(Page page, StreamKey stream) {
         long[] heads = page.heads;
         int first = firstSlot(stream);
         for (int way = 0; way < WAYS; way++) {
-            // An unused slot has the tag 0, which few used ones have: of nearly all of those only
-            // the tag is read.
+            // Unused slots have tag 0, which is rare otherwise, so this mostly reads only tags.
             if (page.tags[first / LONGS + way] == 0 && heads[first + way * LONGS + VERSION] == 0) {
                 return first + way * LONGS;
             }
@@ -388,28 +387,30 @@ final class StreamHeads {
         for (int way = 0; way < WAYS; way++) {
             int slot = first + (victim++ & (WAYS - 1)) * LONGS;
             long partition = heads[slot + PARTITION];
-            if (isForgotten(partition) || heads[slot + SEQUENCE] < confirmed.end(idOf(partition))) {
+            if (isInvalidated(partition)
+                    || heads[slot + SEQUENCE] < confirmed.end(idOf(partition))) {
                 return slot;
             }
         }
         return -1;
     }
 
-    /** Forgets the heads that found no place in the cache, as far as the indexes know them now. */
-    void dropConfirmedOverflow() {
+    /** Removes the overflow heads that are now committed, and so can be found in the indexes. */
+    void dropCommittedOverflow() {
         if (overflow.isEmpty()) {
             return;
         }
         overflow.values()
-                .removeIf(held ->
-                        held.head().partitionSequence() < confirmed.end(held.partitionId()));
+                .removeIf(entry ->
+                        entry.head().partitionSequence() < confirmed.end(entry.partitionId()));
     }
 
-    /** Forgets the ends of lives that readers know now. */
-    void dropConfirmedLifeEnds() {
-        if (!lifeEnds.isEmpty()) {
-            lifeEnds.values()
-                    .removeIf(end -> end.orderSequence() < confirmed.end(end.partitionId()));
+    /** Removes the stream deletions that are now committed, and so are visible to readers. */
+    void dropCommittedDeletions() {
+        if (!pendingDeletions.isEmpty()) {
+            pendingDeletions
+                    .values()
+                    .removeIf(end -> end.tombstoneSequence() < confirmed.end(end.partitionId()));
         }
     }
 
@@ -423,7 +424,7 @@ final class StreamHeads {
         return page;
     }
 
-    /** First slot of the stream's set in its page. */
+    /** Returns the first slot of the stream's set, relative to its page. */
     private int firstSlot(StreamKey stream) {
         return setOf(stream) % Page.MAX_SETS * WAYS * LONGS;
     }
@@ -432,9 +433,9 @@ final class StreamHeads {
         return (int) (stream.low() ^ (stream.low() >>> 32)) & setMask;
     }
 
-    private static StreamEnd headAt(Page page, int slot) {
+    private static StreamHead headAt(Page page, int slot) {
         long[] heads = page.heads;
-        return new StreamEnd(
+        return new StreamHead(
                 heads[slot + VERSION] - 1,
                 new PartitionKey(heads[slot + PARTITION_KEY], heads[slot + PARTITION_KEY + 1]),
                 heads[slot + SEQUENCE],

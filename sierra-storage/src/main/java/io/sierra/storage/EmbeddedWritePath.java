@@ -22,16 +22,16 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Writers of a store inside a program. The program's threads hand appends over and wait: they may
- * be interrupted, run out of stack or memory, and the files of the store do not notice.
+ * The write path of an embedded store. Application threads hand appends to bucket threads, so an
+ * interrupt, a stack overflow or a full heap in the caller cannot affect the files.
  *
- * <p>The threads that write start with the first append, because a server has writers of its own.
+ * <p>The bucket threads start with the first append, because a server brings its own threads.
  */
-final class EmbeddedWriters {
-    /** Pause before another try if there is no room in a mailbox or on the heap. */
-    static final long NO_ROOM_NANOS = TimeUnit.MICROSECONDS.toNanos(100);
+final class EmbeddedWritePath {
+    /** Pause before a retry when the mailbox or the heap is full. */
+    static final long RETRY_PAUSE_NANOS = TimeUnit.MICROSECONDS.toNanos(100);
 
-    private static final Logger LOG = LoggerFactory.getLogger(EmbeddedWriters.class);
+    private static final Logger LOG = LoggerFactory.getLogger(EmbeddedWritePath.class);
 
     private static final BucketAgent.Options OPTIONS =
             new BucketAgent.Options(
@@ -39,23 +39,23 @@ final class EmbeddedWriters {
 
     private final Partitioning partitioning;
     private final List<Bucket> buckets;
-    private final Background background;
+    private final BackgroundExecutors background;
     private final InstantSource clock;
-    private final LoneCaller loneCaller = new LoneCaller();
+    private final SpinningResultWaiter waiter = new SpinningResultWaiter();
 
-    /** Agents, made once: a second set would write to the same files. */
+    /** Created only once, because a second set of agents would write to the same files. */
     private @Nullable BucketAgents agents;
 
-    /** The same, as soon as all their threads run. */
+    /** Equals {@link #agents} once all their threads have started. */
     @Published private volatile @Nullable BucketAgents running;
 
     private List<Thread> threads = List.of();
     private boolean closed;
 
-    EmbeddedWriters(
+    EmbeddedWritePath(
             Partitioning partitioning,
             List<Bucket> buckets,
-            Background background,
+            BackgroundExecutors background,
             InstantSource clock) {
         this.partitioning = partitioning;
         this.buckets = buckets;
@@ -66,64 +66,60 @@ final class EmbeddedWriters {
     AppendResult append(
             PartitionKey partitionKey, List<NewEvent> events, List<StreamCheck> checks) {
         EmbeddedAppend.Awaited append = new EmbeddedAppend.Awaited(partitionKey, events, checks);
-        Failure refusal = offer(append);
-        return refusal == null ? loneCaller.join(append) : new AppendResult.Refused(refusal);
+        Failure rejection = offer(append);
+        return rejection == null ? waiter.join(append) : new AppendResult.Refused(rejection);
     }
 
     CompletableFuture<AppendResult> appendAsync(PartitionKey partitionKey, List<NewEvent> events) {
         EmbeddedAppend.Async append = new EmbeddedAppend.Async(partitionKey, events);
-        Failure refusal = offer(append);
-        return refusal == null
+        Failure rejection = offer(append);
+        return rejection == null
                 ? append.future
-                : CompletableFuture.completedFuture(new AppendResult.Refused(refusal));
+                : CompletableFuture.completedFuture(new AppendResult.Refused(rejection));
     }
 
-    /** Hands an append over as soon as there is room; null if it was accepted. */
+    /** Queues an append, blocking while the mailbox is full. Returns null if it was accepted. */
     private @Nullable Failure offer(EmbeddedAppend append) {
         BucketAgents started = agents();
-        Failure refusal = started == null ? new Failure.ShuttingDown() : started.offer(append);
+        Failure rejection = started == null ? new Failure.ShuttingDown() : started.offer(append);
         boolean isInterrupted = false;
-        while (started != null && refusal instanceof Failure.MailboxFull) {
-            LockSupport.parkNanos(NO_ROOM_NANOS);
+        while (started != null && rejection instanceof Failure.MailboxFull) {
+            LockSupport.parkNanos(RETRY_PAUSE_NANOS);
             isInterrupted |= Thread.interrupted();
-            refusal = started.offer(append);
+            rejection = started.offer(append);
         }
         if (isInterrupted) {
             Thread.currentThread().interrupt();
         }
-        if (refusal == null && started != null) {
+        if (rejection == null && started != null) {
             int partitionId = partitioning.partitionOf(append.partitionKey());
-            background.goOn(started.of(partitioning.bucketOf(partitionId)));
+            background.runInline(started.of(partitioning.bucketOf(partitionId)));
         }
-        return refusal;
+        return rejection;
     }
 
-    /**
-     * Looks for files that are gone and for erasures that are due, and waits until that is done.
-     *
-     * @return false after {@link #close}
-     */
-    boolean look() {
-        List<CompletableFuture<Void>> looks = new ArrayList<>();
+    /** Runs maintenance on all buckets and waits for it. Returns false after {@link #close}. */
+    boolean runMaintenance() {
+        List<CompletableFuture<Void>> results = new ArrayList<>();
         BucketAgents started = agents();
         synchronized (this) {
             if (started == null || closed) {
                 return false;
             }
-            started.all().forEach(agent -> looks.add(agent.look()));
-            started.all().forEach(background::goOn);
+            started.all().forEach(agent -> results.add(agent.look()));
+            started.all().forEach(background::runInline);
         }
-        looks.forEach(CompletableFuture::join);
+        results.forEach(CompletableFuture::join);
         return true;
     }
 
-    /** Agents, which begin to work now if they have not yet; null after {@link #close}. */
+    /** Returns the agents, starting them if necessary, or null after {@link #close}. */
     private @Nullable BucketAgents agents() {
         BucketAgents started = running;
         return started == null ? start() : started;
     }
 
-    /** Goes on where an earlier caller has run out of stack, memory or threads. */
+    /** Starts the agents, resuming an attempt that ran out of stack, memory or threads. */
     private synchronized @Nullable BucketAgents start() {
         if (closed) {
             return null;
@@ -138,7 +134,7 @@ final class EmbeddedWriters {
                             OPTIONS,
                             clock,
                             /* onBatch= */ _ -> {},
-                            EmbeddedWriters::onError);
+                            EmbeddedWritePath::onError);
             threads = background.threadsFor(all.all());
             agents = all;
         }
@@ -151,17 +147,17 @@ final class EmbeddedWriters {
         return agents;
     }
 
-    /** The bucket concerned takes no more writes; the program and the other buckets go on. */
+    /** Only logs the error. The affected bucket has stopped writing, and other buckets continue. */
     private static void onError(Throwable error) {
         try {
             LOG.error("unexpected error while writing events", error);
         } catch (RuntimeException | Error _) {
-            // The log is the program's, and must not end a thread that others wait for.
-            LockSupport.parkNanos(NO_ROOM_NANOS);
+            // The application's logger must not kill a thread that callers are waiting for.
+            LockSupport.parkNanos(RETRY_PAUSE_NANOS);
         }
     }
 
-    /** Answers what was accepted, and refuses what comes later. */
+    /** Completes the accepted appends, and rejects all later appends. */
     void close() {
         BucketAgents started;
         synchronized (this) {

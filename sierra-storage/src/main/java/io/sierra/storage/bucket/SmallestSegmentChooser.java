@@ -8,7 +8,7 @@ import java.util.stream.Stream;
  * Chooses the segment to compact when disk space is short: the one with the fewest surviving bytes.
  * Measuring reads a whole segment, so the choice is among a few segments unless none of those fits.
  */
-final class CompactedSizes {
+final class SmallestSegmentChooser {
     static final int NONE = -1;
 
     /** Number of segments that are compared. */
@@ -19,7 +19,7 @@ final class CompactedSizes {
 
     private final Map<Integer, Long> neededBytes = new TreeMap<>();
 
-    /** Returns the next of these segments to measure, or {@link #NONE} if it is time to choose. */
+    /** Returns the next candidate to measure, or {@link #NONE} if enough have been measured. */
     int nextToMeasure(Stream<Integer> candidates, long usableBytes) {
         boolean canChoose = neededBytes.size() >= COMPARED && missingBytes(usableBytes) == 0;
         return canChoose

@@ -19,18 +19,18 @@ import java.util.Collection;
 import java.util.List;
 
 /**
- * Frames written after the checkpoint of the next segment, so that a start reads one segment: the
- * promises of replicas, and once more the unconfirmed entries. All entries that a sealed segment
- * has up to that checkpoint are thus confirmed, and its index need not wait for a quorum.
+ * The frames that are copied to a new segment after its checkpoint: replica promises and
+ * uncommitted entries. Recovery then needs only the last segment, and the index of a sealed segment
+ * need not wait for a quorum.
  */
-final class CarriedEntries {
+final class CarryOverFrames {
     private final List<ReplicaState> states;
     private final List<Carried> entries;
     private final long lengthBytes;
 
     private record Carried(PartitionLog log, UnconfirmedEntry entry, ByteBuffer frame) {}
 
-    private CarriedEntries(List<ReplicaState> states, List<Carried> entries) {
+    private CarryOverFrames(List<ReplicaState> states, List<Carried> entries) {
         this.states = states;
         this.entries = entries;
         this.lengthBytes =
@@ -43,17 +43,17 @@ final class CarriedEntries {
     }
 
     /**
-     * Reads the entries from a segment that is completely written.
+     * Reads the uncommitted entries from a completely written segment.
      *
-     * @param erasures confirmed ones. They may concern entries that will never be confirmed here:
-     *     other nodes have the partition now
+     * @param erasures committed tombstones. They can cover entries that will never commit here,
+     *     because the partition has moved to other nodes
      */
-    static CarriedEntries read(
+    static CarryOverFrames read(
             BucketFiles files, SegmentId segment, Collection<PartitionLog> logs, Erasures erasures)
             throws IOException {
         List<ReplicaState> states = PartitionLog.replicaStates(logs);
-        if (logs.stream().noneMatch(PartitionLog::hasUnconfirmed)) {
-            return new CarriedEntries(states, List.of());
+        if (logs.stream().noneMatch(PartitionLog::hasUncommitted)) {
+            return new CarryOverFrames(states, List.of());
         }
         List<Carried> entries = new ArrayList<>();
         DeviceFile file = files.device().openForReading(segment.dataFile());
@@ -65,7 +65,7 @@ final class CarriedEntries {
                 }
             }
         }
-        return new CarriedEntries(states, entries);
+        return new CarryOverFrames(states, entries);
     }
 
     private static ByteBuffer frameAt(FrameSearch search, long fileOffset, Erasures erasures)
@@ -100,13 +100,13 @@ final class CarriedEntries {
     }
 
     /**
-     * Writes the frames after the next segment's checkpoint, where the logs know them from now on.
+     * Writes the frames to the new segment, and updates their locations in the partition logs.
      *
-     * @return whether they are durable there; if not, the segment waits for room to write them
+     * @return true if the frames are durable, false if they are waiting for disk space
      */
     boolean writeTo(SegmentWriter segment) throws IOException {
         FrameEncoder encoder = new FrameEncoder();
-        ByteBuffer all = segment.reserve((int) lengthBytes); // to be written at once
+        ByteBuffer all = segment.reserve((int) lengthBytes); // one write for all frames
         if (!states.isEmpty()) {
             encoder.encodeReplicas(all, stamp(segment, /* watermark= */ 0), states);
         }

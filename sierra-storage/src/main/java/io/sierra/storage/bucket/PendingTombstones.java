@@ -1,0 +1,276 @@
+package io.sierra.storage.bucket;
+
+import io.sierra.storage.Features;
+import io.sierra.storage.erase.Erasure;
+import io.sierra.storage.erase.Erasures;
+import java.util.ArrayDeque;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Queue;
+import java.util.Set;
+import java.util.concurrent.TimeUnit;
+import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Tracks a bucket's committed tombstones until readers no longer need them, and tells the {@link
+ * SegmentCompactor} which tombstones are due. Thread-safe.
+ *
+ * <p>A batch includes all erasures, even those not yet due, so that each segment is rewritten only
+ * once. An expiry waits for the whole delay, because compaction ends the deduplication of its event
+ * ids. Expiries start at most one batch per delay, unless they are many or the disk is full.
+ */
+final class PendingTombstones {
+    /** Maximum number of pending tombstones, which bounds their heap usage. */
+    private static final int MAX_PENDING = 100_000;
+
+    /** Lower limit for expiries, so that retention policies cannot crowd out erasures. */
+    private static final int MAX_PENDING_EXPIRIES = MAX_PENDING / 10 * 9;
+
+    /** How long an applied tombstone stays in effect, for readers that still use the old file. */
+    private static final long READER_GRACE_MILLIS = 60_000;
+
+    /** Delay before tombstones that corruption has blocked are retried. */
+    private static final long RETRY_MILLIS = TimeUnit.MINUTES.toMillis(10);
+
+    /**
+     * This many due expiries start a batch regardless of the interval. A replica that catches up
+     * receives every tombstone ever written, without any limit.
+     */
+    private static final int MANY_EXPIRIES = 10_000;
+
+    /**
+     * Startup loads this many tombstones without checking whether they are already applied. The
+     * tombstones of a batch that a crash interrupted are among the first.
+     */
+    private static final int MAX_UNCHECKED = 1_000;
+
+    /** Minimum duration after which a batch counts as late, however short the delay is. */
+    private static final long MIN_BATCH_MILLIS = 60_000;
+
+    private static final int NUMBER_BITS = 48;
+
+    /** Added to the number of a tombstone that is applied before it is in the local log. */
+    static final long AHEAD_OF_LOG = 1L << (NUMBER_BITS - 1);
+
+    /** What readers apply: committed tombstones, and uncommitted erasures found at startup. */
+    private final Erasures hidden;
+
+    private final Erasures confirmed;
+    private final long delayMillis;
+
+    /** Tombstones that compaction has not applied, keyed by partition and number. */
+    private final Map<Long, Pending> waiting = new LinkedHashMap<>();
+
+    /** The reason for each pending tombstone that corruption blocks. */
+    private final Map<Long, String> blockReasons = new HashMap<>();
+
+    /** Pending tombstones that are known to be durable. The next batch is chosen from this list. */
+    private List<Pending> durable = List.of();
+
+    /** Applied tombstones that are still in effect for readers, oldest first. */
+    private final Queue<Applied> done = new ArrayDeque<>();
+
+    /** When each tombstone in {@link #done} was last applied, keyed by partition and number. */
+    private final Map<Long, Long> doneMillis = new HashMap<>();
+
+    private boolean isInBatch;
+
+    private long retryMillis = Long.MIN_VALUE;
+    private long lastExpiryMillis;
+
+    private record Pending(Erasure tombstone, long dueMillis) {}
+
+    private record Applied(Erasure tombstone, long millis) {}
+
+    PendingTombstones(Erasures hidden, Erasures confirmed, long delayMillis) {
+        this.hidden = hidden;
+        this.confirmed = confirmed;
+        this.delayMillis = delayMillis;
+    }
+
+    /**
+     * Adds a committed tombstone, which hides its events immediately. An applied tombstone becomes
+     * pending again, because its events may have arrived later if the partition was moved.
+     */
+    synchronized void add(Erasure tombstone, long nowMillis) {
+        hidden.add(tombstone);
+        confirmed.add(tombstone);
+        // The tombstone's timestamp may come from a clock that was years ahead.
+        long sinceMillis =
+                Math.min(TimeUnit.NANOSECONDS.toMillis(tombstone.timeNanos()), nowMillis);
+        waiting.putIfAbsent(keyOf(tombstone), new Pending(tombstone, sinceMillis + delayMillis));
+    }
+
+    private static long keyOf(Erasure tombstone) {
+        return (long) tombstone.partitionId() << NUMBER_BITS | tombstone.number();
+    }
+
+    /** Returns true if no committed tombstone is in effect for readers. */
+    boolean isEmpty() {
+        return confirmed.isEmpty();
+    }
+
+    /** Returns true if startup should check the files before loading further tombstones. */
+    boolean shouldCheckFilesAtStartup() {
+        return confirmed.count() >= MAX_UNCHECKED;
+    }
+
+    boolean hasExpiries() {
+        return confirmed.hasExpiries();
+    }
+
+    /** Returns true if retention should pause, leaving the last fifth of the limit to clients. */
+    boolean shouldPauseRetention() {
+        return confirmed.count() >= MAX_PENDING_EXPIRIES / 5 * 4;
+    }
+
+    /** Returns true if another tombstone that needs this feature stays within its limit. */
+    boolean hasSpace(String feature) {
+        return confirmed.count()
+                < (feature.equals(Features.EXPIRED) ? MAX_PENDING_EXPIRIES : MAX_PENDING);
+    }
+
+    /**
+     * Returns true if a batch is in progress or should start.
+     *
+     * @param intervalMillis time between two batches of expiries; at least the delay
+     * @param isUrgent true if all tombstones are due, because their disk space is needed
+     */
+    synchronized boolean hasDue(long nowMillis, long intervalMillis, boolean isUrgent) {
+        if (isInBatch) {
+            return true;
+        }
+        int expiriesNeeded =
+                isUrgent || Math.abs(nowMillis - lastExpiryMillis) >= intervalMillis
+                        ? 1
+                        : MANY_EXPIRIES;
+        for (Pending next : waiting.values()) {
+            if ((isUrgent || next.dueMillis <= nowMillis)
+                    && (nowMillis >= retryMillis
+                            || !blockReasons.containsKey(keyOf(next.tombstone)))
+                    && (next.tombstone.expiry() == null || --expiriesNeeded == 0)) {
+                return true;
+            }
+        }
+        return false;
+    }
+
+    /**
+     * Returns true if compaction is falling behind: the current batch has taken a whole delay, and
+     * further expiries have become due meanwhile.
+     */
+    synchronized boolean isLate(long nowMillis) {
+        return isInBatch
+                && nowMillis - lastExpiryMillis > Math.max(delayMillis, MIN_BATCH_MILLIS)
+                && waiting.values().stream()
+                        .anyMatch(next ->
+                                next.tombstone.expiry() != null
+                                        && lastExpiryMillis < next.dueMillis
+                                        && next.dueMillis <= nowMillis);
+    }
+
+    /** Marks all pending tombstones as durable, and so as eligible for the next batch. */
+    synchronized void onDurable() {
+        if (!isInBatch) {
+            durable = List.copyOf(waiting.values());
+        }
+    }
+
+    /** Selects the next batch. The batch is empty unless {@link #onDurable} was called first. */
+    synchronized List<Erasure> nextBatch(long nowMillis, boolean isUrgent) {
+        durable =
+                durable.stream()
+                        .filter(next ->
+                                isUrgent
+                                        || next.tombstone.expiry() == null
+                                        || next.dueMillis <= nowMillis)
+                        .toList();
+        return durable.stream().map(Pending::tombstone).toList();
+    }
+
+    synchronized void onBegin(boolean hasExpiries, long nowMillis) {
+        isInBatch = true;
+        durable = List.of();
+        if (hasExpiries) {
+            lastExpiryMillis = nowMillis;
+        }
+    }
+
+    /**
+     * Returns, by partition, the number up to which no tombstone remains pending after the given
+     * ones are applied. {@link EraseNotes} stores only that number, so startup repeats the rest.
+     */
+    Map<Integer, Long> lastNumbersAfter(List<Erasure> carriedOut) {
+        Set<Long> ended =
+                carriedOut.stream().map(PendingTombstones::keyOf).collect(Collectors.toSet());
+        Set<Integer> stopped = new HashSet<>();
+        Map<Integer, Long> numbers = new HashMap<>();
+        for (Erasure tombstone : all()) {
+            if (tombstone.number() >= AHEAD_OF_LOG) {
+                continue;
+            }
+            if (!ended.contains(keyOf(tombstone))) {
+                stopped.add(tombstone.partitionId());
+            } else if (!stopped.contains(tombstone.partitionId())) {
+                numbers.merge(tombstone.partitionId(), tombstone.number(), Math::max);
+            }
+        }
+        return numbers;
+    }
+
+    /** Returns the pending tombstones in commit order. */
+    synchronized List<Erasure> all() {
+        return waiting.values().stream().map(Pending::tombstone).toList();
+    }
+
+    /** Ends a batch, given its applied tombstones, and its blocked tombstones with the reasons. */
+    synchronized void onEnd(
+            List<Erasure> carriedOut, Map<Erasure, String> blocked, long nowMillis) {
+        isInBatch = false;
+        retryMillis = nowMillis + RETRY_MILLIS;
+        blockReasons.clear();
+        blocked.forEach((tombstone, reason) -> blockReasons.put(keyOf(tombstone), reason));
+        for (Erasure tombstone : carriedOut) {
+            waiting.remove(keyOf(tombstone));
+            done.add(new Applied(tombstone, nowMillis));
+            doneMillis.put(keyOf(tombstone), nowMillis);
+        }
+    }
+
+    /** Returns why corruption blocks one of the given tombstones, or null if none is blocked. */
+    synchronized @Nullable String blockReasonOf(List<Erasure> tombstones) {
+        String reason = null;
+        for (int i = 0; i < tombstones.size() && reason == null && !blockReasons.isEmpty(); i++) {
+            reason = blockReasons.get(keyOf(tombstones.get(i)));
+        }
+        return reason;
+    }
+
+    /** Returns true if {@link #removeApplied} has a tombstone to remove. */
+    synchronized boolean isReaderGraceOver(long nowMillis) {
+        Applied oldest = done.peek();
+        return oldest != null && nowMillis - oldest.millis > READER_GRACE_MILLIS;
+    }
+
+    /**
+     * Removes applied tombstones after their grace period. Locks per tombstone, so that the bucket
+     * thread is not blocked. Must not be called concurrently.
+     */
+    void removeApplied(long nowMillis) {
+        while (isReaderGraceOver(nowMillis)) {
+            synchronized (this) {
+                Applied oldest = done.remove();
+                long key = keyOf(oldest.tombstone);
+                // Keep the tombstone if it has been added again.
+                if (doneMillis.remove(key, oldest.millis) && !waiting.containsKey(key)) {
+                    hidden.remove(oldest.tombstone);
+                    confirmed.remove(oldest.tombstone);
+                }
+            }
+        }
+    }
+}
