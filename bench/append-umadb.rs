@@ -1,6 +1,6 @@
-// Appends to UmaDB and prints appends/s. bench/peers.sh builds it.
+// Appends to UmaDB and prints appends/s. bench/install-peers builds it.
 //
-//   append-umadb URL CLIENTS UNDER_WAY APPENDS
+//   append-umadb URL CLIENTS IN_FLIGHT APPENDS
 
 use std::sync::atomic::{AtomicI64, Ordering};
 use std::sync::Arc;
@@ -12,7 +12,7 @@ use umadb_dcb::{DcbEvent, DcbEventStoreAsync};
 async fn main() {
     let arguments: Vec<String> = std::env::args().collect();
     let number = |i: usize| arguments[i].parse::<i64>().expect("a number");
-    let (clients, under_way, appends) = (number(2), number(3), number(4));
+    let (clients, in_flight, appends) = (number(2), number(3), number(4));
     let left = Arc::new(AtomicI64::new(appends));
     let mut connected = Vec::new();
     for _ in 0..clients {
@@ -22,7 +22,7 @@ async fn main() {
     let start = Instant::now();
     let mut tasks = Vec::new();
     for client in connected {
-        for _ in 0..under_way {
+        for _ in 0..in_flight {
             let (client, left) = (client.clone(), left.clone());
             tasks.push(tokio::spawn(async move {
                 loop {

@@ -1,0 +1,240 @@
+"""The stores that bench/run compares. Each store syncs every append before it replies."""
+
+import os
+import re
+import socket
+import subprocess
+import time
+from collections.abc import Callable
+from contextlib import ExitStack
+from pathlib import Path
+
+ROOT = Path(__file__).resolve().parent.parent
+STREAMS = 10_000
+EVENTS_PER_STREAM = 20
+PAYLOAD = "0" * 128
+HOST = "127.0.0.1"
+
+
+def run(*command: object, stdin: str = "", user: str | None = None) -> str:
+    """Runs a command and returns its output. Raises RuntimeError if the command fails."""
+    words = [str(word) for word in command]
+    done = subprocess.run(
+        words, input=stdin, user=user, capture_output=True, text=True, timeout=900, check=False
+    )
+    if done.returncode != 0:
+        raise RuntimeError(f"{' '.join(words)} failed:\n{done.stdout}{done.stderr}")
+    return done.stdout
+
+
+def extract(pattern: str, text: str) -> str:
+    """Returns the first group of the first match."""
+    match = re.search(pattern, text)
+    if not match:
+        raise RuntimeError(f"expected {pattern} in: {text}")
+    return match[1]
+
+
+def retry(action: Callable[[], object]) -> None:
+    """Repeats an action for up to a minute, until a starting server lets it succeed."""
+    deadline = time.monotonic() + 60
+    while True:
+        try:
+            action()
+        except RuntimeError:
+            if time.monotonic() > deadline:
+                raise
+            time.sleep(0.5)
+        else:
+            return
+
+
+class Store:
+    """Server processes on loopback, with their files in one directory. Rates are per second."""
+
+    name = ""
+
+    # How long after the last append the store may still start background work.
+    background_delay_seconds = 0
+
+    def __init__(self, directory: Path, port: int, cleanup: ExitStack) -> None:
+        self.directory = directory
+        self.port = port
+        self.cleanup = cleanup
+        directory.mkdir()
+
+    def launch(self, port: int, *command: object, user: str | None = None) -> None:
+        """Starts a server that will listen on a port, which must be free."""
+        with socket.socket() as probe:
+            probe.setsockopt(socket.SOL_SOCKET, socket.SO_REUSEADDR, 1)
+            probe.bind((HOST, port))
+        with (self.directory / f"{port}.log").open("w") as log:
+            words = [str(word) for word in command]
+            server = subprocess.Popen(words, cwd=self.directory, stdout=log, stderr=log, user=user)
+        self.cleanup.callback(server.wait)
+        self.cleanup.callback(server.terminate)
+
+    def append(self, clients: int, in_flight: int, count: int) -> float:
+        """Appends events to random streams, and returns the rate."""
+        raise NotImplementedError
+
+    def fill(self) -> None:
+        """Creates the streams that load() reads."""
+        raise NotImplementedError
+
+    def load(self, clients: int, count: int) -> float:
+        """Reads random streams whole, and returns the rate."""
+        raise NotImplementedError
+
+
+class RespStore(Store):
+    """A store that redis-benchmark can drive. The commands have a placeholder for the stream."""
+
+    append_command = ""
+    load_command = ""
+
+    def append(self, clients: int, in_flight: int, count: int) -> float:
+        command = self.append_command.format("a-__rand_int__")
+        return self.benchmark(command, clients, in_flight, count)
+
+    def fill(self) -> None:
+        one_each = "".join(self.append_command.format(f"l-{n:012}") + "\r\n" for n in range(STREAMS))
+        for _ in range(EVENTS_PER_STREAM):
+            run("redis-cli", "-p", self.port, "--pipe", stdin=one_each)
+        events = self.call(self.load_command.format(f"l-{STREAMS - 1:012}")).count(PAYLOAD)
+        if events != EVENTS_PER_STREAM:
+            raise RuntimeError(f"{self.name} returns {events} events, not {EVENTS_PER_STREAM}")
+
+    def load(self, clients: int, count: int) -> float:
+        return self.benchmark(self.load_command.format("l-__rand_int__"), clients, 1, count)
+
+    def consume(self, consumers: int, batch: int, count: int) -> float:
+        """Reads and acknowledges a new stream in a consumer group, and returns the rate."""
+        options = f"--workers {consumers} --count {batch} --entries {count}".split()
+        stream = f"c-{time.time_ns()}"
+        java = Path(os.environ["JAVA_HOME"], "bin/java")
+        jar = ROOT / "sierra-bench/target/unchecked/sierra-bench.jar"
+        main = (java, f"@{ROOT}/bin/jvm.options", "-cp", jar, "io.sierra.bench.load.LoadMain")
+        return float(run(*main, "workers", "--port", self.port, "--stream", stream, *options))
+
+    def call(self, command: str) -> str:
+        return run("redis-cli", "-e", "-p", self.port, *command.split())
+
+    def benchmark(self, command: str, clients: int, in_flight: int, count: int) -> float:
+        options = f"-p {self.port} -c {clients} -P {in_flight} -n {count} -r {STREAMS} --csv"
+        output = run("redis-benchmark", *options.split(), *command.split())
+        return float(extract(r'","([\d.]+)"', output))
+
+
+class Sierra(RespStore):
+    background_delay_seconds = 21  # index merges start up to 20 s after a segment is sealed
+    append_command = "EAPPEND {} UserCreated PAYLOAD " + PAYLOAD
+    load_command = "ESCAN {} - +"
+
+    def __init__(self, directory: Path, port: int, cleanup: ExitStack, nodes: int) -> None:
+        super().__init__(directory, port, cleanup)
+        launcher = ROOT / "bin/sierradb"
+        self.name = "SierraDB " + extract(r"(\d+\.\d+\.\d+)", run(launcher, "--version"))
+        peers = [f"{HOST}:{port + 5 + index}" for index in range(nodes)]
+        for index in range(nodes):
+            flags = f"--dir node{index} --client-address {HOST}:{port + index}"
+            if nodes > 1:
+                flags += f" --node-index {index} --node-count {nodes}"
+                flags += f" --cluster-address {peers[index]} --peers {','.join(peers)}"
+            self.launch(port + index, launcher, *flags.split())
+        retry(lambda: self.append(1, 1, 1_000))
+
+
+class Redis(RespStore):
+    append_command = "XADD {} * name UserCreated payload " + PAYLOAD
+    load_command = "XRANGE {} - +"
+
+    def __init__(self, directory: Path, port: int, cleanup: ExitStack) -> None:
+        super().__init__(directory, port, cleanup)
+        self.name = "Redis " + extract(r"v=(\S+)", run("redis-server", "--version"))
+        # Rewriting the append-only file would only slow Redis down here.
+        flags = "--appendonly yes --appendfsync always --auto-aof-rewrite-percentage 0".split()
+        self.launch(port, "redis-server", "--bind", HOST, "--port", port, "--save", "", *flags)
+        retry(lambda: self.call("PING"))
+
+
+class PostgreSql(Store):
+    SCHEMA = """
+        CREATE TABLE appended (stream int, position bigserial, name text, payload bytea,
+                               PRIMARY KEY (stream, position));
+        CREATE TABLE loaded (LIKE appended INCLUDING ALL);"""
+
+    def __init__(self, directory: Path, port: int, cleanup: ExitStack) -> None:
+        super().__init__(directory, port, cleanup)
+        self.name = "PostgreSQL " + extract(r"(\d+\.\d+)", run("postgres", "--version"))
+        self.address = f"postgresql://bench@{HOST}:{port}/postgres"
+        user = "nobody" if os.geteuid() == 0 else None  # PostgreSQL does not run as root
+        directory.chmod(0o777)
+        run("initdb", "--username=bench", "--no-locale", directory / "data", user=user)
+        flags = f"-D data -h {HOST} -p {port} -c shared_buffers=512MB -c unix_socket_directories="
+        self.launch(port, "postgres", *flags.split(), user=user)
+        retry(lambda: self.execute(self.SCHEMA))
+
+    def append(self, clients: int, in_flight: int, count: int) -> float:
+        script = f"INSERT INTO appended VALUES (:stream, DEFAULT, 'UserCreated', '{PAYLOAD}');\n"
+        return self.benchmark(script, clients, in_flight, count)
+
+    def fill(self) -> None:
+        self.execute(f"""
+            INSERT INTO loaded (stream, name, payload)
+            SELECT n % {STREAMS} + 1, 'UserCreated', '{PAYLOAD}'
+            FROM generate_series(1, {STREAMS * EVENTS_PER_STREAM}) n;
+            VACUUM ANALYZE loaded;""")
+
+    def load(self, clients: int, count: int) -> float:
+        script = "SELECT position, name, encode(payload, 'escape') FROM loaded"
+        return self.benchmark(script + " WHERE stream = :stream ORDER BY 1;\n", clients, 1, count)
+
+    def execute(self, sql: str) -> None:
+        run("psql", "--no-psqlrc", "--set=ON_ERROR_STOP=1", self.address, stdin=sql)
+
+    def benchmark(self, statement: str, clients: int, in_flight: int, count: int) -> float:
+        script = f"\\set stream random(1, {STREAMS})\n{statement}"
+        if in_flight > 1:  # each sync ends a transaction
+            transactions = "\\syncpipeline\n".join([script] * in_flight)
+            script = f"\\startpipeline\n{transactions}\\endpipeline\n"
+        options = f"-n -M prepared -f - -c {clients} -t {max(1, count // clients // in_flight)}"
+        output = run("pgbench", *options.split(), self.address, stdin=script)
+        return in_flight * float(extract(r"tps = ([\d.]+)", output))
+
+
+class Nats(Store):
+    def __init__(self, directory: Path, port: int, cleanup: ExitStack, nodes: int) -> None:
+        super().__init__(directory, port, cleanup)
+        self.name = "NATS " + extract(r"v([\d.]+)", run("nats-server", "--version"))
+        peers = [f"{HOST}:{port + 5 + index}" for index in range(nodes)]
+        routes = ", ".join(f'"nats://{peer}"' for peer in peers)
+        for index in range(nodes):
+            config = f"server_name: node{index}\nlisten: {HOST}:{port + index}\n"
+            config += f"jetstream {{ store_dir: node{index}, sync_interval: always }}\n"
+            if nodes > 1:
+                config += f"cluster {{ name: bench, listen: {peers[index]}, routes: [{routes}] }}\n"
+            (directory / f"{index}.conf").write_text(config)
+            self.launch(port + index, "nats-server", "--config", f"{index}.conf")
+        retry(lambda: self.publish(f"sync --create --replicas={nodes} --maxbytes=4GB --msgs=10"))
+
+    def append(self, clients: int, in_flight: int, count: int) -> float:
+        mode = "sync" if in_flight == 1 else f"async --batch={in_flight}"
+        return self.publish(f"{mode} --clients={clients} --msgs={count}")
+
+    def publish(self, options: str) -> float:
+        command = f"nats -s nats://{HOST}:{self.port} --no-context bench js pub {options}"
+        command += f" --size={len(PAYLOAD)} --no-progress --multisubject"
+        output = run(*command.split(), f"--multisubjectmax={STREAMS}", "stream")
+        return float(extract(r" stats: ([\d,]+) msgs", output).replace(",", ""))
+
+
+class UmaDb(Store):
+    def __init__(self, directory: Path, port: int, cleanup: ExitStack) -> None:
+        super().__init__(directory, port, cleanup)
+        self.name = "UmaDB " + extract(r"(\d+\.\d+\.\d+)", run("umadb", "--version"))
+        self.launch(port, "umadb", "--listen", f"{HOST}:{port}")
+        retry(lambda: self.append(1, 1, 1))
+
+    def append(self, clients: int, in_flight: int, count: int) -> float:
+        return float(run("append-umadb", f"http://{HOST}:{self.port}", clients, in_flight, count))
