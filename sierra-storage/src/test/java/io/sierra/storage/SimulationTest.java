@@ -48,6 +48,12 @@ final class SimulationTest {
         new StoreSimulation(seed, SimulationTrace.to(_ -> {})).withExpiry().run();
     }
 
+    /** In this seed, compaction merges the expired range that precedes a corrupt frame. */
+    @Test
+    void partitionScan_offlinePartition_doesNotSkipUnindexedEvents() throws IOException {
+        new StoreSimulation(1885725192846574500L, SimulationTrace.to(_ -> {})).withExpiry().run();
+    }
+
     @Test
     void sameSeed_sameLife() throws Exception {
         for (long seed = 0; seed < 20; seed++) {

@@ -19,6 +19,7 @@ import io.sierra.storage.segment.FrameReader;
 import io.sierra.storage.segment.LostEntries;
 import io.sierra.storage.segment.SegmentId;
 import java.io.IOException;
+import java.util.function.BooleanSupplier;
 import java.util.function.IntFunction;
 import java.util.function.LongConsumer;
 import org.jspecify.annotations.Nullable;
@@ -320,7 +321,14 @@ public final class BucketReader {
         try (FrameCursor cursor = cursor().asOf(watermark)) {
             ScanRange bounded = range.upTo(watermark - 1);
             return visit(
-                    new PartitionScanner(index, times, cursor, partitionId, bounded, count),
+                    new PartitionScanner(
+                            index,
+                            times,
+                            cursor,
+                            partitionId,
+                            isOffline(partitionId),
+                            bounded,
+                            count),
                     count,
                     visitor);
         }
@@ -328,8 +336,13 @@ public final class BucketReader {
 
     ExpiredRange expiredRange(int partitionId, long first, long end) throws IOException {
         try (FrameCursor cursor = cursor()) {
-            return ExpiredRange.read(index, cursor, partitionId, first, end);
+            return ExpiredRange.read(
+                    index, cursor, partitionId, isOffline(partitionId), first, end);
         }
+    }
+
+    private BooleanSupplier isOffline(int partitionId) {
+        return () -> offlineReason.apply(partitionId) != null;
     }
 
     /** Visits a page of events; returns the resume position or {@link ScanRange#NO_MORE}. */

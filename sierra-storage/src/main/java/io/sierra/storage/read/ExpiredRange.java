@@ -11,6 +11,7 @@ import java.util.Comparator;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.function.BooleanSupplier;
 
 /**
  * The lost and expired events in a range of a partition, which a scan does not return but a copy of
@@ -44,7 +45,12 @@ public record ExpiredRange(long endSequence, long lostSequence, List<LastVersion
 
     /** Examines the committed sequences from {@code first} to at most {@code end}, exclusive. */
     static ExpiredRange read(
-            BucketIndex index, FrameCursor cursor, int partitionId, long first, long end)
+            BucketIndex index,
+            FrameCursor cursor,
+            int partitionId,
+            BooleanSupplier isOffline,
+            long first,
+            long end)
             throws IOException {
         Map<StreamKey, LastVersion> last = new LinkedHashMap<>();
         FoundEvent found = new FoundEvent();
@@ -58,7 +64,8 @@ public record ExpiredRange(long endSequence, long lostSequence, List<LastVersion
                 cursor.close(); // the mapped file may be older than the index
             }
             FrameReader frame = indexed < 0 ? null : cursor.moveToUnlessGone(found.location());
-            if (frame == null && indexed >= 0) { // merged into an earlier expired range
+            if (frame == null && indexed >= 0 && !isOffline.getAsBoolean()) {
+                // Merged into an earlier expired range; see PartitionScanner.skipMissing.
                 next = indexed == next ? next + 1 : index.firstSequenceFrom(partitionId, next);
             } else if (frame == null
                     || next < frame.firstSequence()

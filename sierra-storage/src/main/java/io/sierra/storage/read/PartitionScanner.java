@@ -4,22 +4,26 @@ import io.sierra.storage.index.BucketIndex;
 import io.sierra.storage.index.FoundEvent;
 import io.sierra.storage.segment.FrameReader;
 import java.io.IOException;
+import java.util.function.BooleanSupplier;
 
 /** Scans the events of a partition. */
 final class PartitionScanner extends EventScanner {
     private final BucketIndex index;
     private final int partitionId;
+    private final BooleanSupplier isOffline;
 
     PartitionScanner(
             BucketIndex index,
             SegmentTimes times,
             FrameCursor cursor,
             int partitionId,
+            BooleanSupplier isOffline,
             ScanRange range,
             long count) {
         super(cursor, times, range, count, /* endsEarly= */ false);
         this.index = index;
         this.partitionId = partitionId;
+        this.isOffline = isOffline;
     }
 
     @Override
@@ -61,10 +65,12 @@ final class PartitionScanner extends EventScanner {
         if (before >= 0) {
             cursor.close(); // the mapped file may be older than the index
             FrameReader frame = cursor.moveToUnlessGone(found.location());
-            if (frame == null) { // merged into an earlier expired range
+            // A missing frame was merged into an earlier expired range. In an offline partition,
+            // the gap up to the next indexed sequence may also hide events that have not expired.
+            if (frame == null && !isOffline.getAsBoolean()) {
                 return isBackwards() ? before - 1 : index.firstSequenceFrom(partitionId, missing);
             }
-            if (isLost(frame, partitionId, missing)) {
+            if (frame != null && isLost(frame, partitionId, missing)) {
                 return after(frame);
             }
         }
