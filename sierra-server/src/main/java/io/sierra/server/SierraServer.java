@@ -63,12 +63,7 @@ public final class SierraServer implements AutoCloseable {
         return start(node, options, AccessOptions.OPEN, /* tls= */ null);
     }
 
-    /**
-     * Starts a server with access control.
-     *
-     * @param tls the TLS endpoint, or null to disable TLS
-     * @throws IOException if an address cannot be bound or the users cannot be read
-     */
+    /** Starts a server with access control, and with TLS unless {@code tls} is null. */
     public static SierraServer start(
             Node node, FrontEndOptions options, AccessOptions access, @Nullable TlsEntrance tls)
             throws IOException {

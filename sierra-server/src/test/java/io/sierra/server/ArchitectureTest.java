@@ -138,9 +138,7 @@ final class ArchitectureTest {
                     .dependOnClassesThat()
                     .haveFullyQualifiedName("java.nio.channels.FileChannel");
 
-    /**
-     * All log readers share one iterator, so they agree on frames, corruption and the log's end.
-     */
+    /** Log readers share one iterator, so they agree on frames, corruption and the log's end. */
     @ArchTest
     static final ArchRule onlyFrameWalkersAdvanceThroughALog =
             noClasses()

@@ -3,11 +3,7 @@ package io.sierra.server.admin;
 import io.netty.handler.codec.http.HttpResponseStatus;
 import java.nio.charset.StandardCharsets;
 
-/**
- * A response of the admin port.
- *
- * @param contentPolicy the value of the Content-Security-Policy header
- */
+/** An admin port response. {@code contentPolicy} is its Content-Security-Policy header. */
 record AdminResponse(
         HttpResponseStatus status, String contentType, byte[] body, String contentPolicy) {
     private static final String DENY_ALL_POLICY = "default-src 'none'; frame-ancestors 'none'";
@@ -17,7 +13,6 @@ record AdminResponse(
         this(status, contentType, body, DENY_ALL_POLICY);
     }
 
-    /** Creates a plain-text response of one line. */
     static AdminResponse text(HttpResponseStatus status, String line) {
         return new AdminResponse(
                 status,

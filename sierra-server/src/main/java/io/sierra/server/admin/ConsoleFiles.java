@@ -51,7 +51,6 @@ final class ConsoleFiles {
         return read("index.html", "html");
     }
 
-    /** Returns the file at a path, or null if it does not exist. */
     static @Nullable AdminResponse at(String path) throws IOException {
         Matcher matcher = PATH.matcher(path);
         return matcher.matches()

@@ -16,9 +16,7 @@ import org.jspecify.annotations.Nullable;
  * @param names the allowed host names besides {@code localhost}, in lower case
  */
 record ConsoleOriginPolicy(Set<String> names) {
-    /**
-     * Matches a host with an optional port. The host is a bracketed IPv6 address or has no colon.
-     */
+    /** Matches a host name, IPv4 address or bracketed IPv6 address, with an optional port. */
     private static final Pattern HOST = Pattern.compile("(?:\\[([^]]+)]|([^:\\[\\]]+))(?::\\d+)?");
 
     private static final Pattern SCHEME = Pattern.compile("^https?://");

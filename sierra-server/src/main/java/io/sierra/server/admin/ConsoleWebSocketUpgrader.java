@@ -33,9 +33,7 @@ final class ConsoleWebSocketUpgrader {
 
     private static final String PATH_WITH_TAB = PATH + "?tab=";
 
-    /**
-     * Bounds partial messages, which no memory limit counts. The console splits longer commands.
-     */
+    /** No memory limit counts partial messages, so the console splits longer commands. */
     private static final int MAX_MESSAGE_BYTES = 64 << 10;
 
     private static final String VERSION = "13";

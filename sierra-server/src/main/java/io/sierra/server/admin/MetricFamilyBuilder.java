@@ -49,7 +49,6 @@ final class MetricFamilyBuilder {
         gauges(name, help, labelled);
     }
 
-    /** Adds a gauge with one series per label set. */
     void gauges(String name, String help, Map<Labels, ? extends Number> values) {
         GaugeSnapshot.Builder family = GaugeSnapshot.builder().name(PREFIX + name).help(help);
         values.forEach((labels, value) ->
@@ -66,7 +65,6 @@ final class MetricFamilyBuilder {
         gauges(name + "_info", help, labels(label, text), 1);
     }
 
-    /** Adds a histogram of durations. */
     void durations(String name, String help, DurationCounts counts) {
         all.metricSnapshot(
                 HistogramSnapshot.builder()

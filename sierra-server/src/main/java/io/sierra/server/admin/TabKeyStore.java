@@ -16,7 +16,6 @@ import org.jspecify.annotations.Nullable;
  * {@link #GRACE} afterward. A key grants no access by itself. Thread-safe.
  */
 final class TabKeyStore {
-    /** Path at which a tab fetches its key. */
     static final String PATH = "/console/key";
 
     /** Request header with the tab's id. Browsers do not let other sites send it. */
@@ -68,7 +67,6 @@ final class TabKeyStore {
         return entries.putIfAbsent(id, new Entry(key, /* closedNanos= */ null)) == null;
     }
 
-    /** Starts the grace period of a key. */
     void release(String id) {
         entries.computeIfPresent(id, (_, entry) -> new Entry(entry.key, nanoClock.getAsLong()));
     }

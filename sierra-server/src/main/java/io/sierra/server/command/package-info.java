@@ -1,6 +1,4 @@
-/**
- * Deprecated forwarders to {@code server.spec}, {@code server.text} and {@code server.commands}.
- */
+/** Deprecated forwarders to the packages {@code spec}, {@code text} and {@code commands}. */
 @NullMarked
 package io.sierra.server.command;
 

@@ -53,11 +53,7 @@ public final class AsyncCommand {
         }
     }
 
-    /**
-     * Runs blocking work on a virtual thread. Not allowed in a transaction.
-     *
-     * @param work returns the continuation for the event loop
-     */
+    /** Runs blocking work on a virtual thread, then its continuation. Fails in a transaction. */
     public void beginBlocking(Supplier<Runnable> work) {
         if (inTransaction) {
             throw new RefusedException(IN_TRANSACTION); // before the work has any effect

@@ -61,7 +61,6 @@ public final class Client implements RequestHandler {
 
     private @Nullable KnownCommand current;
 
-    /** True if the current command replies asynchronously. */
     private boolean answersLater;
 
     Client(Commands commands, ClientConnection connection, FrontEnd frontEnd) {
@@ -99,7 +98,6 @@ public final class Client implements RequestHandler {
         return connection.access();
     }
 
-    /** Returns the writer for the reply to the current command. */
     public RespWriter reply() {
         return connection.reply();
     }
@@ -306,11 +304,7 @@ public final class Client implements RequestHandler {
         return false;
     }
 
-    /**
-     * Executes a request.
-     *
-     * @param stored the events of the enclosing transaction, which reads must not see; may be null
-     */
+    /** Executes a request, hiding the transaction's {@code stored} events (if any) from reads. */
     void run(CommandEntry command, Request request, @Nullable TransactionEvents stored) {
         KnownCommand outer = current; // EXEC calls this method recursively
         boolean outerAnswersLater = answersLater;
@@ -334,7 +328,6 @@ public final class Client implements RequestHandler {
         answersLater = outerAnswersLater;
     }
 
-    /** Returns the command that is executing, or null. */
     public @Nullable KnownCommand current() {
         return current;
     }
@@ -348,12 +341,10 @@ public final class Client implements RequestHandler {
         }
     }
 
-    /** Marks the current command as replying asynchronously. */
     public void answerLater() {
         answersLater = true;
     }
 
-    /** Submits an append to its bucket. */
     void append(PendingAppend append) {
         Failure refusal = connection.append(append);
         if (refusal != null) {

@@ -14,9 +14,7 @@ final class CommandAuthorizer {
         this.client = client;
     }
 
-    /**
-     * Returns true if the request may run, or false if it is deferred until the users have loaded.
-     */
+    /** Returns true if the request may run, or false if it must wait for the users to load. */
     boolean authorizes(CommandEntry command, Arguments request) {
         if (client.access().mustWait(command.spec(), request)) {
             awaitUsers(command, request);

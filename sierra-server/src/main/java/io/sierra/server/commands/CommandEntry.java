@@ -4,11 +4,7 @@ import io.sierra.server.connection.KnownCommand;
 import io.sierra.server.resp.Arguments;
 import io.sierra.server.spec.CommandSpec;
 
-/**
- * A command's specification and implementation, as registered in {@link Commands}.
- *
- * @param isWrite true if the command appends events
- */
+/** A command's specification and implementation. {@code isWrite} is true if it appends. */
 public record CommandEntry(int index, CommandSpec spec, ServerCommand command, boolean isWrite)
         implements KnownCommand {
     private static final String PACKAGE = CommandEntry.class.getPackageName();

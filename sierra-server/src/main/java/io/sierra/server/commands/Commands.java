@@ -54,11 +54,7 @@ public final class Commands implements RequestHandler.Factory {
     private final KnownCommand ping;
     private int seconds;
 
-    /**
-     * Instantiates all commands of a table, with the default retention options.
-     *
-     * @param keyRule supplies the current rule that derives partition keys from stream ids
-     */
+    /** Instantiates all commands. {@code keyRule} supplies the current partition key rule. */
     public Commands(
             CommandTable table,
             FrontEndOptions options,
@@ -155,7 +151,6 @@ public final class Commands implements RequestHandler.Factory {
         return retention;
     }
 
-    /** The subscriptions of all clients, by id. */
     public Map<UUID, ClientSubscription> subscriptions() {
         return subscriptions;
     }

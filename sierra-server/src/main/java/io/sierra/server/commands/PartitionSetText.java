@@ -24,7 +24,6 @@ public final class PartitionSetText {
 
     private PartitionSetText() {}
 
-    /** Returns the parsed set, or null if the text is invalid. */
     public static @Nullable PartitionSet parse(byte[] text) {
         String words = new String(text, StandardCharsets.UTF_8);
         if (words.equals("*")) {

@@ -35,10 +35,7 @@ public interface ServerCommand {
         return false;
     }
 
-    /**
-     * Returns true if the command is allowed in RESP2 subscriber mode, where most replies would be
-     * indistinguishable from messages.
-     */
+    /** Returns true if the command is allowed in RESP2 subscriber mode. */
     default boolean goesWithMessages() {
         return false;
     }

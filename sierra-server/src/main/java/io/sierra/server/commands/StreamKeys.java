@@ -10,11 +10,7 @@ import org.jspecify.annotations.Nullable;
 public final class StreamKeys {
     private StreamKeys() {}
 
-    /**
-     * Returns the reason why the stream cannot be accessed with this key, or null if it can.
-     *
-     * @param explicitKey the partition key that the client supplied, if any
-     */
+    /** Returns why the stream cannot be accessed with the client's key (if any), or null. */
     public static @Nullable Failure problemWith(
             KeyRule rule, StreamId streamId, @Nullable PartitionKey explicitKey) {
         if (!rule.isKnownFor(streamId)) {

@@ -19,7 +19,6 @@ final class TransactionEvents {
     private final long sinceNanos;
     private int nextIndex;
 
-    /** Built lazily, for the first EGET. */
     private @Nullable Set<EventId> ids;
 
     /** Wraps the events of an EXEC that started at {@code sinceNanos} ({@link System#nanoTime}). */

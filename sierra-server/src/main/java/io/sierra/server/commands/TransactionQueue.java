@@ -70,7 +70,6 @@ final class TransactionQueue {
                 .anyMatch(queued -> queued.request() instanceof Read read && read.isOfOneInstant());
     }
 
-    /** Returns the error that EXEC will send, or null. */
     @Nullable String problem() {
         return problem;
     }

@@ -87,12 +87,10 @@ public final class Words {
         return request.count() == 2 && request.is(1, "HELP") && !command.subcommands().isEmpty();
     }
 
-    /** Returns the lines of the reply to the HELP subcommand. */
     public List<String> help() {
         return CommandHelp.of(command);
     }
 
-    /** Returns Redis's "wrong number of arguments" error. */
     public static RefusedException wrongCount(String command) {
         return new RefusedException("ERR wrong number of arguments for '" + command + "' command");
     }
@@ -149,7 +147,6 @@ public final class Words {
         return invalidArgument(problem);
     }
 
-    /** Rejects the request if arguments remain. */
     public void requireEnd() {
         if (!atEnd()) {
             throw unexpected("end of input");
@@ -225,7 +222,6 @@ public final class Words {
         return StreamId.ofUtf8(utf8);
     }
 
-    /** Consumes a required event name. */
     public byte[] takeEventName() {
         if (!isUtf8()) {
             throw unexpected("event name");
@@ -256,7 +252,6 @@ public final class Words {
         return names;
     }
 
-    /** Consumes the required text after {@code CONTAINS}. */
     public String takeSearchedText() {
         String text = takeText("text in UTF-8 after CONTAINS");
         int lengthBytes = request.bytes(position - 1).length;
@@ -268,7 +263,6 @@ public final class Words {
         return text;
     }
 
-    /** Consumes an optional UUID. */
     public @Nullable UUID takeUuid() {
         UUID uuid = isText() ? UuidParser.parse(request.bytes(position)) : null;
         if (uuid != null) {
@@ -289,7 +283,6 @@ public final class Words {
         return uuid;
     }
 
-    /** Consumes the required UUID after an option. */
     public UUID takeUuidAfter(String option) {
         UUID uuid = takeUuid();
         if (uuid == null) {
@@ -298,7 +291,6 @@ public final class Words {
         return uuid;
     }
 
-    /** Consumes a required partition key. */
     public PartitionKey takePartitionKey() {
         PartitionKey key = takeKey();
         if (key == null) {
@@ -342,9 +334,7 @@ public final class Words {
                 + (keyRule == KeyRule.TAG ? " or a tag (such as {order-1})" : "");
     }
 
-    /**
-     * Returns a stream's validated partition key. {@code explicitKey} is the client's key, if any.
-     */
+    /** Returns the client's validated partition key or, if that is null, the stream's default. */
     public PartitionKey keyOf(StreamId streamId, @Nullable PartitionKey explicitKey) {
         Failure problem = StreamKeys.problemWith(keyRule, streamId, explicitKey);
         if (problem != null) {
@@ -439,7 +429,6 @@ public final class Words {
         throw unexpected("partition id or key");
     }
 
-    /** Returns true if the next argument is valid UTF-8 text. */
     public boolean isUtf8() {
         return isText() && Utf8.isValid(request.bytes(position));
     }

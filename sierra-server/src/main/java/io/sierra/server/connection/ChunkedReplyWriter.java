@@ -26,12 +26,7 @@ final class ChunkedReplyWriter {
     private @Nullable Frames frames;
     private @Nullable Runnable onWritten;
 
-    /**
-     * Creates the writer for a channel.
-     *
-     * @param pushFlow determines the chunk size
-     * @param onIdle called when other replies may be written again
-     */
+    /** Creates a writer that calls {@code onIdle} when other replies may be written again. */
     ChunkedReplyWriter(Channel channel, PushFlow pushFlow, Runnable onIdle) {
         this.channel = channel;
         this.pushFlow = pushFlow;
@@ -43,11 +38,7 @@ final class ChunkedReplyWriter {
         return frames != null;
     }
 
-    /**
-     * Starts streaming {@code longFrames} and takes ownership of them.
-     *
-     * @param whenWritten called when the socket has accepted all bytes or has closed
-     */
+    /** Takes ownership of the frames and streams them; calls back when written or closed. */
     void send(Frames longFrames, Runnable whenWritten) {
         frames = longFrames;
         onWritten = whenWritten;
@@ -92,7 +83,6 @@ final class ChunkedReplyWriter {
         }
     }
 
-    /** Releases the unsent data after the connection has closed. */
     void discard() {
         Frames unsent = frames;
         if (unsent != null) {

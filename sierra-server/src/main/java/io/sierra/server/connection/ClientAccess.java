@@ -110,9 +110,7 @@ public final class ClientAccess {
         return known == null ? User.DEFAULT : known.name();
     }
 
-    /**
-     * Returns true if the client is restricted or unauthenticated, or the users are still loading.
-     */
+    /** Returns true if the client is restricted or unauthenticated, or users are loading. */
     public boolean isLimited() {
         if (!areUsersKnown()) {
             return true;
@@ -162,7 +160,6 @@ public final class ClientAccess {
                 && !access.isHarmless(name);
     }
 
-    /** Returns true if the client must authenticate first. */
     public boolean needsLogin() {
         if (account == null) {
             begin(); // the default user's password may have been removed
@@ -192,7 +189,6 @@ public final class ClientAccess {
         return text.equals(NO_LOGIN) ? NO_LOGIN_WITH_HELLO : text;
     }
 
-    /** Returns the error text for an unauthenticated client. */
     public String noLogin() {
         return access.accounts().everybody().user().isOpen() ? PROTECTED : NO_LOGIN;
     }
@@ -247,9 +243,7 @@ public final class ClientAccess {
         return limits == null ? command : access.hidden().seenBy(limits, command);
     }
 
-    /**
-     * Rewrites a subscription to hide forbidden streams. Returns the argument if none are hidden.
-     */
+    /** Rewrites a subscription to hide forbidden streams, or returns it unchanged. */
     public Subscribe seen(Subscribe command) {
         User limits = limits();
         return limits == null ? command : access.hidden().seenBy(limits, command);

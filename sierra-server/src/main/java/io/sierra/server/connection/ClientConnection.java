@@ -124,7 +124,6 @@ public final class ClientConnection extends ChannelInboundHandlerAdapter {
         return session;
     }
 
-    /** Returns the client's user and permissions. */
     public ClientAccess access() {
         return access;
     }
@@ -242,7 +241,6 @@ public final class ClientConnection extends ChannelInboundHandlerAdapter {
         return refusal;
     }
 
-    /** See {@link Node#leaderElsewhere}. */
     int leaderElsewhere(int partitionId) {
         return frontEnd.node().leaderElsewhere(partitionId);
     }
@@ -315,12 +313,10 @@ public final class ClientConnection extends ChannelInboundHandlerAdapter {
         return inputEnded;
     }
 
-    /** Returns true if an append is in flight. */
     public boolean hasAppends() {
         return sequencer.hasAppends();
     }
 
-    /** Returns true if a read is in flight. */
     public boolean hasReads() {
         return reads.hasReads();
     }
@@ -330,9 +326,7 @@ public final class ClientConnection extends ChannelInboundHandlerAdapter {
         return reads.hasUnboundedReads();
     }
 
-    /**
-     * Returns true if an EGET is in flight, which appends with explicit event ids must wait for.
-     */
+    /** Returns true if an EGET is in flight. Appends with explicit event ids must then wait. */
     public boolean hasEventReads() {
         return reads.hasEventReads();
     }
@@ -392,7 +386,6 @@ public final class ClientConnection extends ChannelInboundHandlerAdapter {
         return first;
     }
 
-    /** Resumes processing after a batch of completions. */
     void afterCompletions() {
         touched = false;
         releaseReplies();
@@ -435,9 +428,7 @@ public final class ClientConnection extends ChannelInboundHandlerAdapter {
         }
     }
 
-    /**
-     * Waits for asynchronous work first, because the shutdown error claims that nothing was done.
-     */
+    /** Waits for asynchronous work first, because the shutdown error says nothing was done. */
     private void endIfShuttingDown() {
         if (shuttingDown && !handler.isWorking()) {
             closing = true;
@@ -670,18 +661,14 @@ public final class ClientConnection extends ChannelInboundHandlerAdapter {
         return !stalled;
     }
 
-    /**
-     * Returns true once usage is below the low-water marks. Each resume costs an event loop turn.
-     */
+    /** Returns true below the low-water marks, which avoid frequent and costly resumes. */
     private boolean mayResume() {
         return inFlight.isHalfEmpty()
                 && channel.isWritable()
                 && replies.blockedBytes() <= frontEnd.options().outputLowBytes();
     }
 
-    /**
-     * Reports this connection's memory use to the budget, and closes it if the budget is exceeded.
-     */
+    /** Reports memory use to the budget, and closes the connection if that is exceeded. */
     private void updateMemoryUsage() {
         if (closed) {
             return;

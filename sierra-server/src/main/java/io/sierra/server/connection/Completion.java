@@ -5,7 +5,6 @@ public interface Completion {
     /** Processes the result on the event loop of {@link #connection}. */
     void onEventLoop();
 
-    /** Returns the memory used by the result, in bytes. */
     int heldBytes();
 
     ClientConnection connection();

@@ -46,9 +46,7 @@ public final class CompletionQueue implements AppendSink {
         queue.offer(append);
     }
 
-    /**
-     * Enqueues the result of a read or subscription. Call {@link #flush} to wake the event loop.
-     */
+    /** Enqueues the result of a read or subscription. {@link #flush} wakes the event loop. */
     public void completed(Completion completion) {
         int counted = countedBytes(completion);
         if (counted > 0) {
@@ -77,9 +75,7 @@ public final class CompletionQueue implements AppendSink {
         }
     }
 
-    /**
-     * Processes queued results. A result that arrives after the flag is cleared schedules a drain.
-     */
+    /** Processes queued results. Clears the flag first, so later results schedule a drain. */
     private void drain() {
         drainScheduled.set(false);
         long takenBytes = 0;

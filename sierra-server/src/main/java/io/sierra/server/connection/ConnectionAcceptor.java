@@ -76,11 +76,7 @@ final class ConnectionAcceptor extends ChannelInitializer<Channel> {
 
     private record EventLoopContext(CompletionQueue completions, LoopMetrics metrics) {}
 
-    /**
-     * Serves a connection that was moved to one of this server's event loops.
-     *
-     * @param refusal the error with which to reject the connection, or null to accept it
-     */
+    /** Serves an adopted connection, or rejects it with {@code refusal} if that is not null. */
     void takeOver(Channel channel, @Nullable String refusal) {
         // Add the acceptor as a handler, so that Netty closes the socket if initialization fails.
         channel.pipeline().addLast(refusal == null ? this : new RejectionHandler(refusal));

@@ -22,11 +22,7 @@ public abstract class EncodedReply implements PendingReply, Completion {
 
     private boolean done;
 
-    /**
-     * Creates the reply to the connection's current command.
-     *
-     * @param isTimed true if the command is eligible for the slow log
-     */
+    /** Creates the current command's reply. Only timed commands can enter the slow log. */
     protected EncodedReply(ClientConnection connection, KnownCommand command, boolean isTimed) {
         this.connection = connection;
         this.command = command;
@@ -51,7 +47,6 @@ public abstract class EncodedReply implements PendingReply, Completion {
         reply = encoded;
     }
 
-    /** Sets the text of an error reply. */
     public void fail(String text) {
         error = text;
     }

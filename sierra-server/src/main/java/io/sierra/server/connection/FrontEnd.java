@@ -10,11 +10,7 @@ import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicLong;
 
-/**
- * The services and state that all client connections share.
- *
- * @param connections the open connections by id
- */
+/** The services that all client connections share, and the open connections by id. */
 public record FrontEnd(
         FrontEndOptions options,
         Node node,

@@ -26,7 +26,6 @@ final class InputBuffer {
                         : ByteToMessageDecoder.MERGE_CUMULATOR.cumulate(allocator, before, more);
     }
 
-    /** Returns the buffered bytes, or null if there are none. */
     @Nullable ByteBuf bytes() {
         return bytes;
     }

@@ -9,14 +9,9 @@ import io.netty.channel.nio.NioIoHandler;
 import io.netty.channel.socket.nio.NioServerSocketChannel;
 import org.jspecify.annotations.Nullable;
 
-/**
- * A Netty transport: epoll or NIO.
- *
- * @param name the name that {@code INFO} reports
- */
+/** A Netty transport, epoll or NIO, with the name that {@code INFO} reports. */
 public record IoModel(
         String name, IoHandlerFactory handlers, Class<? extends ServerChannel> channel) {
-    /** Returns epoll if it is available, or else NIO. */
     public static IoModel best() {
         return Epoll.isAvailable() ? epoll() : nio();
     }

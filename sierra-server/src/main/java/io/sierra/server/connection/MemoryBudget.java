@@ -22,7 +22,6 @@ public final class MemoryBudget {
     /** Metadata and payloads of at least this size are streamed from storage instead of copied. */
     private static final int STREAMING_THRESHOLD_BYTES = 1 << 20;
 
-    /** The streaming threshold while memory is low. */
     private static final int LOW_MEMORY_STREAMING_THRESHOLD_BYTES = 128 << 10;
 
     /** Results queued for the event loops may use up to the limit divided by this number. */
@@ -71,7 +70,6 @@ public final class MemoryBudget {
         }
     }
 
-    /** Returns true if {@link #awaitRoom} would not block. */
     boolean hasRoom() {
         return queuedBytes.get() <= limitBytes / QUEUED_FRACTION || closed;
     }
@@ -140,7 +138,6 @@ public final class MemoryBudget {
             return limitBytes;
         }
 
-        /** Frees all memory of a closed connection. */
         void release() {
             hold(0, 0);
         }

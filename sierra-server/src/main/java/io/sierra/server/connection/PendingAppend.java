@@ -38,7 +38,6 @@ public class PendingAppend extends AppendRequest implements PendingReply, Comple
         this(command, AppendReply.OF_EVENTS, connection, knownCommand);
     }
 
-    /** Creates an append with a command-specific reply format. */
     public PendingAppend(
             Command.Write command,
             AppendReply reply,
@@ -108,9 +107,7 @@ public class PendingAppend extends AppendRequest implements PendingReply, Comple
         return lengthBytes;
     }
 
-    /**
-     * Returns the part of {@link #lengthBytes} that decoding did not reserve: half the overhead.
-     */
+    /** Returns the part of {@link #lengthBytes} not reserved by decoding: half the overhead. */
     final long moreBytes() {
         return (long) EVENT_BYTES / 2 * command.events().size();
     }
@@ -138,13 +135,11 @@ public class PendingAppend extends AppendRequest implements PendingReply, Comple
         return reply.isNil(failure);
     }
 
-    /** The error that the client gets for a failure. */
     public String errorText(Failure failure) {
         String own = reply.errorText(failure);
         return own != null ? own : connection.access().textOf(failure, command.partitionKey());
     }
 
-    /** Writes the reply to a successful append. */
     protected void writeAppended(Appended appended, ReplyQueue out) {
         int leader = connection.leaderElsewhere(appended.partitionId());
         reply.write(command, appended, leader, out.writer(version));

@@ -2,7 +2,6 @@ package io.sierra.server.connection;
 
 /** A reply that is waiting for its result or for earlier replies. */
 public interface PendingReply {
-    /** Returns true if the result is available. */
     boolean isDone();
 
     /** Returns the memory that the reply uses while it waits, in bytes. */

@@ -20,7 +20,6 @@ public final class PushFlow {
     /** Size of the chunks that a subscription passes to the event loop. */
     private static final int CHUNK_BYTES = 64 << 10;
 
-    /** The chunk size while memory is low. */
     private static final int SMALL_CHUNK_BYTES = 4 << 10;
 
     private final MemoryBudget memory;

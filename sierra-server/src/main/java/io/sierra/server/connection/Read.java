@@ -61,17 +61,11 @@ public non-sealed interface Read extends Request {
         return true;
     }
 
-    /**
-     * Registers the data to prefetch. {@code partitionId} is the result of {@link #partitionIn}.
-     */
+    /** Registers the data to prefetch from the partition that {@link #partitionIn} returned. */
     default void announce(int partitionId, ReadAhead ahead) {
         ahead.scanPartition(0, 0); // placeholder: hints are matched to reads by index
     }
 
-    /**
-     * Performs the read and writes the reply.
-     *
-     * @throws RefusedException to discard the partial reply and send an error instead
-     */
+    /** Reads and writes the reply. A {@link RefusedException} replaces it with an error. */
     void answer(ReadContext context, RespWriter out) throws IOException;
 }

@@ -35,7 +35,6 @@ public record ReadContext(
     /** Number of parts after which a read must leave the shared reader thread. */
     private static final int MAX_PARTS_ON_SHARED_THREAD = 10;
 
-    /** Returns an empty buffer for part of the reply. */
     public Frames newFrames() {
         return new Frames(allocator.buffer(FIRST_CAPACITY));
     }

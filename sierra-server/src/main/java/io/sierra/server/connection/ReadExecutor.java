@@ -47,12 +47,10 @@ final class ReadExecutor {
         this.memory = memory;
     }
 
-    /** Creates a prefetcher, which only one thread may use. */
     Prefetcher prefetcher() {
         return new Prefetcher(reader.readAhead());
     }
 
-    /** Prefetches the data of a batch of reads. */
     static final class Prefetcher {
         private final ReadAhead ahead;
 
@@ -72,13 +70,10 @@ final class ReadExecutor {
         }
     }
 
-    /** The outcome of an attempt to execute a read. */
     enum Outcome {
-        /** The read has a reply or an error. */
         DONE,
         /** The read needs another node or takes long, and must be retried on a dedicated thread. */
         NEEDS_OWN_THREAD,
-        /** The read must be retried on a cold storage thread. */
         NEEDS_COLD_STORAGE
     }
 

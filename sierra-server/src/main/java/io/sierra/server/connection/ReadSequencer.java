@@ -25,9 +25,7 @@ final class ReadSequencer {
     private final ArrayDeque<PendingRead> waiting = new ArrayDeque<>();
     private final ArrayDeque<PendingRead> ready = new ArrayDeque<>();
 
-    /**
-     * The end sequence of the finished appends, by partition. Kept only while reads are waiting.
-     */
+    /** The end sequence of finished appends, by partition. Kept only while reads wait. */
     private final Map<Integer, Long> ends = new HashMap<>();
 
     /** Returns a partition's local watermark, which in a cluster can lag acknowledged appends. */
@@ -62,7 +60,6 @@ final class ReadSequencer {
         }
     }
 
-    /** Called when a held read has received its read index. */
     void onReleased() {
         heldReads--;
         releaseReads();

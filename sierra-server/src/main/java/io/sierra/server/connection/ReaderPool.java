@@ -61,7 +61,6 @@ final class ReaderPool implements AutoCloseable {
         }
     }
 
-    /** Fails a read because no capacity is available. */
     static void reject(PendingRead read) {
         read.fail(FULL);
         CompletionQueue completions = read.connection().completions();

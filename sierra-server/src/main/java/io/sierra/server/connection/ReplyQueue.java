@@ -80,7 +80,6 @@ public final class ReplyQueue {
         return bytes;
     }
 
-    /** Queues a reply whose result is pending. */
     void add(PendingReply reply) {
         sealTail();
         waiting.add(reply);
@@ -203,7 +202,6 @@ public final class ReplyQueue {
         return overtakable != null && waiting.peekLast() == overtakable;
     }
 
-    /** Writes pushes that have reached the head of the queue. */
     void writePush(PushBlock pushes) {
         int heldBytes = pushes.heldBytes();
         if (pushes.frames().hasLongValues()) {
@@ -233,7 +231,6 @@ public final class ReplyQueue {
         channel.flush();
     }
 
-    /** Releases all buffers after the connection has closed. */
     void discard() {
         chunkedWriter.discard();
         waiting.forEach(PendingReply::discard);

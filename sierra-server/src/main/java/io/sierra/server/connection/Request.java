@@ -27,7 +27,6 @@ public sealed interface Request permits Request.Now, Request.Append, Request.Fol
      * @param mustWait returns true while earlier requests of the connection must finish first
      */
     record Now(Runnable answer, BooleanSupplier mustWait) implements Request {
-        /** A request that need not wait. */
         public Now(Runnable answer) {
             this(answer, () -> false);
         }

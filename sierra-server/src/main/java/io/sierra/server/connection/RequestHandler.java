@@ -21,9 +21,7 @@ public interface RequestHandler {
     /** Returns true if a request is deferred and has no placeholder in the reply queue yet. */
     boolean keepsRequest();
 
-    /**
-     * Returns true if another thread is working on the deferred request, which may have effects.
-     */
+    /** Returns true if another thread is executing the deferred request, possibly with effect. */
     default boolean isWorking() {
         return false;
     }
@@ -40,17 +38,12 @@ public interface RequestHandler {
     /** Returns the approximate memory used by the client's state, in bytes. */
     long heldBytes();
 
-    /**
-     * Ends all subscriptions and waiting requests.
-     *
-     * @param reason the error to send, or null if the client has disconnected
-     */
+    /** Ends all subscriptions and waiting requests, sending {@code reason} unless it is null. */
     void end(@Nullable Failure reason);
 
     /** Ends work authorized under permissions that have changed, or whose user was deleted. */
     void onChangedRights(boolean isUserDeleted);
 
-    /** Creates the request handler of each connection. */
     interface Factory {
         RequestHandler handlerOf(ClientConnection connection, FrontEnd frontEnd);
 

@@ -46,7 +46,6 @@ final class RequestReader {
         return request;
     }
 
-    /** Returns the number of undecoded bytes. */
     int lengthBytes() {
         return buffer.lengthBytes();
     }

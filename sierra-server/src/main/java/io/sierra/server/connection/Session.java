@@ -27,7 +27,6 @@ public final class Session {
     private record ClientIdentity(
             RespVersion version, String name, String libraryName, String libraryVersion) {}
 
-    /** The client's pub/sub and transaction state. */
     private record SessionMode(int channels, int patterns, int queuedCommands) {}
 
     Session(long id, DefaultProtocol defaultProtocol) {
@@ -99,7 +98,6 @@ public final class Session {
         lastCommand = command;
     }
 
-    /** Sets the numbers of subscribed channels and patterns. */
     public void listensTo(int newChannels, int newPatterns) {
         mode = new SessionMode(newChannels, newPatterns, queuedCommands());
     }
@@ -118,7 +116,6 @@ public final class Session {
         return mode.patterns();
     }
 
-    /** Sets the number of commands queued for EXEC. */
     public void queues(int commands) {
         mode = new SessionMode(channels(), patterns(), commands);
     }
@@ -135,7 +132,6 @@ public final class Session {
         return TimeUnit.NANOSECONDS.toSeconds(System.nanoTime() - activeAtNanos);
     }
 
-    /** Resets the session, as RESET does. */
     public void reset() {
         negotiated = false;
         identity = new ClientIdentity(RespVersion.RESP2, "", libraryName(), libraryVersion());

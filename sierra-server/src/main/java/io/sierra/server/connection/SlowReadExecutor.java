@@ -21,9 +21,7 @@ final class SlowReadExecutor {
     private final Semaphore permits;
     private final ExecutorService archiveThreads;
 
-    /**
-     * Creates an executor that runs up to {@code max} concurrent reads and rejects further reads.
-     */
+    /** Creates an executor that rejects reads beyond {@code max} concurrent reads. */
     SlowReadExecutor(int max, ReadExecutor executor, MemoryBudget memory) {
         this.executor = executor;
         this.memory = memory;
@@ -50,7 +48,6 @@ final class SlowReadExecutor {
         }
     }
 
-    /** Like {@link #submit}, for a read that needs cold storage. */
     void submitToArchive(PendingRead read) {
         try {
             archiveThreads.execute(() -> executeAsLongRead(read));

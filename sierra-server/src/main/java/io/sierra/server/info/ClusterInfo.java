@@ -230,7 +230,6 @@ public final class ClusterInfo {
                 fields.number("leader_changes"));
     }
 
-    /** Parsed name-value pairs, in their original order. */
     private record Fields(Map<String, String> values) {
 
         /** Parses pairs, skipping any text without the separator, such as headings. */
@@ -257,9 +256,7 @@ public final class ClusterInfo {
             return Long.parseLong(text(name));
         }
 
-        /**
-         * Returns the number, or 0 if the field is absent because the node runs an older release.
-         */
+        /** Returns the number, or 0 if the node's older release does not report the field. */
         long numberIfAny(String name) {
             return values.containsKey(name) ? number(name) : 0;
         }

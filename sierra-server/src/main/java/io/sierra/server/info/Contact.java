@@ -10,7 +10,6 @@ import io.sierra.cluster.ClusterStatus.Member;
  */
 public record Contact(String address, String obstacle) {
 
-    /** Returns the contact for a tool that does not use TLS. */
     public static Contact plain(Member node) {
         boolean isTls =
                 !node.tlsAddress().isEmpty() && node.tlsAddress().equals(node.clientAddress());

@@ -19,7 +19,6 @@ public final class EventCounter {
     /** The highest end sequence seen, by partition id. */
     private final AtomicLongArray ends;
 
-    /** The partitions with a read index request in flight. */
     private final Set<Integer> pendingRequests = ConcurrentHashMap.newKeySet();
 
     public EventCounter(Node node) {

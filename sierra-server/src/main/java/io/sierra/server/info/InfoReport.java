@@ -76,11 +76,7 @@ public final class InfoReport {
         return out.toString();
     }
 
-    /**
-     * Asynchronously refreshes the expensive values that the named sections need.
-     *
-     * @param onReady called, on any thread, when {@link #text} may be called
-     */
+    /** Refreshes the values that the sections need, then calls {@code onReady} on any thread. */
     public void prepare(Collection<String> names, Runnable onReady) {
         boolean isNeeded =
                 sections.stream()

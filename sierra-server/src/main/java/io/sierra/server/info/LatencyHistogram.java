@@ -41,14 +41,11 @@ public final class LatencyHistogram {
         }
     }
 
-    /** Returns an empty array of bucket totals. */
     static long[] newTotals() {
         return new long[BUCKETS];
     }
 
-    /**
-     * Returns the percentile {@code fraction} (0 to 1] in nanoseconds, or 0 if there is no data.
-     */
+    /** Returns the quantile {@code fraction}, in (0, 1], in nanoseconds; 0 without data. */
     static long percentileNanos(long[] totals, double fraction) {
         long all = 0;
         for (long count : totals) {

@@ -36,7 +36,6 @@ public final class LoopMetrics {
         metricsOf(command).onFinished(count, nanosEach);
     }
 
-    /** Counts a command that was rejected before execution. */
     public void onRejected(int command) {
         add(COMMANDS, 1);
         metricsOf(command).onRejected();

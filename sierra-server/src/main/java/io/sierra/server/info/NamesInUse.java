@@ -16,7 +16,6 @@ public final class NamesInUse {
         users.merge(name, 1, Integer::sum);
     }
 
-    /** Removes a subscriber that was added before. */
     public void remove(ByteBuffer name) {
         users.computeIfPresent(name, (_, count) -> count == 1 ? null : count - 1);
     }
@@ -25,7 +24,6 @@ public final class NamesInUse {
         return List.copyOf(users.keySet());
     }
 
-    /** Returns the number of subscribers of a name. */
     public int usersOf(ByteBuffer name) {
         return users.getOrDefault(name, 0);
     }

@@ -36,7 +36,6 @@ public record NextRestart(Answer answer, String reason) {
             this.word = word;
         }
 
-        /** Returns the keyword that starts the status line. */
         public String word() {
             return word;
         }
@@ -80,11 +79,7 @@ public record NextRestart(Answer answer, String reason) {
         return of(before, now, unwritable, contacts, Map.of());
     }
 
-    /**
-     * Evaluates readiness when some nodes rejected the status request.
-     *
-     * @param rejections the error that each of those nodes returned
-     */
+    /** Evaluates readiness, given the errors of the nodes that rejected the status request. */
     public static NextRestart of(
             List<ClusterStatus> before,
             List<ClusterStatus> now,

@@ -11,12 +11,8 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.ToLongFunction;
 import java.util.stream.Collectors;
 
-/**
- * The {@code Lasthour} section of {@code INFO}: rates and latencies of the past hour, sampled every
- * {@value #SECONDS} seconds.
- */
+/** INFO's {@code Lasthour} section: rates and latencies, sampled every {@value #SECONDS} s. */
 public final class RecentTraffic {
-    /** The sampling interval. */
     public static final int SECONDS = 10;
 
     private static final int MAX_VALUES = (int) TimeUnit.HOURS.toSeconds(1) / SECONDS;
@@ -80,9 +76,7 @@ public final class RecentTraffic {
         before = now;
     }
 
-    /**
-     * Returns the p99 between two ticks. Clamps the negative differences after CONFIG RESETSTAT.
-     */
+    /** Returns the p99 between two ticks. Ignores negative deltas after CONFIG RESETSTAT. */
     private static long p99Micros(long[] before, long[] now) {
         long[] between = LatencyHistogram.newTotals();
         for (int i = 0; i < between.length; i++) {

@@ -26,7 +26,6 @@ public record ServerFacts(
 
     private static final int RUN_ID_BYTES = 20;
 
-    /** Creates the properties of a server that is starting now. */
     public static ServerFacts ofStart(IntSupplier tcpPort, int maxConnections, String ioModel) {
         byte[] runId = new byte[RUN_ID_BYTES];
         new SecureRandom().nextBytes(runId);

@@ -53,7 +53,6 @@ public final class ServerMetrics {
         connected.decrementAndGet();
     }
 
-    /** Returns the number of open connections. */
     public int connected() {
         return connected.get();
     }
@@ -121,7 +120,6 @@ public final class ServerMetrics {
         return loops.stream().mapToLong(LoopMetrics::pushedEvents).sum();
     }
 
-    /** Returns the number of error replies by error code. */
     public Map<String, Long> errors() {
         Map<String, Long> counts = new TreeMap<>();
         errors.forEach((code, count) -> counts.put(code, count.sum()));
@@ -158,7 +156,6 @@ public final class ServerMetrics {
         return counts;
     }
 
-    /** Returns the totals of each command that was used, by name. */
     Map<String, CommandMetrics.Totals> commandTotals() {
         Map<String, CommandMetrics.Totals> used = new TreeMap<>();
         for (int command = 0; command < commandNames.size(); command++) {

@@ -22,7 +22,6 @@ public final class SlowLog {
     /** The placeholder for hidden arguments, as in Redis. */
     public static final String REDACTED = "(redacted)";
 
-    /** The upper limit for {@link #maxLength(int)}. */
     public static final int MAX_LENGTH = 10_000;
 
     private static final int MAX_ARGUMENTS = 32;
@@ -89,7 +88,6 @@ public final class SlowLog {
         trim();
     }
 
-    /** Returns up to {@code count} entries, newest first. */
     public synchronized List<Entry> newest(long count) {
         return entries.stream().limit(count).toList();
     }

@@ -17,15 +17,12 @@ public final class UntrimmedStreams {
     /** Maximum number of streams to log. INFO names none, because its users may lack permission. */
     private static final int MAX_LOGGED = 20;
 
-    /**
-     * Maximum number of distinct streams to track. Appends to further streams are still counted.
-     */
+    /** Maximum number of streams to track. Appends to further streams are still counted. */
     private static final int MAX_STREAMS = 10_000;
 
     private final Set<StreamId> streams = ConcurrentHashMap.newKeySet();
     private final LongAdder appends = new LongAdder();
 
-    /** Records an append whose trim option was ignored. */
     public void add(StreamId stream) {
         appends.increment();
         boolean isNew =

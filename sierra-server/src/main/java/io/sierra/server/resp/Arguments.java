@@ -50,7 +50,6 @@ public final class Arguments {
         return count;
     }
 
-    /** Returns the total length of all elements. */
     public long lengthBytes() {
         long length = 0;
         for (int i = 0; i < count; i++) {
@@ -59,7 +58,6 @@ public final class Arguments {
         return length;
     }
 
-    /** Returns the approximate memory used by the elements. */
     public long heldBytes() {
         return heldBytes(lengthBytes(), count);
     }
@@ -85,7 +83,6 @@ public final class Arguments {
         return new String(bytes(index), StandardCharsets.UTF_8);
     }
 
-    /** The command's name with its ASCII letters in upper case. */
     public String upperCaseName() {
         return upperCaseText(0);
     }
@@ -130,10 +127,7 @@ public final class Arguments {
         return rest;
     }
 
-    /**
-     * Returns the first {@code length} elements, followed by {@code placeholder} in place of the
-     * rest.
-     */
+    /** Returns the first {@code length} elements, plus a placeholder for the rest. */
     public Arguments cut(int length, String placeholder) {
         Arguments shorter = new Arguments(length + 1);
         for (int i = 0; i < length; i++) {
@@ -157,7 +151,6 @@ public final class Arguments {
         values[count++] = value;
     }
 
-    /** Marks the request as rejected and discards its elements. */
     void refuse(String text) {
         refusal = text;
         values = new byte[][] {};

@@ -21,7 +21,6 @@ import org.jspecify.annotations.Nullable;
  * 4-byte big-endian length prefix.
  */
 public final class EntryFields {
-    /** The name of the events that store entries. */
     public static final String EVENT_NAME = "$entry";
 
     private static final byte[] NAME = EVENT_NAME.getBytes(StandardCharsets.US_ASCII);
@@ -53,7 +52,6 @@ public final class EntryFields {
         return decode(payload);
     }
 
-    /** Encodes one or more fields as a payload. */
     public static byte[] encode(List<byte[]> fields) {
         assert !fields.isEmpty() && fields.size() % 2 == 0 : fields.size();
         boolean isText = true;

@@ -123,7 +123,6 @@ final class EventMapEncoder {
         return text.getBytes(StandardCharsets.US_ASCII);
     }
 
-    /** A reusable scratch array in which an event is assembled. */
     static final class AsciiArray {
         /** Fits the fixed fields and keys, the longest stream id and name, and two small values. */
         private static final int LENGTH_BYTES = 1024 + 2 * 255 + 2 * SMALL_BYTES;

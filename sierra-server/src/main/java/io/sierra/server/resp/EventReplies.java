@@ -60,7 +60,6 @@ public final class EventReplies {
         }
     }
 
-    /** Writes the reply to EAPPEND, a map of 6 entries. */
     public static void appended(Appended result, RespWriter writer) {
         appended(result, /* moreKeys= */ 0, writer);
     }

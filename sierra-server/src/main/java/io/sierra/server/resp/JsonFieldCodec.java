@@ -49,9 +49,7 @@ final class JsonFieldCodec {
         return out.json;
     }
 
-    /**
-     * Returns alternating names and values, or null unless the input is a non-empty field object.
-     */
+    /** Returns alternating names and values, or null for an invalid or empty object. */
     static @Nullable List<byte[]> read(byte[] utf8, JsonDocument document) {
         JsonFieldCodec in = new JsonFieldCodec(utf8);
         if (!in.take('{')) {
@@ -198,9 +196,7 @@ final class JsonFieldCodec {
         return code;
     }
 
-    /**
-     * Skips whitespace, then consumes {@code wanted} and returns true if that character is next.
-     */
+    /** Skips whitespace, then consumes {@code wanted} and returns true if it is next. */
     private boolean take(char wanted) {
         skipBlanks();
         boolean matches = position < json.length && json[position] == wanted;

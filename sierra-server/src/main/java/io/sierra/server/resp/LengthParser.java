@@ -12,9 +12,7 @@ final class LengthParser {
 
     private LengthParser() {}
 
-    /**
-     * Parses the bytes from {@code start} to {@code end} (exclusive), or returns {@link #INVALID}.
-     */
+    /** Parses the bytes in the range [start, end), or returns {@link #INVALID}. */
     static long parse(ByteBuf in, int start, int end) {
         int first = start < end && in.getByte(start) == '-' ? start + 1 : start;
         int digits = end - first;

@@ -8,13 +8,11 @@ import java.io.IOException;
  * needs no buffer beforehand. Not thread-safe.
  */
 public interface LongValue extends AutoCloseable {
-    /** Returns the encoded length. */
     long lengthBytes();
 
     /** Writes the next chunk: about {@code wantedBytes} bytes, and at least one. */
     void writeNext(ByteBuf out, int wantedBytes) throws IOException;
 
-    /** Releases the underlying storage. */
     @Override
     void close();
 }

@@ -2,10 +2,7 @@ package io.sierra.server.resp;
 
 import org.jspecify.annotations.Nullable;
 
-/**
- * A RESP framing error, after which the connection must be closed. Has no stack trace, because
- * clients can trigger it at will.
- */
+/** A RESP framing error that closes the connection. Clients cause it, so it has no trace. */
 public final class ProtocolException extends Exception {
     private final @Nullable String reply;
 

@@ -20,11 +20,8 @@ public final class RequestDecoder {
         REQUEST,
         /** Before an element of a request or of a nested aggregate. */
         ELEMENT,
-        /** Inside a string that is kept. */
         BODY,
-        /** Inside a string that is discarded. */
         DROPPED_BODY,
-        /** After a protocol error. */
         BROKEN
     }
 
@@ -59,7 +56,6 @@ public final class RequestDecoder {
     private @Nullable Arguments finished;
     private long requestBytes;
 
-    /** Memory reserved so far for the current request. */
     private long grantedBytes;
 
     private long finishedBytes;
@@ -71,7 +67,6 @@ public final class RequestDecoder {
     private long bytesToDrop;
     private @Nullable ProtocolException cause;
 
-    /** Creates a decoder without a memory limit. */
     public RequestDecoder(RespLimits limits) {
         this(limits, RequestMemory.UNLIMITED);
     }
@@ -106,7 +101,6 @@ public final class RequestDecoder {
         }
     }
 
-    /** Returns true if a request has been partially decoded. */
     public boolean isInsideRequest() {
         return state != State.REQUEST && state != State.BROKEN;
     }

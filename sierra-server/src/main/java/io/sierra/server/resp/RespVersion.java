@@ -4,7 +4,6 @@ package io.sierra.server.resp;
 public enum RespVersion {
     /** No maps, booleans, doubles or pushes; a map is a flat array. */
     RESP2(2),
-    /** The version that {@code HELLO 3} switches to. */
     RESP3(3);
 
     private final int number;
@@ -13,7 +12,6 @@ public enum RespVersion {
         this.number = number;
     }
 
-    /** 2 or 3, as in {@code HELLO} and its reply. */
     public int number() {
         return number;
     }

@@ -34,11 +34,7 @@ public final class RespWriter {
         this(out, version, /* frames= */ null, Integer.MAX_VALUE);
     }
 
-    /**
-     * Creates a writer that appends to {@code frames}.
-     *
-     * @param longFromBytes the size from which metadata and payloads are streamed instead of copied
-     */
+    /** Creates a writer that streams values of {@code longFromBytes} or more, without copying. */
     public RespWriter(Frames frames, RespVersion version, int longFromBytes) {
         this(frames.bytes(), version, frames, longFromBytes);
     }
@@ -66,7 +62,6 @@ public final class RespWriter {
         out.capacity(out.writerIndex() + lengthBytes);
     }
 
-    /** Returns a RESP2 writer for the same buffer. */
     public RespWriter inResp2() {
         return resp3 ? new RespWriter(out, RespVersion.RESP2, frames, longFromBytes) : this;
     }
@@ -124,14 +119,12 @@ public final class RespWriter {
         out.writeShort(CRLF);
     }
 
-    /** Writes a bulk string, consuming all of {@code text}. */
     public void bulk(Frames text) {
         header('$', text.lengthBytes());
         frames(text);
         out.writeShort(CRLF);
     }
 
-    /** Writes a bulk string in UTF-8. */
     public void bulk(String text) {
         header('$', ByteBufUtil.utf8Bytes(text));
         ByteBufUtil.writeUtf8(out, text);
@@ -152,12 +145,7 @@ public final class RespWriter {
         out.writeShort(CRLF);
     }
 
-    /**
-     * Writes the raw bytes of metadata or a payload.
-     *
-     * @param copy copies a small value into the output
-     * @param keep retains a large value so that it can be streamed later
-     */
+    /** Writes a value's raw bytes: copies a small value, and keeps a large one for streaming. */
     void value(int lengthBytes, Consumer<ByteBuffer> copy, Supplier<StoredBytes> keep) {
         if (frames != null && lengthBytes >= longFromBytes) {
             frames.add(new PlainValue(keep.get()));
@@ -281,9 +269,7 @@ public final class RespWriter {
         frames(encoded, encoded.bytes().readableBytes());
     }
 
-    /**
-     * Moves the first {@code lengthBytes} of the frames, not counting large values in the length.
-     */
+    /** Moves the first {@code lengthBytes} of the frames, with any large values among them. */
     public void frames(Frames encoded, int lengthBytes) {
         encoded.moveTo(this, lengthBytes);
     }

@@ -40,7 +40,6 @@ public record CommandSpec(
         return arity >= 0 ? count == arity : count >= -arity;
     }
 
-    /** Returns the subcommand that a request names, or null. */
     public @Nullable CommandSpec subcommandOf(Arguments request) {
         for (CommandSpec subcommand : subcommands) {
             if (request.count() > 1 && subcommand.name.equalsIgnoreCase(request.text(1))) {

@@ -237,9 +237,7 @@ final class AdminListenerTest {
         assertThat(get("/health/live")).startsWith("HTTP/1.1 200 ");
     }
 
-    /**
-     * Six browsers can reach the connection limit, but a Kubernetes probe must still get through.
-     */
+    /** Six browsers can reach the connection limit, but a liveness probe must get through. */
     @Test
     void connectionLimit_evictsTheLeastRecentlyUsedConnection() throws IOException {
         List<Socket> sockets = new ArrayList<>();

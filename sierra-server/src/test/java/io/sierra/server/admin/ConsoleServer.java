@@ -16,7 +16,6 @@ import java.util.Set;
 
 /** Runs a real server with its console. The test deletes the data directory. */
 final class ConsoleServer implements AutoCloseable {
-    /** The number of appends per pipeline. */
     private static final int BATCH = 1000;
 
     private final Node node;
@@ -46,12 +45,10 @@ final class ConsoleServer implements AutoCloseable {
                         server::takeOver);
     }
 
-    /** Returns the console's URL. */
     String page() {
         return "http://127.0.0.1:" + admin.localAddress().getPort() + "/";
     }
 
-    /** Opens a RESP connection to the client port. */
     RespClient client() throws IOException {
         return new RespClient(server.localAddress());
     }

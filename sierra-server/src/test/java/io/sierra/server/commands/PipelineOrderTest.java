@@ -34,9 +34,7 @@ class PipelineOrderTest {
     private final String version = request("ESVER", stream, "PARTITION_KEY", key);
     private final String sequence = request("EPSEQ", key);
 
-    /**
-     * With two replicas, each partition has a leader, a follower and a node that reads remotely.
-     */
+    /** With two replicas, each partition has a leader, a follower and a remote reader. */
     @BeforeAll
     static void start(@TempDir Path directory) throws Exception {
         cluster = new RealCluster(directory, 3, 2);

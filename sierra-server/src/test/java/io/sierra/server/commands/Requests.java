@@ -14,11 +14,9 @@ import java.util.Set;
 
 /** Parses space-separated command lines into requests, for tests. */
 public final class Requests {
-    /** The hint in the error for an invalid partition key. */
     public static final String ABOUT_KEYS =
             " (such as partition_key in the reply to an append) or a tag (such as {order-1})";
 
-    /** The hint in the error for an invalid UUID. */
     public static final String ABOUT_UUIDS = " (such as 550e8400-e29b-41d4-a716-446655440000)";
 
     public static final WordOptions DEFAULT =
@@ -30,7 +28,6 @@ public final class Requests {
 
     private Requests() {}
 
-    /** Returns a cursor over the arguments of a command line. */
     public static Words words(String line) {
         return words(line, DEFAULT);
     }
@@ -45,7 +42,6 @@ public final class Requests {
         return new Words(Objects.requireNonNull(TABLE.find(request.text(0))), request, options);
     }
 
-    /** Parses a command line that must be valid. */
     public static Request parse(String line) {
         return parse(words(line));
     }

@@ -12,13 +12,10 @@ import java.util.Set;
 import org.junit.jupiter.api.Test;
 
 class TransactionTest {
-    /** The commands that run immediately inside MULTI. */
     private static final Set<String> NEVER_QUEUED =
             Set.of("multi", "exec", "discard", "watch", "quit", "reset");
 
-    /**
-     * Covers every command in the table, because an immediate reply would shift all later replies.
-     */
+    /** Covers every command, because an immediate reply would shift all later replies. */
     @Test
     void commandInsideMulti_isQueuedOrRejected() throws IOException {
         try (TestServer server = new TestServer();

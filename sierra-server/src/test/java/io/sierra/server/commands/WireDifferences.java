@@ -291,7 +291,6 @@ final class WireDifferences {
 
     private WireDifferences() {}
 
-    /** Returns the names of the vectors that differ. */
     static Set<String> names() {
         return DIFFERENCES.keySet();
     }

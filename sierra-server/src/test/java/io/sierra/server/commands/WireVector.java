@@ -25,12 +25,10 @@ record WireVector(String name, byte[] request, String upstream) {
 
     private static final String SOME_UUID = "550e8400-e29b-41d4-a716-446655440000";
 
-    /** Returns the vectors that consist of a complete request. */
     static Stream<WireVector> ofArguments() {
         return all().filter(node -> node.has("args")).map(WireVector::ofArguments);
     }
 
-    /** Returns the vectors that consist of raw bytes. */
     static Stream<WireVector> ofBytes() {
         return all().filter(node -> node.has("raw_input")).map(WireVector::ofBytes);
     }

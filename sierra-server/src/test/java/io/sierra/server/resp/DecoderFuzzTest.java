@@ -10,9 +10,7 @@ import java.util.stream.LongStream;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
-/**
- * Feeds the decoder random and mutated bytes, which must yield only requests or protocol errors.
- */
+/** Random and mutated input must yield only requests or protocol errors. */
 class DecoderFuzzTest {
     private static final RespLimits LIMITS = new RespLimits(1000, 2000, 100, 3, 128);
     private static final int ROUNDS = 2000;

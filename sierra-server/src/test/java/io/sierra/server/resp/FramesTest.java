@@ -106,7 +106,6 @@ final class FramesTest {
         return out.toString(StandardCharsets.US_ASCII);
     }
 
-    /** Returns stored bytes that record when they are closed. */
     private StoredBytes stored(String text) {
         StoredBytes bytes = StoredBytes.of(text.getBytes(StandardCharsets.US_ASCII));
         return new StoredBytes() {

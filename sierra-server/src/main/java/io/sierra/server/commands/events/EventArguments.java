@@ -39,7 +39,6 @@ final class EventArguments {
         this.name = name;
     }
 
-    /** Consumes the stream id and the event name. */
     static EventArguments take(Words words, String expectedStreamId) {
         StreamId streamId = words.takeStreamId(expectedStreamId);
         return new EventArguments(streamId, words.takeEventName());

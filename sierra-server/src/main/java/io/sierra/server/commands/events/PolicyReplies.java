@@ -17,11 +17,7 @@ final class PolicyReplies {
 
     private PolicyReplies() {}
 
-    /**
-     * Writes the list of retention policies.
-     *
-     * @param clockWarning null unless a node is waiting for {@code ERETAIN CLOCK}
-     */
+    /** Writes the policies. {@code clockWarning} is null unless a node awaits ERETAIN CLOCK. */
     static void writeList(
             List<RuleReport> reports,
             PolicyVisibility visibility,

@@ -14,10 +14,8 @@ final class ScanArguments {
     private static final String OPTIONS =
             "COUNT, REV, FROMTIME, TOTIME, NAMES, CONTAINS, PREVIEW or end of input";
 
-    /** Sentinel for the range bound {@code -}. */
     private static final long OLDEST = -2;
 
-    /** Sentinel for the range bound {@code +}. */
     private static final long NEWEST = -3;
 
     private final Words words;

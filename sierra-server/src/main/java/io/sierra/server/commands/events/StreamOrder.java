@@ -51,7 +51,6 @@ public record StreamOrder(
             EventId id,
             int partitionId,
             long partitionSequence) {
-        /** Returns the number of events that the tombstone covers. */
         public long events() {
             return lastVersion - firstVersion + 1;
         }
@@ -75,11 +74,7 @@ public record StreamOrder(
         return new StreamOrder(streamId, words.keyOf(streamId, explicitKey), id, eventName);
     }
 
-    /**
-     * Returns the request that appends the tombstone on behalf of a client.
-     *
-     * @param reply writes the reply; receives null if no events were affected
-     */
+    /** Returns the append request. {@code reply} receives null if no events were affected. */
     public Request request(
             Client client, Maker factory, BiConsumer<@Nullable Stored, RespWriter> reply) {
         // Follow waits for the connection's earlier appends. store() finds the latest position.
@@ -228,7 +223,6 @@ public record StreamOrder(
                         event.partitionSequence());
     }
 
-    /** Writes the reply of EERASE and ETRIM. */
     void write(@Nullable Stored stored, RespWriter out) {
         long events = stored == null ? 0 : stored.events();
         out.mapHeader(events == 0 ? 2 : 7);

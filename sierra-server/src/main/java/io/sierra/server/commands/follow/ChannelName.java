@@ -50,7 +50,6 @@ public sealed interface ChannelName {
      */
     record Silent() implements ChannelName {}
 
-    /** An invalid name for an event channel. */
     record Refused(Failure failure) implements ChannelName {}
 
     /** Parses a channel name. {@code keyRule} derives the partition keys of streams. */

@@ -55,7 +55,6 @@ final class ChannelOptions {
         this.name = channel.substring(0, nameLength);
     }
 
-    /** Splits a channel or pattern into its name and options. */
     static ChannelOptions of(String channel) {
         int mark = channel.lastIndexOf('?');
         String[] parts = mark < 0 ? new String[] {} : channel.substring(mark + 1).split("&", -1);
@@ -130,9 +129,7 @@ final class ChannelOptions {
         return null;
     }
 
-    /**
-     * Returns true if the part misspells the option. Excludes pk, which many real words resemble.
-     */
+    /** Returns true if the part misspells the option. Not for pk, which many words resemble. */
     private static boolean isTypoOf(String part, String option) {
         String word = part.substring(0, part.indexOf('=') + 1).toLowerCase(Locale.ROOT);
         boolean isSimilar =

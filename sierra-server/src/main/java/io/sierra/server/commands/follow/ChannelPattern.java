@@ -25,11 +25,7 @@ import java.util.Optional;
  * from} applies to each partition separately.
  */
 public sealed interface ChannelPattern {
-    /**
-     * Selects the streams whose id matches a glob.
-     *
-     * @param command a subscription to all partitions, which {@code ids} then filters
-     */
+    /** Selects streams by a glob on their id, which filters a subscription to all partitions. */
     record Streams(GlobPattern ids, SubscribePartitions command) implements ChannelPattern {}
 
     /** Selects the partitions whose decimal id matches a glob. */
@@ -48,13 +44,11 @@ public sealed interface ChannelPattern {
         }
     }
 
-    /** Selects all events. */
     record Everything(SubscribePartitions command) implements ChannelPattern {}
 
     /** A pattern for unrelated channels, which never receives a message. */
     record Silent() implements ChannelPattern {}
 
-    /** An invalid pattern for event channels. */
     record Refused(Failure failure) implements ChannelPattern {}
 
     static ChannelPattern parse(byte[] pattern) {

@@ -58,7 +58,6 @@ public final class ClientChannels implements ClientState {
         }
     }
 
-    /** Returns the number of subscribed channels and patterns. */
     public int count() {
         return channels.count() + patterns.count();
     }
@@ -129,9 +128,7 @@ public final class ClientChannels implements ClientState {
         }
     }
 
-    /**
-     * Subscribes to a name and adds it to {@code opened}. Returns a failure, or null on success.
-     */
+    /** Subscribes to a name and adds it to {@code opened}. Returns null, or the failure. */
     private @Nullable Failure open(
             ByteBuffer name, PubSubTarget target, Map<ByteBuffer, ChannelSubscription> opened) {
         return switch (target) {

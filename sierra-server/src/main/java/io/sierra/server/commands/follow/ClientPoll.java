@@ -31,9 +31,7 @@ import org.jspecify.annotations.Nullable;
  */
 @OwnedBy(OwnedBy.Role.EVENT_LOOP)
 public final class ClientPoll implements ClientState {
-    /**
-     * The timeout of a poll that needs no timer, because it never blocks or blocks indefinitely.
-     */
+    /** The timeout of a poll that needs no timer: it never blocks, or blocks indefinitely. */
     private static final long NO_DEADLINE = Poll.NO_WAIT;
 
     private static final EventFilter NOT_ERASED = event -> !event.isErased();
@@ -162,7 +160,6 @@ public final class ClientPoll implements ClientState {
         }
     }
 
-    /** Returns true if a poll is in flight. */
     public boolean isPending() {
         return pending != null;
     }
@@ -191,11 +188,7 @@ public final class ClientPoll implements ClientState {
         }
     }
 
-    /**
-     * Cancels the in-flight poll, if any.
-     *
-     * @param reason the error to send, or null if the client has disconnected
-     */
+    /** Cancels any in-flight poll, replying with {@code reason} unless that is null. */
     public void cancel(@Nullable Failure reason) {
         LongPoll current = poll;
         if (current == null || !current.cancel()) {

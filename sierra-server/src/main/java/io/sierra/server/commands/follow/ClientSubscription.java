@@ -57,7 +57,6 @@ public final class ClientSubscription implements Subscriber {
     /** The length of the complete pushes in the current chunk. */
     private int completeBytes;
 
-    /** The number of events in the current chunk. */
     private int events;
 
     private int nextCapacity = FIRST_CAPACITY;
@@ -65,11 +64,7 @@ public final class ClientSubscription implements Subscriber {
     /** True after a failure, which makes the current chunk the last. */
     private boolean isLastChunk;
 
-    /**
-     * Creates a subscription that uses the connection's current protocol version.
-     *
-     * @param owner unregisters the subscription after it has ended; called on the event loop
-     */
+    /** Creates a subscription. When it ends, {@code owner} unregisters it on the event loop. */
     ClientSubscription(
             ClientConnection connection, PushFormat format, Consumer<ClientSubscription> owner) {
         this.connection = connection;
@@ -128,7 +123,6 @@ public final class ClientSubscription implements Subscriber {
         return cancelled;
     }
 
-    /** Writes the error push that ends the subscription. */
     void writeError(String text, RespWriter out) {
         format.error(id(), text, out);
     }
@@ -173,7 +167,6 @@ public final class ClientSubscription implements Subscriber {
         markComplete();
     }
 
-    /** Notifies the client of its new partition assignment. */
     void onAssigned(Positions positions) {
         format.assigned(id(), positions, writer());
         markComplete();
@@ -184,9 +177,7 @@ public final class ClientSubscription implements Subscriber {
         onError(ErrorReplies.of(failure));
     }
 
-    /**
-     * Writes the error that ends the subscription. Only {@link #flush} may be called afterwards.
-     */
+    /** Writes the error that ends the subscription. Only {@link #flush} may follow. */
     void onError(String text) {
         isLastChunk = true;
         try {

@@ -75,7 +75,6 @@ public final class ClientSubscriptions implements ClientState {
         return heldBytes;
     }
 
-    /** Returns the request for ESUB or EPSUB. */
     static Request.Follow request(Subscribe command, Client client) {
         List<StreamId> streams =
                 command instanceof SubscribeStreams(var starts, _, _)
@@ -87,7 +86,6 @@ public final class ClientSubscriptions implements ClientState {
                 () -> of(client).subscribe(command));
     }
 
-    /** Returns the request for EPSUB with a consumer group. */
     static Request.Follow request(String group, SubscribePartitions command, Client client) {
         return new Request.Follow(
                 List.of(),
@@ -210,7 +208,6 @@ public final class ClientSubscriptions implements ClientState {
         }
     }
 
-    /** Unregisters an ended subscription of this client. */
     private void forget(ClientSubscription subscription) {
         subscription.cancel();
         registry.remove(subscription.id());

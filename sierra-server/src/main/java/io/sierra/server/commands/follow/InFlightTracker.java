@@ -39,13 +39,8 @@ final class InFlightTracker {
     /** The generation before the first assignment. */
     private static final long NONE = -1;
 
-    /** An instruction from the group to this member. */
     sealed interface GroupInstruction {
-        /**
-         * Assigns partitions, each with the sequence at which to start if it is newly assigned.
-         *
-         * @param redelivery the redelivery filters of the partitions that have one
-         */
+        /** Assigns partitions, with start sequences for new ones and any redelivery filters. */
         record Assign(
                 SortedMap<Integer, Long> partitions,
                 long generation,
@@ -116,14 +111,11 @@ final class InFlightTracker {
         /** All sequences below this value are acknowledged. */
         long acknowledged;
 
-        /** The number of events that were sent but not acknowledged. */
         int inFlight;
 
         RedeliveryFilter redelivery = RedeliveryFilter.PLAIN;
 
-        /**
-         * First cursor of the current redelivery round. Earlier cursors do not move the position.
-         */
+        /** First cursor of the redelivery round. Earlier cursors do not move the position. */
         long firstCursor;
 
         PartitionProgress(int id) {
@@ -163,11 +155,7 @@ final class InFlightTracker {
     private long waitNanos;
     private long acknowledgedNanos = System.nanoTime();
 
-    /**
-     * Returns true if the event must be delivered. Otherwise records it as skipped.
-     *
-     * @param isWanted true if the event matches the group's filter
-     */
+    /** Returns true if a wanted event is due for delivery. Otherwise records it as skipped. */
     synchronized boolean shouldDeliver(EventView event, boolean isWanted) {
         PartitionProgress partition = Objects.requireNonNull(reading.get(event.partitionId()));
         if (isWanted && partition.redelivery.shouldDeliver(event)) {
@@ -192,7 +180,6 @@ final class InFlightTracker {
         lastVersion = event.streamVersion();
     }
 
-    /** Records the position of a sent event. */
     synchronized void onSent(long cursor, int partitionId, long sequence) {
         assert cursor == nextCursor : "got cursor " + cursor + " instead of " + nextCursor;
         PartitionProgress partition = Objects.requireNonNull(reading.get(partitionId));

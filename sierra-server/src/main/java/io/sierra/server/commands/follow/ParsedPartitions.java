@@ -7,13 +7,8 @@ import io.sierra.server.commands.PartitionSetText;
 import io.sierra.server.commands.internal.TagKeyParser;
 import org.jspecify.annotations.Nullable;
 
-/**
- * The partition set of a subscription, in which tags may stand for partition keys.
- *
- * @param tagProblem the reason why the store rejects the tags, or null
- */
+/** A subscription's partitions. {@code tagProblem} is set if the store rejects their tags. */
 record ParsedPartitions(PartitionSet set, @Nullable Failure tagProblem) {
-    /** Returns null if the text is not a set of partitions. */
     static @Nullable ParsedPartitions of(byte[] text, KeyRule keyRule) {
         PartitionSet plain = PartitionSetText.parse(text);
         if (plain != null) {

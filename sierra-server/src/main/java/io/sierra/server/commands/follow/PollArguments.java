@@ -16,9 +16,7 @@ import java.util.List;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
-/**
- * Parses EREAD and EPREAD: options in any order, then n streams or partitions, then n positions.
- */
+/** Parses EREAD and EPREAD: options, then n streams or partitions, then n positions. */
 final class PollArguments {
     private static final long DEFAULT_COUNT = 100;
 

@@ -65,9 +65,7 @@ final class PollPage {
                         : new PageWriter(events, version, maxBytes, longFromBytes);
     }
 
-    /**
-     * Adds an event of the stream or partition at this index. Returns false if the page is full.
-     */
+    /** Adds an event of the stream or partition at this index; false if the page is full. */
     boolean add(int index, EventView event) {
         if (!writer.onEvent(event)) {
             return false;
@@ -161,7 +159,6 @@ final class PollPage {
         };
     }
 
-    /** The events of one stream or partition. */
     private static final class Section {
         final int index;
         int count;

@@ -11,19 +11,15 @@ import java.nio.charset.StandardCharsets;
 
 /** The result of resolving a channel or pattern: a subscription, nothing, or an error. */
 sealed interface PubSubTarget {
-    /**
-     * Limited because a pattern is matched against every event. Stream ids have up to 255 bytes.
-     */
+    /** Limited because a pattern is matched against every event's stream id (max. 255 bytes). */
     int MAX_PATTERN_BYTES = 1024;
 
-    /** A subscription to events. */
     record Events(Subscribe command, EventFilter filter, PushFormat format)
             implements PubSubTarget {}
 
     /** An unrelated channel or pattern, which never receives a message. */
     record Silence() implements PubSubTarget {}
 
-    /** An invalid channel or pattern. */
     record Refused(Failure failure) implements PubSubTarget {}
 
     static PubSubTarget ofChannel(byte[] channel, KeyRule keyRule) {

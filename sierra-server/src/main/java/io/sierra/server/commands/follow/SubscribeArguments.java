@@ -92,7 +92,6 @@ final class SubscribeArguments {
                 new PartitionSet.All(), partitionStarts, defaultStart, window, options);
     }
 
-    /** Returns the consumer group to join, or null. */
     @Nullable String group() {
         return group;
     }

@@ -57,12 +57,10 @@ final class SubscriptionOptionParser {
         this.filter = new FilterArguments(words);
     }
 
-    /** Returns the consumer group to join, or null. */
     @Nullable String group() {
         return group;
     }
 
-    /** Consumes all remaining arguments as options. */
     SubscriptionOptions take() {
         do {
             takeOption();
@@ -96,7 +94,6 @@ final class SubscriptionOptionParser {
         }
     }
 
-    /** Consumes and validates the name of a consumer group. */
     static String takeGroup(Words words) {
         String name = words.takeText("group name");
         try {

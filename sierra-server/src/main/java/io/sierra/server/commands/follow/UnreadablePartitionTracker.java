@@ -17,9 +17,7 @@ final class UnreadablePartitionTracker {
 
     private static final long CHECK_INTERVAL_NANOS = TimeUnit.MILLISECONDS.toNanos(500);
 
-    /**
-     * How long a failure, or a recovery, must last to be reported. This ignores brief elections.
-     */
+    /** How long a failure or recovery must last to be reported, so elections are ignored. */
     private static final long SETTLE_NANOS = TimeUnit.SECONDS.toNanos(3);
 
     /**
@@ -44,7 +42,6 @@ final class UnreadablePartitionTracker {
         this.lastCheckNanos = nowNanos;
     }
 
-    /** Returns true if the next {@link #check} is due. */
     boolean isDue(long nowNanos) {
         return nowNanos - lastCheckNanos >= CHECK_INTERVAL_NANOS;
     }

@@ -35,10 +35,6 @@ public interface ClientState {
     /** Makes a blocked read reply now with what it has. */
     default void endWait() {}
 
-    /**
-     * Ends all active subscriptions and requests.
-     *
-     * @param reason the error to send to the client, or null to send none
-     */
+    /** Ends all subscriptions and requests, sending {@code reason} unless it is null. */
     void end(@Nullable Failure reason);
 }

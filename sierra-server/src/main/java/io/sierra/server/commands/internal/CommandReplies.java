@@ -35,11 +35,7 @@ public final class CommandReplies {
         table.all().forEach(command -> writer.bulk(command.name()));
     }
 
-    /**
-     * {@code COMMAND INFO [name …]}: an array with null for each unknown name.
-     *
-     * @param names case-insensitive command names, or empty for all commands
-     */
+    /** {@code COMMAND INFO [name …]}: null for each unknown name; all commands if no names. */
     public void info(List<String> names, RespWriter writer) {
         if (names.isEmpty()) {
             commands(writer);
@@ -56,11 +52,7 @@ public final class CommandReplies {
         }
     }
 
-    /**
-     * {@code COMMAND DOCS [name …]}: a map from name to documentation that omits unknown names.
-     *
-     * @param names case-insensitive command names, or empty for all commands
-     */
+    /** {@code COMMAND DOCS [name …]}: omits unknown names; lists all commands if no names. */
     public void docs(List<String> names, RespWriter writer) {
         Collection<CommandSpec> commands =
                 names.isEmpty()

@@ -49,9 +49,7 @@ public final class TagKeyParser {
                 .getBytes(UTF_8);
     }
 
-    /**
-     * Returns the reason why a store with this key rule rejects tags, or null if it accepts them.
-     */
+    /** Returns why a store with this key rule rejects tags, or null if it accepts them. */
     public static @Nullable Failure problemWith(KeyRule rule) {
         return switch (rule) {
             case TAG -> null;

@@ -11,12 +11,10 @@ public interface EventChannel {
     /** Writes the channel of {@code event} as a bulk string. */
     void write(EventView event, RespWriter out);
 
-    /** Uses the given channel for every event. */
     static EventChannel fixed(byte[] channel) {
         return (_, out) -> out.bulk(channel);
     }
 
-    /** Uses {@code sierra:all} for every event. */
     static EventChannel ofEverything() {
         return fixed(ChannelName.ALL.getBytes(StandardCharsets.US_ASCII));
     }

@@ -96,16 +96,11 @@ final class EventJsonEncoder {
         }
     }
 
-    /** Returns the calling thread's instance. */
     static EventJsonEncoder ofThread() {
         return OF_THREAD.get();
     }
 
-    /**
-     * Encodes an event as JSON. The result is valid until the next call.
-     *
-     * @param out the eventual destination, which determines the streaming threshold
-     */
+    /** Encodes an event as JSON for {@code out}. The result is valid until the next call. */
     Frames event(UUID subscriptionId, long cursor, EventView event, RespWriter out) {
         longFromBytes = Math.min(out.longFromBytes(), LONG_BYTES);
         try {
@@ -298,7 +293,6 @@ final class EventJsonEncoder {
         return new SerializedString(name);
     }
 
-    /** Writes to the current {@link #out}. */
     private final class BufferOutput extends OutputStream {
         @Override
         public void write(int b) {

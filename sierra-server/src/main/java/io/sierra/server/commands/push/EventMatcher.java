@@ -22,9 +22,7 @@ public final class EventMatcher {
         return of(options.names(), options.streamPrefix());
     }
 
-    /**
-     * Returns a filter on event names and a stream id prefix. Both are UTF-8; empty matches all.
-     */
+    /** Returns a filter on event names and a stream id prefix (UTF-8). Empty matches all. */
     public static EventFilter of(List<byte[]> names, byte[] streamPrefix) {
         EventFilter streams =
                 streamPrefix.length == 0 ? EventFilter.ALL : new StreamPrefixFilter(streamPrefix);
@@ -37,7 +35,6 @@ public final class EventMatcher {
                 : event -> named.matches(event) && streams.matches(event);
     }
 
-    /** Returns a filter for the streams whose id matches a glob. */
     public static EventFilter of(GlobPattern streamIds) {
         return new StreamGlobFilter(streamIds);
     }

@@ -11,9 +11,7 @@ import java.util.Base64;
 
 /** Streams a large value as a quoted JSON string, either as escaped text or in base64. */
 final class JsonStringValue implements LongValue {
-    /**
-     * By ASCII code: the letter after the backslash, 0 for no escape, negative for a hex escape.
-     */
+    /** By ASCII code: the escape letter, 0 for no escape, or negative for a hex escape. */
     private static final int[] ESCAPES = CharTypes.get7BitOutputEscapes();
 
     private static final byte[] HEX = "0123456789ABCDEF".getBytes(StandardCharsets.US_ASCII);
@@ -36,7 +34,6 @@ final class JsonStringValue implements LongValue {
         this.lengthBytes = lengthBytes;
     }
 
-    /** Creates an escaped string from valid UTF-8. */
     static JsonStringValue ofText(StoredBytes utf8) throws IOException {
         long length = 2;
         byte[] window = new byte[WINDOW_BYTES];
@@ -50,7 +47,6 @@ final class JsonStringValue implements LongValue {
         return new JsonStringValue(utf8, Encoding.TEXT, length);
     }
 
-    /** Creates a base64 string from arbitrary bytes. */
     static JsonStringValue ofBytes(StoredBytes bytes) {
         return new JsonStringValue(
                 bytes, Encoding.BASE64, 2 + 4 * Math.ceilDiv((long) bytes.lengthBytes(), 3));

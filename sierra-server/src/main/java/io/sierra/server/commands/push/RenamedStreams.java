@@ -36,7 +36,6 @@ public final class RenamedStreams implements PushFormat {
         return new RenamedStreams(format, names);
     }
 
-    /** Returns the progress with the requested stream ids. */
     public Progress renamed(Progress progress) {
         return new Progress(
                 progress.sentEvents(),

@@ -47,7 +47,6 @@ public final class ClientCommand extends ImmediateCommand {
         }
     }
 
-    /** Rejects an invalid client name. */
     static void requireName(String name) {
         requireWord("Client names", name);
     }

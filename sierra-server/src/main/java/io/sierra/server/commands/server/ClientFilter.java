@@ -25,7 +25,6 @@ final class ClientFilter {
     private @Nullable Boolean skipsMe;
     private @Nullable String problem;
 
-    /** Parses the arguments after the subcommand. */
     ClientFilter(Arguments request, Accounts accounts) {
         this.request = request;
         this.accounts = accounts;

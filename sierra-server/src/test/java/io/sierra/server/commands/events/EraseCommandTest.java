@@ -10,9 +10,7 @@ import java.io.IOException;
 import org.junit.jupiter.api.Test;
 
 final class EraseCommandTest {
-    /**
-     * The node may be missing events of the stream, so reporting 0 erased events could be wrong.
-     */
+    /** The node may lack events of the stream, so reporting 0 erased events could be wrong. */
     @Test
     void erase_withoutALeader_isRejected() throws IOException {
         Failure failure = new Failure.NoLeader(3);

@@ -15,7 +15,6 @@ final class EventFixture {
 
     private EventFixture() {}
 
-    /** Creates an event without payload or metadata. */
     static StoredEvent of(String streamId, String name) {
         return of(streamId, utf8(name), utf8(""), utf8(""));
     }

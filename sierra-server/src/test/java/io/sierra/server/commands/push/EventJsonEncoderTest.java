@@ -161,7 +161,6 @@ class EventJsonEncoderTest {
         assertThat(text(good)).isEqualTo(expected);
     }
 
-    /** Wraps an event so that reading its payload throws. */
     private static EventView withoutPayload(StoredEvent event) {
         return (EventView)
                 Proxy.newProxyInstance(
