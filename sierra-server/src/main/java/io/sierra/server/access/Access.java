@@ -69,12 +69,7 @@ public final class Access implements AutoCloseable {
         logins = new Logins(accounts);
     }
 
-    /**
-     * Opens the user accounts of a node.
-     *
-     * @throws IOException if the users file cannot be read or parsed; the message gives the
-     *     location
-     */
+    /** Opens a node's user accounts. Throws, with the location, if the users file is invalid. */
     public static Access open(Node node, AccessOptions options, CommandTable table)
             throws IOException {
         return new Access(node, options, table);
@@ -93,9 +88,7 @@ public final class Access implements AutoCloseable {
         return Arrays.equals(streamId, StreamUserStore.STREAM.utf8());
     }
 
-    /**
-     * Returns a filter that matches the events of {@code $users}. The filter is not thread-safe.
-     */
+    /** Returns a filter, for use by one thread, that matches the events of {@code $users}. */
     public static EventFilter eventsOfUsers() {
         StreamNameBuffer name = new StreamNameBuffer();
         return name::isUsersStream;
@@ -110,7 +103,6 @@ public final class Access implements AutoCloseable {
         }
     }
 
-    /** Returns the commands that ACL rules can allow or deny. */
     public CommandCatalog commands() {
         return commands;
     }
@@ -134,10 +126,7 @@ public final class Access implements AutoCloseable {
         return stored == null || stored.isLoaded();
     }
 
-    /**
-     * Returns true if a command neither reads nor changes data, so it may run before the user
-     * accounts are loaded.
-     */
+    /** Returns true if a command touches no data, so it may run before accounts are loaded. */
     public boolean isHarmless(String command) {
         return preLoadPermissions.allows(command);
     }
@@ -159,11 +148,7 @@ public final class Access implements AutoCloseable {
                         && from.getAddress().equals(to.getAddress()));
     }
 
-    /**
-     * Applies ACL rules to a user, and creates the user if necessary. May block on disk I/O.
-     *
-     * @throws RuleException if the change was rejected
-     */
+    /** Applies ACL rules to a new or existing user, or throws without a change. May block. */
     public void change(String name, List<byte[]> rules) throws RuleException {
         if (name.isEmpty() || name.chars().anyMatch(c -> c <= ' ' || c == 0x7f)) {
             throw new RuleException("Usernames can't contain spaces or null characters");
@@ -171,12 +156,7 @@ public final class Access implements AutoCloseable {
         store.change(name, rules);
     }
 
-    /**
-     * Deletes a user. May block on disk I/O.
-     *
-     * @return true if the user existed
-     * @throws RuleException if the deletion was rejected
-     */
+    /** Deletes a user, or throws without a change; returns true if the user existed. May block. */
     public boolean delete(String name) throws RuleException {
         if (name.equals(User.DEFAULT)) {
             throw new RuleException("The 'default' user cannot be removed");

@@ -27,7 +27,6 @@ public final class Account {
         return name;
     }
 
-    /** Returns the user with the current permissions. */
     public User user() {
         return permissions.user();
     }

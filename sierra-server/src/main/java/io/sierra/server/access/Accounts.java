@@ -26,7 +26,6 @@ public final class Accounts {
         return everybody;
     }
 
-    /** Returns the account with this name, or null. */
     public @Nullable Account find(String name) {
         return accounts.get(name);
     }

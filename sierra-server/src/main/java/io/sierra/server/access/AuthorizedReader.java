@@ -49,7 +49,6 @@ public final class AuthorizedReader implements EventReader {
     private final EventReader reader;
     private final User user;
 
-    /** Restricts {@code reader} to what {@code user} may see. */
     public AuthorizedReader(EventReader reader, User user) {
         this.reader = reader;
         this.user = user;

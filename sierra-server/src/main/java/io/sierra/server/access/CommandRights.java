@@ -63,11 +63,7 @@ final class CommandRights {
         return new CommandRights(changed, described, changed.equals(everything));
     }
 
-    /**
-     * Returns true if the command is allowed.
-     *
-     * @param name in lower case; a subcommand is written as {@code client|list}
-     */
+    /** Returns true if a lower-case command, such as {@code client|list}, is allowed. */
     boolean allows(String name) {
         return allowed.contains(name);
     }

@@ -17,11 +17,7 @@ final class FileUserStore implements UserStore {
     private final AclRuleParser rules;
     private final Accounts accounts;
 
-    /**
-     * Loads the users from {@code file}.
-     *
-     * @throws IOException if the file cannot be read or parsed
-     */
+    /** Loads the users from {@code file}; throws if the file cannot be read or parsed. */
     FileUserStore(Path file, CommandCatalog catalog, Accounts accounts) throws IOException {
         this.file = file;
         this.lines = new AclFileFormat(catalog);

@@ -69,7 +69,6 @@ final class LoginRateLimiter {
         return Math.max(0, wait);
     }
 
-    /** Refunds an attempt that succeeded. */
     synchronized void refund(String clientKey) {
         busyUntil.computeIfPresent(clientKey, (_, until) -> until - INTERVAL_NANOS);
     }

@@ -56,7 +56,6 @@ public final class Logins implements AutoCloseable {
     private final AtomicLong nextLogNanos = new AtomicLong(System.nanoTime());
 
     public sealed interface Outcome {
-        /** The client is logged in as this account. */
         record LoggedIn(Account account) implements Outcome {}
 
         /** The name or password is wrong, or the user is disabled. */

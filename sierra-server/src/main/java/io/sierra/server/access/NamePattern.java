@@ -2,11 +2,7 @@ package io.sierra.server.access;
 
 import io.sierra.server.text.GlobPattern;
 
-/**
- * A glob pattern for stream or channel names, and the access that the pattern grants.
- *
- * @param text the pattern without the prefix of its ACL rule
- */
+/** A glob pattern for stream or channel names, and the access that the pattern grants. */
 record NamePattern(String text, GlobPattern names, boolean isForReading, boolean isForWriting) {
     private static final String ANY = "*";
 

@@ -15,7 +15,6 @@ sealed interface PasswordHash {
     /** Returns the hash as it appears after {@code #} in an ACL rule. */
     String text();
 
-    /** Returns true if this is the hash of {@code password}. */
     boolean matches(byte[] password);
 
     /** Hashes a new password. Deliberately slow, so not for event loops. */
@@ -65,10 +64,7 @@ sealed interface PasswordHash {
         /** The iteration count that OWASP recommends; takes about 0.2 seconds. */
         private static final int ITERATIONS = 210_000;
 
-        /**
-         * System property that makes new hashes cheap for tests. Ignored unless assertions are
-         * enabled.
-         */
+        /** System property that makes new hashes cheap; honored only with assertions enabled. */
         private static final String ITERATIONS_IN_TESTS = "sierra.passwordIterations";
 
         /** Keeps an ACL rule with an extremely slow hash from blocking all logins. */

@@ -145,10 +145,7 @@ final class StreamUserStore implements UserStore {
         }
     }
 
-    /**
-     * Refreshes after asking the leader for the partition's end: this node may lag, or hold no
-     * replica.
-     */
+    /** Asks the leader for the partition's end first, as this node may lag or lack a replica. */
     private void refreshFromLeader() {
         CompletableFuture<Boolean> found = new CompletableFuture<>();
         node.readIndex(partitionId, (_, failure) -> found.complete(failure == null));

@@ -106,11 +106,7 @@ public record User(
         return patterns.stream().anyMatch(NamePattern::isEverything);
     }
 
-    /**
-     * Returns true if the user may run a command.
-     *
-     * @param command in lower case; a subcommand is written as {@code client|list}
-     */
+    /** Returns true if the user may run a lower-case command, such as {@code client|list}. */
     public boolean mayRun(String command) {
         return commands.allows(command);
     }
@@ -198,10 +194,7 @@ public record User(
         return channels.stream().anyMatch(p -> p.names().matches(channel, channel.length));
     }
 
-    /**
-     * Returns true if the user may subscribe to a channel pattern. An ACL rule must allow all
-     * channels or contain exactly this pattern.
-     */
+    /** Returns true if an ACL rule grants all channels, or exactly this channel pattern. */
     public boolean mayHearAll(String pattern) {
         return channels.stream().anyMatch(p -> p.isEverything() || p.text().equals(pattern));
     }
@@ -221,7 +214,6 @@ public record User(
         return commands.text();
     }
 
-    /** Returns the password hashes as text. */
     public List<String> passwordTexts() {
         return passwords.stream().map(PasswordHash::text).toList();
     }

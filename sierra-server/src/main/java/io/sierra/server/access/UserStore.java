@@ -12,12 +12,7 @@ interface UserStore extends AutoCloseable {
      */
     void change(String name, List<byte[]> rules) throws RuleException;
 
-    /**
-     * Deletes a user.
-     *
-     * @return true if the user existed
-     * @throws RuleException if the storage is unavailable; nothing has changed
-     */
+    /** Deletes a user, or throws without a change; returns true if the user existed. */
     boolean delete(String name) throws RuleException;
 
     /** Writes the ACL file. */

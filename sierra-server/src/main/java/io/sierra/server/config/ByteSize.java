@@ -4,9 +4,7 @@ import java.util.Locale;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
-/**
- * Parses and formats byte sizes such as {@code 4096}, {@code 64KB}, {@code 256 MiB}, {@code 1g}.
- */
+/** Parses and formats sizes such as {@code 4096}, {@code 64KB}, {@code 256 MiB}, {@code 1g}. */
 public final class ByteSize {
     private static final Pattern FORM =
             Pattern.compile("([0-9]{1,18}) ?([kmgt]?)(i?b)?", Pattern.CASE_INSENSITIVE);

@@ -24,11 +24,7 @@ final class ClusterSettingsBuilder {
     private final Host host;
     private final List<String> warnings;
 
-    /**
-     * Creates the builder.
-     *
-     * @param warnings receives one line per warning
-     */
+    /** Creates a builder that adds one line per warning to {@code warnings}. */
     ClusterSettingsBuilder(OptionValues values, Host host, List<String> warnings) {
         this.values = values;
         this.host = host;

@@ -37,11 +37,7 @@ record ConfigFile(Map<String, RawValue> values, List<Map<String, RawValue>> node
                 .toList();
     }
 
-    /**
-     * Reads a file in the format given by its extension.
-     *
-     * @throws IllegalArgumentException if the file cannot be read or parsed
-     */
+    /** Reads a file in the format of its extension, or throws IllegalArgumentException. */
     static ConfigFile read(Path file) {
         JsonFactory format = formatOf(file);
         try {

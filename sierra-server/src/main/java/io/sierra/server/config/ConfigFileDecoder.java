@@ -13,11 +13,7 @@ final class ConfigFileDecoder {
 
     private ConfigFileDecoder() {}
 
-    /**
-     * Reads a file and strips its byte-order mark.
-     *
-     * @throws IllegalArgumentException if the file is not UTF-8
-     */
+    /** Reads a UTF-8 file without its byte-order mark, or throws IllegalArgumentException. */
     static String of(Path file) throws IOException {
         byte[] bytes = Files.readAllBytes(file);
         if (isUtf16(bytes)) {
@@ -46,7 +42,6 @@ final class ConfigFileDecoder {
                 || (first == 0) != (second == 0);
     }
 
-    /** Returns the 1-based line number of a byte offset. */
     private static int lineAt(int offset, byte[] bytes) {
         int line = 1;
         for (int i = 0; i < offset; i++) {

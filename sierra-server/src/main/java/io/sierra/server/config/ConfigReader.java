@@ -24,22 +24,12 @@ final class ConfigReader {
     private final Map<String, RawValue> values = new LinkedHashMap<>();
     private final List<Map<String, RawValue>> nodes = new ArrayList<>();
 
-    /**
-     * Creates a reader.
-     *
-     * @param file named in error messages
-     */
     ConfigReader(JsonParser tokens, Path file) {
         this.tokens = tokens;
         this.file = file;
     }
 
-    /**
-     * Reads the whole file.
-     *
-     * @throws IllegalArgumentException unless the file is a single object with unique keys; the
-     *     message gives the location
-     */
+    /** Reads the file as one object with unique keys, or throws IllegalArgumentException. */
     ConfigFile read() throws IOException {
         boolean isRead = false;
         for (JsonToken token = tokens.nextToken(); token != null; token = tokens.nextToken()) {
@@ -71,9 +61,7 @@ final class ConfigReader {
         }
     }
 
-    /**
-     * Returns true if a key may be null. A YAML section is null if all its keys are commented out.
-     */
+    /** Returns true if a key may be null, as a YAML section with only comments is. */
     private static boolean mayBeEmpty(String key) {
         return key.equals(NODES) || Options.isGroup(key);
     }

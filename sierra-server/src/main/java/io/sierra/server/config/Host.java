@@ -5,12 +5,7 @@ import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
 
-/**
- * The properties of the machine and the user that settings depend on.
- *
- * @param osName the system property {@code os.name}
- * @param processors at least 1
- */
+/** The properties of the machine and the user that settings depend on. */
 public record Host(
         Map<String, String> environment,
         Path workingDirectory,
@@ -29,11 +24,7 @@ public record Host(
                 Runtime.getRuntime().availableProcessors());
     }
 
-    /**
-     * Returns the directory that a shell calls {@code ~}.
-     *
-     * @param userHome the JVM's {@code user.home}; used unless {@code HOME} is an absolute path
-     */
+    /** Returns {@code $HOME} if that is an absolute path, or else the JVM's {@code userHome}. */
     static Path homeOf(Map<String, String> environment, String userHome) {
         Path home = Path.of(environment.getOrDefault("HOME", ""));
         return home.isAbsolute() ? home : Path.of(userHome);

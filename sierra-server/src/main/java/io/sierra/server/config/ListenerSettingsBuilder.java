@@ -78,7 +78,6 @@ final class ListenerSettingsBuilder {
                                 : port - ADMIN_PORT_OFFSET);
     }
 
-    /** Returns the TLS settings, or null if TLS is off. */
     Settings.@Nullable Tls tls() {
         HostAndPort address = values.get(Options.NETWORK_TLS_ADDRESS).orElse(null);
         Path certificate = file(Options.TLS_CERTIFICATE);

@@ -11,12 +11,7 @@ final class OptionValues {
     private final List<String> problems;
     private final Map<Option<?>, Object> parsed = new HashMap<>();
 
-    /**
-     * Parses the values of all options.
-     *
-     * @param raw by key; options that were not set are absent
-     * @param problems receives one line per error
-     */
+    /** Parses the options set in {@code raw}, adding one line per error to {@code problems}. */
     OptionValues(Map<String, RawValue> raw, List<String> problems) {
         this.raw = raw;
         this.problems = problems;

@@ -134,11 +134,7 @@ public record Settings(
         }
     }
 
-    /**
-     * Validation of appends.
-     *
-     * @param strictVersioning true if every append must give an exact expected version
-     */
+    /** With {@code strictVersioning}, every append must give an exact expected version. */
     public record Append(boolean strictVersioning) {}
 
     /** The number of buckets, which is fixed for the lifetime of a data directory. */
@@ -210,7 +206,6 @@ public record Settings(
             long pageBytes,
             int maxBlockMillis) {}
 
-    /** The output format of the log. */
     public enum LogFormat {
         /** One line of text per message, plus any stack trace. */
         TEXT,

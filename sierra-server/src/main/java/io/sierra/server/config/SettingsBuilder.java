@@ -23,11 +23,7 @@ final class SettingsBuilder {
     private final ListenerSettingsBuilder listeners;
     private final Optional<MetaFile> store;
 
-    /**
-     * Creates the builder.
-     *
-     * @param warnings receives one line per warning
-     */
+    /** Creates a builder that adds one line per warning to {@code warnings}. */
     SettingsBuilder(OptionValues values, Host host, List<String> warnings) {
         this.values = values;
         this.host = host;
@@ -47,10 +43,7 @@ final class SettingsBuilder {
         return values.hasProblems() ? null : settings(clusterSettings);
     }
 
-    /**
-     * Reads an existing store's metadata. Errors are ignored here and reported when the store
-     * opens.
-     */
+    /** Reads an existing store's metadata. Errors are reported later, when the store opens. */
     private static Optional<MetaFile> storeIn(Path directory) {
         try {
             return EventStore.meta(directory);
@@ -209,10 +202,7 @@ final class SettingsBuilder {
         return get(Options.THREADS_WRITE).orElse(BucketAgents.suiting(host.processors()));
     }
 
-    /**
-     * Returns the number of writer threads, reduced if necessary to divide an existing store's
-     * bucket count.
-     */
+    /** Returns the writer thread count, reduced to divide an existing store's bucket count. */
     private int writeThreads() {
         Optional<Integer> chosen = get(Options.THREADS_WRITE);
         boolean exactly = get(Options.BUCKET_COUNT).isPresent() || store.isEmpty();

@@ -35,11 +35,7 @@ public final class SettingsLoader {
         this.host = host;
     }
 
-    /**
-     * The loaded settings and any warnings for the user.
-     *
-     * @param warnings one line each
-     */
+    /** The loaded settings, and one line of text per warning for the user. */
     public record Loaded(Settings settings, List<String> warnings) {}
 
     /**
@@ -146,9 +142,7 @@ public final class SettingsLoader {
         }
     }
 
-    /**
-     * Returns the cluster addresses that the file's {@code [[nodes]]} entries set, comma-separated.
-     */
+    /** Returns the cluster addresses of the {@code [[nodes]]} entries, comma-separated. */
     private static String addressesIn(ConfigFile file) {
         return file.nodes().stream()
                 .map(entry -> entry.get("network.cluster_address"))

@@ -8,14 +8,9 @@ import java.util.Set;
  */
 interface ValueType<T> {
 
-    /**
-     * Parses a value.
-     *
-     * @throws IllegalArgumentException if the value is not allowed
-     */
+    /** Parses a value; throws {@link IllegalArgumentException} if the value is not allowed. */
     T parse(String text);
 
-    /** Returns the syntactic forms that the value may have in a file. */
     Set<RawValue.Form> forms();
 
     /** Describes the allowed values and their unit, to complete the phrase "must be". */

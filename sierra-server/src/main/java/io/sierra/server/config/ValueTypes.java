@@ -14,7 +14,6 @@ final class ValueTypes {
     /** The keyword for a value that the server determines at startup. */
     static final String AUTO = "auto";
 
-    /** The keyword that disables an option. */
     static final String OFF = "off";
 
     /** Examples for error messages about cluster addresses. */
@@ -60,7 +59,6 @@ final class ValueTypes {
                 text -> Math.toIntExact(inRange(Long.parseLong(text), min, max)));
     }
 
-    /** A byte size in an inclusive range. */
     static ValueType<Long> bytes(long min, long max) {
         return new SimpleValueType<>(
                 "a size, "

@@ -14,10 +14,7 @@ public record AsideStream(String id, long version, long sequence, long atMillis,
         WAITING,
         /** Redelivery is requested, and starts when the partition is next handed over. */
         DUE,
-        /**
-         * The stream's events are being redelivered, until the stream catches up with its
-         * partition.
-         */
+        /** The stream is being redelivered, until it catches up with its partition. */
         RETURNING
     }
 

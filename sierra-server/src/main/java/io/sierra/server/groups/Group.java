@@ -37,12 +37,7 @@ public record Group(
         List<Share> partitions,
         @Nullable Timeout lastTimeout,
         int maxDeliveries) {
-    /**
-     * Selects the events that a group reads.
-     *
-     * @param names the sorted event names; empty for all events
-     * @param streamPrefix empty for all streams
-     */
+    /** Selects a group's events by sorted names and by stream prefix. Empty selects all. */
     public record Filter(List<String> names, String streamPrefix) {}
 
     /**
@@ -75,18 +70,10 @@ public record Group(
         }
     }
 
-    /**
-     * A stall: a member has held events for a long time without acknowledging any.
-     *
-     * @param client the client's name, or its address if it has no name
-     */
+    /** A stall: a client (given by name or address) has long held events without any ack. */
     public record Hang(String client, long sinceMillis) {}
 
-    /**
-     * The removal of a member that held events and timed out.
-     *
-     * @param client the client's name, or its address if it has no name
-     */
+    /** The removal of a silent member, whose client is given by name or else by address. */
     public record Timeout(String client, long atMillis) {}
 
     /**
@@ -101,9 +88,7 @@ public record Group(
             this(next, owner, SetAside.NOTHING);
         }
 
-        /**
-         * Returns the sequence before which all events are acknowledged, even in parked streams.
-         */
+        /** Returns the first sequence that may be unacknowledged, counting parked streams. */
         public long firstOpen() {
             return aside.firstOpen(next);
         }
@@ -267,11 +252,7 @@ public record Group(
         return counts;
     }
 
-    /**
-     * Adds a member, and assigns the unowned partitions.
-     *
-     * @param wanted a filter that the group {@linkplain #admits admits}
-     */
+    /** Adds a member whose filter the group {@link #admits}, and assigns unowned partitions. */
     Group with(Member member, Filter wanted) {
         List<Member> more = new ArrayList<>(members);
         more.add(member);
@@ -384,11 +365,7 @@ public record Group(
                 : share.with(aside.blaming(event));
     }
 
-    /**
-     * Requests the redelivery of the chosen parked streams.
-     *
-     * @param skips true to resume each stream after its poison event
-     */
+    /** Requests redelivery of the chosen parked streams; {@code skips} omits the poison event. */
     Group redelivering(Predicate<AsideStream> isChosen, boolean skips) {
         UnaryOperator<AsideStream> change =
                 stream ->

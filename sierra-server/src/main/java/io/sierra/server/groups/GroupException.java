@@ -11,7 +11,6 @@ public final class GroupException extends Exception {
         super(message, /* cause= */ null, /* enableSuppression= */ false, /* withTrace= */ false);
     }
 
-    /** Creates the exception with the error reply for a failure. */
     public GroupException(Failure failure) {
         this(ErrorReplies.of(failure));
     }

@@ -54,18 +54,12 @@ public interface GroupMember {
         assign(partitions, generation);
     }
 
-    /**
-     * Returns the {@linkplain SetAside#round round} of each assigned partition, omitting round 0.
-     */
+    /** Returns each assigned partition's {@linkplain SetAside#round round}, unless it is 0. */
     default Map<Integer, Long> rounds() {
         return Map.of();
     }
 
-    /**
-     * Returns the events that this member has not acknowledged.
-     *
-     * @param generation the group's generation; the result is empty if the member is in another
-     */
+    /** Returns this member's unacknowledged events; none if it is in another generation. */
     default Unacknowledged unacknowledged(long generation) {
         return Unacknowledged.NONE;
     }

@@ -62,11 +62,7 @@ final class GroupStream {
         return stream.partitionId();
     }
 
-    /**
-     * Returns the id of a group's stream.
-     *
-     * @throws IllegalArgumentException if the group name is invalid
-     */
+    /** Returns the id of a group's stream; throws IllegalArgumentException for a bad name. */
     static StreamId idOf(String group) {
         if (group.isEmpty()) {
             throw new IllegalArgumentException("group name must not be empty");
@@ -172,11 +168,7 @@ final class GroupStream {
         return state;
     }
 
-    /**
-     * Changes the state of the group, if the group exists.
-     *
-     * @param change returns its argument if there is nothing to change
-     */
+    /** Changes the group, if it exists. Stores nothing if the change returns an equal state. */
     void change(UnaryOperator<Group> change) throws GroupException, IOException {
         var _ =
                 stream.compareAndAppend(() -> {

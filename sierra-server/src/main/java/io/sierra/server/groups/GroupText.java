@@ -51,7 +51,6 @@ public final class GroupText {
 
     private GroupText() {}
 
-    /** Encodes a group state as JSON. */
     public static byte[] write(Group group) {
         ObjectNode root = MAPPER.createObjectNode();
         ArrayNode names = root.putArray("names");
@@ -124,11 +123,7 @@ public final class GroupText {
         }
     }
 
-    /**
-     * Decodes a group state.
-     *
-     * @throws IOException if the payload is not a valid state
-     */
+    /** Decodes a group state; throws if the payload is not a valid state. */
     public static Group read(byte[] payload) throws IOException {
         try {
             return read(MAPPER.readTree(payload));

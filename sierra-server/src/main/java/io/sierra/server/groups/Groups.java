@@ -46,7 +46,6 @@ public final class Groups implements AutoCloseable {
     /** Default timeout after which a silent member's unacknowledged events are reassigned. */
     public static final Duration DEFAULT_MEMBER_TIMEOUT = Duration.ofSeconds(45);
 
-    /** Maximum number of groups in a listing. */
     private static final int MAX_LISTED = 1000;
 
     private final Node node;
@@ -62,17 +61,11 @@ public final class Groups implements AutoCloseable {
     private final ExecutorService threads =
             Executors.newThreadPerTaskExecutor(Thread.ofVirtual().name("sierra-group").factory());
 
-    /** Creates the manager with {@link #DEFAULT_MEMBER_TIMEOUT}. */
     public Groups(Node node) {
         this(node, DEFAULT_MEMBER_TIMEOUT);
     }
 
-    /**
-     * Creates the manager for a node.
-     *
-     * @param memberTimeout how long a member may be silent before its events are reassigned; zero
-     *     for no timeout
-     */
+    /** Creates the manager. A silent member loses its events after the timeout, unless zero. */
     public Groups(Node node, Duration memberTimeout) {
         this.node = node;
         this.memberTimeout = memberTimeout;
@@ -83,13 +76,8 @@ public final class Groups implements AutoCloseable {
         return node;
     }
 
-    /**
-     * The state and lag of a consumer group.
-     *
-     * @param lag the number of unacknowledged events, including events that the filter excludes
-     */
+    /** A group's state and lag: its unacknowledged events, including those it filters out. */
     public record Status(String name, Group group, long lag) {
-        /** Returns the number of partitions assigned to a member. */
         public int countOf(Member member) {
             return group.partitionsOf(member.id()).size();
         }
@@ -110,11 +98,7 @@ public final class Groups implements AutoCloseable {
         return GroupStream.idOf(name);
     }
 
-    /**
-     * Adds a member, which receives its partitions shortly afterwards.
-     *
-     * @param start used only if the group does not exist yet
-     */
+    /** Adds a member, which gets its partitions soon. {@code start} applies only to new groups. */
     public void join(String name, GroupMember member, Start start)
             throws GroupException, IOException {
         CompletableFuture<Void> done = new CompletableFuture<>();
@@ -184,11 +168,7 @@ public final class Groups implements AutoCloseable {
         stream.change(group -> group.setTo(positions));
     }
 
-    /**
-     * Sets the number of failed deliveries after which a group parks an event.
-     *
-     * @param max 0 to stop parking; streams that are already parked stay parked
-     */
+    /** Sets the failed deliveries after which an event is parked. 0 parks no further events. */
     public void limitDeliveries(String name, int max) throws GroupException, IOException {
         if (max > 0) {
             requireOnAllNodes(node.clusterStatus());
@@ -238,7 +218,6 @@ public final class Groups implements AutoCloseable {
         return count[0];
     }
 
-    /** Deletes a group, which must not have members. */
     public void delete(String name) throws GroupException, IOException {
         GroupStream stream = existing(name);
         Group group = withLiveMembers(stream);

@@ -38,9 +38,7 @@ final class LocalGroupCoordinator {
     /** The poll interval, which bounds how long a replicated change goes unnoticed. */
     private static final long POLL_INTERVAL_MILLIS = 100;
 
-    /**
-     * Interval between checkpoints. Events acknowledged since then are redelivered after a crash.
-     */
+    /** Interval between checkpoints. A crash redelivers the events acknowledged since the last. */
     private static final long CHECKPOINT_INTERVAL_NANOS = TimeUnit.SECONDS.toNanos(5);
 
     /** How long a node may be unreachable before its members are removed. */
@@ -50,9 +48,7 @@ final class LocalGroupCoordinator {
     private final MemberLiveness liveness;
     private final MemberTimeoutDetector timeout;
 
-    /**
-     * Requests from other threads, a few per member. Each triggers an immediate {@link #reconcile}.
-     */
+    /** Requests from other threads, a few per member. Each triggers a {@link #reconcile}. */
     private final BlockingQueue<Message> mailbox = new LinkedBlockingQueue<>();
 
     private final Map<UUID, GroupMember> members = new LinkedHashMap<>();
@@ -100,7 +96,6 @@ final class LocalGroupCoordinator {
         mailbox.add(new Message.Leave(member));
     }
 
-    /** Triggers an immediate {@link #reconcile}. Never blocks. */
     void reconcileSoon() {
         mailbox.add(new Message.Reconcile());
     }
@@ -314,9 +309,7 @@ final class LocalGroupCoordinator {
         unreachableSince.keySet().removeIf(member -> group == null || !group.has(member));
     }
 
-    /**
-     * Stores a change; returns false after a failure, which the next {@link #reconcile} retries.
-     */
+    /** Stores a change; returns false on failure, which the next {@link #reconcile} retries. */
     private boolean tryChange(UnaryOperator<Group> change) {
         try {
             stream.change(change);

@@ -16,7 +16,6 @@ final class MemberLiveness {
         this.node = node;
     }
 
-    /** Returns the stored form of a member on this node. */
     Member stateOf(GroupMember member) {
         ClusterStatus cluster = node.clusterStatus();
         int index = cluster == null ? 0 : cluster.nodeIndex();
@@ -30,9 +29,7 @@ final class MemberLiveness {
         return cluster == null || member.node() == cluster.nodeIndex();
     }
 
-    /**
-     * Returns true if the member's node is reachable and has not restarted since the member joined.
-     */
+    /** Returns true if the member's node is reachable and has not restarted since the join. */
     boolean isUp(Member member) {
         ClusterStatus cluster = node.clusterStatus();
         if (cluster == null) {

@@ -8,10 +8,7 @@ import org.jspecify.annotations.Nullable;
 
 /** Detects group members that have stalled or timed out. Not thread-safe. */
 final class MemberTimeoutDetector {
-    /**
-     * A longer gap between checks suggests that this process was paused, so that clients' commands
-     * may still be unread.
-     */
+    /** A longer gap between checks means a process pause, after which commands may be unread. */
     private static final long PROCESS_PAUSE_NANOS = TimeUnit.SECONDS.toNanos(5);
 
     private final Duration timeout;
@@ -20,11 +17,7 @@ final class MemberTimeoutDetector {
     /** When the last process pause ended. Silence before this time does not count. */
     private long resumedNanos;
 
-    /**
-     * Creates a detector.
-     *
-     * @param timeout zero for no timeout
-     */
+    /** Creates a detector. With a zero timeout, no member ever times out. */
     MemberTimeoutDetector(Duration timeout, long nowNanos) {
         this.timeout = timeout;
         this.nowNanos = nowNanos;
@@ -35,7 +28,6 @@ final class MemberTimeoutDetector {
         return timeout;
     }
 
-    /** Sets the current time for the following checks. */
     void setTime(long newNanos) {
         if (newNanos - nowNanos > PROCESS_PAUSE_NANOS) {
             resumedNanos = newNanos;
@@ -43,18 +35,13 @@ final class MemberTimeoutDetector {
         nowNanos = newNanos;
     }
 
-    /**
-     * Returns true if a client with unacknowledged events has been silent for the whole timeout.
-     */
+    /** Returns true if a client with unacknowledged events was silent for the whole timeout. */
     boolean hasExpired(Wait wait) {
         long silenceNanos = Math.min(nowNanos - wait.heardNanos(), nowNanos - resumedNanos);
         return !timeout.isZero() && silenceNanos >= timeout.toNanos();
     }
 
-    /**
-     * Returns a stall if the client has acknowledged nothing for too long, even if it sends other
-     * commands; otherwise null.
-     */
+    /** Returns a stall if no acknowledgement has come for too long, despite other commands. */
     @Nullable Hang hangOf(@Nullable Wait wait) {
         Duration limit = timeout.isZero() ? Groups.DEFAULT_MEMBER_TIMEOUT : timeout;
         return wait == null || nowNanos - wait.sinceNanos() < limit.toNanos()

@@ -88,7 +88,6 @@ public record SetAside(
         return new SetAside(round, suspectsEnd, 0, 0, more);
     }
 
-    /** Applies a change to each parked stream. */
     SetAside withEach(UnaryOperator<AsideStream> change) {
         return new SetAside(
                 round, suspectsEnd, blamed, deliveries, streams.stream().map(change).toList());

@@ -12,6 +12,5 @@ import org.jspecify.annotations.Nullable;
 public record Unacknowledged(Map<Integer, Long> ends, @Nullable Event only) {
     public static final Unacknowledged NONE = new Unacknowledged(Map.of(), null);
 
-    /** The position of an event in its partition and in its stream. */
     public record Event(int partitionId, long sequence, String stream, long version) {}
 }

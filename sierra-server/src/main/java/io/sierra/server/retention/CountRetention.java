@@ -70,10 +70,7 @@ final class CountRetention {
         Arrays.fill(nextSequence, NOT_LED);
     }
 
-    /**
-     * Does a bounded amount of work; returns true if more work is ready. After a failure, the next
-     * step repeats the same work.
-     */
+    /** Does bounded work, which is repeated after a failure; returns true if more is ready. */
     boolean step(PolicySet current) throws IOException, RetentionException {
         if (!current.equals(rules)) {
             rules = current;

@@ -59,8 +59,7 @@ final class DeferredTrimQueue {
                 taken.put(stream, Objects.requireNonNull(waiting.get(stream)));
             }
         }
-        PolicySet rules =
-                policyStore.rules(); // read last, so no request is newer than the policies
+        PolicySet rules = policyStore.rules(); // read last: no request is newer
         List<TombstoneWriter.Tombstone> found = new ArrayList<>();
         trimPlanner.beginBatch();
         FailureCollector failures = new FailureCollector();

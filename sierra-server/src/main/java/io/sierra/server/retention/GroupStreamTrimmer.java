@@ -24,11 +24,7 @@ final class GroupStreamTrimmer {
     private @Nullable StreamCursor pass;
     private long dueNanos = System.nanoTime();
 
-    /**
-     * Creates a trimmer whose first pass over all groups is due immediately.
-     *
-     * @param interval the time between passes
-     */
+    /** Creates a trimmer that passes over all groups now, and then once per {@code interval}. */
     GroupStreamTrimmer(
             Node node,
             TombstoneWriter tombstoneWriter,

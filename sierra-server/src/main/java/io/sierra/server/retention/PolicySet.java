@@ -22,8 +22,8 @@ final class PolicySet {
     static final int MAX_POLICIES = 256;
 
     /** An exact name precedes a prefix of the same length, and both precede an inherited name. */
-    private static final Comparator<Match> LONGEST_FIRST =
-            Comparator.comparingInt((Match match) -> -match.name.length)
+    private static final Comparator<PolicyMatcher> LONGEST_FIRST =
+            Comparator.comparingInt((PolicyMatcher match) -> -match.name.length)
                     .thenComparing(match -> match.isInherited)
                     .thenComparing(match -> match.rule.isPrefix());
 
@@ -31,10 +31,10 @@ final class PolicySet {
 
     private final List<Rule> rules;
 
-    private final Match[] matches;
+    private final PolicyMatcher[] matches;
 
     /** A name or prefix in UTF-8, and the policy of the streams that it matches. */
-    private static final class Match {
+    private static final class PolicyMatcher {
         final Rule rule;
         final String pattern;
         final byte[] name;
@@ -42,7 +42,7 @@ final class PolicySet {
         /** True if this match is the snapshot stream of the stream that the policy names. */
         final boolean isInherited;
 
-        Match(Rule rule, @Nullable StreamId snapshots) {
+        PolicyMatcher(Rule rule, @Nullable StreamId snapshots) {
             this.rule = rule;
             this.isInherited = snapshots != null;
             this.pattern = snapshots == null ? rule.pattern() : snapshots.toString();
@@ -57,18 +57,17 @@ final class PolicySet {
 
     PolicySet(Collection<Rule> rules) {
         this.rules = rules.stream().sorted(Comparator.comparing(Rule::pattern)).toList();
-        List<Match> found = new ArrayList<>();
+        List<PolicyMatcher> found = new ArrayList<>();
         for (Rule rule : this.rules) {
-            found.add(new Match(rule, /* snapshots= */ null));
+            found.add(new PolicyMatcher(rule, /* snapshots= */ null));
             StreamId snapshots = rule.snapshots();
             if (snapshots != null) {
-                found.add(new Match(rule, snapshots));
+                found.add(new PolicyMatcher(rule, snapshots));
             }
         }
-        this.matches = found.stream().sorted(LONGEST_FIRST).toArray(Match[]::new);
+        this.matches = found.stream().sorted(LONGEST_FIRST).toArray(PolicyMatcher[]::new);
     }
 
-    /** Returns the policies sorted by pattern. */
     List<Rule> all() {
         return rules;
     }
@@ -77,7 +76,6 @@ final class PolicySet {
         return rules.stream().filter(rule -> rule.keep() == keep).toList();
     }
 
-    /** The policy with exactly this pattern; null if there is none. */
     @Nullable Rule find(String pattern) {
         return rules.stream().filter(rule -> rule.pattern().equals(pattern)).findAny().orElse(null);
     }
@@ -102,7 +100,7 @@ final class PolicySet {
         if (streamId[0] == '$') {
             return null;
         }
-        for (Match match : matches) {
+        for (PolicyMatcher match : matches) {
             int end = match.name.length;
             if (end <= length
                     && Arrays.equals(match.name, 0, end, streamId, 0, end)

@@ -26,11 +26,7 @@ final class PolicyStore {
     @Published
     private volatile VersionedState cached = new VersionedState(RetentionState.EMPTY, -1);
 
-    /**
-     * The contents of the newest event read so far.
-     *
-     * @param version the event's stream version; -1 if the stream is empty
-     */
+    /** The newest state read so far, and its stream version (-1 if the stream is empty). */
     private record VersionedState(RetentionState state, long version) {}
 
     PolicyStore(Node node) {

@@ -64,9 +64,7 @@ public final class Retention implements AutoCloseable {
     /** True once {@link #timeTask} has read the latest policies. Confined to that thread. */
     private boolean hasTimeTaskSynced;
 
-    /**
-     * The policies of the last step. This field and those below are confined to {@link #mainTask}.
-     */
+    /** The last step's policies. Only {@link #mainTask} uses this field and the next two. */
     private @Nullable PolicySet appliedPolicies;
 
     private long appliedSinceNanos;
@@ -185,9 +183,7 @@ public final class Retention implements AutoCloseable {
             try {
                 var _ = policyStore.refresh();
             } catch (IOException | RetentionException e) {
-                LOG.debug(
-                        "cannot read the retention policies, will retry",
-                        e); // before the next tombstone
+                LOG.debug("cannot read the retention policies, will retry", e);
             }
             tombstoneWriter.awaitInFlight();
         }

@@ -15,7 +15,6 @@ public final class RetentionException extends Exception {
         this(ErrorReplies.of(failure));
     }
 
-    /** Text of the error reply. */
     public String reply() {
         return String.valueOf(getMessage());
     }

@@ -42,11 +42,7 @@ record RetentionState(PolicySet rules, Map<String, Long> expiredCounts) {
         return new RetentionState(rules, sums);
     }
 
-    /**
-     * Encodes this state as JSON.
-     *
-     * @param user the author of the change; null for the server or an unnamed user
-     */
+    /** Encodes this state as JSON, with the change's author unless {@code user} is null. */
     byte[] encode(@Nullable String user) {
         ByteArrayOutputStream text = new ByteArrayOutputStream();
         try (JsonGenerator json = JSON.createGenerator(text)) {

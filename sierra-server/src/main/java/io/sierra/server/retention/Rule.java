@@ -26,7 +26,6 @@ public record Rule(String pattern, Keep keep, long count) {
     /** Minimum number of events that justify a tombstone, which is kept forever. */
     private static final long MIN_EXCESS = 8;
 
-    /** The kinds of retention policy. */
     public enum Keep {
         DAYS,
         EVENTS,

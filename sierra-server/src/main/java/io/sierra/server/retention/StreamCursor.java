@@ -28,11 +28,7 @@ final class StreamCursor {
     private @Nullable StreamRange remaining;
     private StreamPage page = StreamPage.EMPTY;
 
-    /**
-     * Creates a cursor before the first stream.
-     *
-     * @param partitions selects the partitions to list; evaluated for each page
-     */
+    /** Creates a cursor over the selected partitions, which are selected anew for each page. */
     StreamCursor(Node node, String prefix, IntPredicate partitions) {
         this(node, prefix, List.of(), partitions);
     }

@@ -85,11 +85,7 @@ final class TimeRetention {
         }
     }
 
-    /**
-     * Creates the task.
-     *
-     * @param throttle pauses during long work; returns false if the task must stop
-     */
+    /** {@code throttle} pauses during long work, and returns false if the task must stop. */
     TimeRetention(
             Node node,
             SegmentAges ages,
@@ -156,9 +152,7 @@ final class TimeRetention {
         return StreamCursor.of(node, task.rule, id -> id == task.partitionId);
     }
 
-    /**
-     * Expires the policy's events before sequence {@code end}; returns false if a retry is needed.
-     */
+    /** Expires the policy's events before sequence {@code end}; returns false to be retried. */
     private boolean expirePrefix(PolicySet rules, PolicyPartition task, long end)
             throws IOException, RetentionException {
         if (!hasStreams(task)) {
@@ -205,9 +199,7 @@ final class TimeRetention {
         return trimEach(rules, task, end, grouped);
     }
 
-    /**
-     * Returns the policy's streams that a consumer group may need; incomplete if there are many.
-     */
+    /** Returns the policy's streams that a consumer group may need, up to a limit. */
     private List<KeyedStream> streamsNeededByGroups(PolicyPartition task)
             throws IOException, RetentionException {
         Map<StreamId, KeyedStream> streams = new LinkedHashMap<>();
@@ -338,7 +330,6 @@ final class TimeRetention {
         return found.isEmpty();
     }
 
-    /** The events that a prefix tombstone would remove. */
     private static final class ExpiryCandidates {
         private final long nowMillis;
         private long events;

@@ -10,10 +10,7 @@ import java.io.IOException;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
-/**
- * Builds tombstones that trim one stream each, sparing the events that consumer groups need. Not
- * thread-safe.
- */
+/** Builds single-stream tombstones that spare what consumer groups need. Not thread-safe. */
 final class TrimPlanner {
     private final Node node;
     private final StreamGroups workers;
@@ -53,7 +50,6 @@ final class TrimPlanner {
         return node.reader().watermark(partitionOf(stream));
     }
 
-    /** Returns the version that the stream's next event will get. */
     long nextVersion(KeyedStream stream) throws IOException {
         return node.reader().streamVersion(stream.id(), stream.key(), watermarkOf(stream)) + 1;
     }
@@ -121,10 +117,7 @@ final class TrimPlanner {
                         rule, rule != null && rule.keep() == Rule.Keep.DAYS ? trim.byAge() : trim);
     }
 
-    /**
-     * Returns the version of the stream's first event at or after a partition sequence, or the next
-     * version if there is no such event.
-     */
+    /** Returns the stream's first version at or after a sequence, or else its next version. */
     long firstVersionFrom(KeyedStream stream, long sequence) throws IOException {
         long low = 0;
         long high = nextVersion(stream);

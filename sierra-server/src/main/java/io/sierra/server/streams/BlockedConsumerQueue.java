@@ -24,11 +24,7 @@ final class BlockedConsumerQueue {
     private final List<Waiter> waiters = new ArrayList<>();
     private @Nullable NewEventListener watch;
 
-    /**
-     * Creates an empty queue.
-     *
-     * @param wake called from any thread when entries may have become available
-     */
+    /** Creates a queue that calls {@code wake}, from any thread, when entries may be available. */
     BlockedConsumerQueue(Node node, Runnable wake) {
         this.node = node;
         this.wake = wake;
@@ -93,7 +89,6 @@ final class BlockedConsumerQueue {
         }
     }
 
-    /** Cancels the long poll, if there is one. */
     void stopWatching() {
         NewEventListener last = watch;
         watch = null;
@@ -102,7 +97,6 @@ final class BlockedConsumerQueue {
         }
     }
 
-    /** Fails all blocked consumers with an error reply. */
     void fail(String error) {
         for (Waiter waiter : waiters) {
             if (waiter.ticket().complete(true)) {

@@ -14,7 +14,6 @@ public record Entry(long millis, long version, int size) {
         this(millis, version, /* size= */ 0);
     }
 
-    /** Returns the Redis entry id. */
     public String id() {
         return millis + "-" + version;
     }

@@ -5,10 +5,7 @@ import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.List;
 
-/**
- * Decodes the output of a {@link FieldWriter}. Malformed input causes an {@link
- * IllegalArgumentException}.
- */
+/** Decodes {@link FieldWriter} output. Malformed input throws IllegalArgumentException. */
 final class FieldReader {
     private final byte[] bytes;
     private int offset = 1;

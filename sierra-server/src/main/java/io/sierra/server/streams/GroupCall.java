@@ -22,19 +22,12 @@ public interface GroupCall {
         return null;
     }
 
-    /**
-     * Replies after the planned request has been applied.
-     *
-     * @return false if the command must be planned again instead
-     */
+    /** Replies after the request was applied, or returns false to be planned again instead. */
     default boolean answer(Round round, Outcome outcome) throws IOException {
         throw new IllegalStateException("this call has not planned a request");
     }
 
-    /**
-     * Replies when no request was needed. The groups include every change that was committed before
-     * the call began.
-     */
+    /** Replies without a request. The groups include all commits from before the call began. */
     void answer(Round round) throws IOException;
 
     /** Replies with an error. May be called from any thread. */

@@ -26,7 +26,6 @@ import org.slf4j.LoggerFactory;
 final class GroupCallBatcher {
     private static final Logger LOG = LoggerFactory.getLogger(GroupCallBatcher.class);
 
-    /** Maximum number of calls per event. */
     private static final int MAX_CALLS = 1024;
 
     /** Maximum number of entries to offer beyond this node's demand. */
@@ -90,7 +89,6 @@ final class GroupCallBatcher {
         return answer;
     }
 
-    /** Returns the statistics from the last {@link #askForStatus}. */
     List<GroupStatus> lastStatus() {
         return lastStatus;
     }
@@ -150,10 +148,7 @@ final class GroupCallBatcher {
         }
     }
 
-    /**
-     * Serves the calls and blocked consumers. On an exception, {@code open} holds the unanswered
-     * calls.
-     */
+    /** Serves the calls and blocked consumers. If it throws, {@code open} is still unanswered. */
     private void serve(List<GroupCall> open) throws IOException {
         boolean isLatest = node.seesLatest() || open.stream().anyMatch(GroupCall::needsLatest);
         StoredGroups loaded = load(isLatest);
@@ -192,9 +187,7 @@ final class GroupCallBatcher {
         return loaded;
     }
 
-    /**
-     * Plans blocked consumers, then calls. Leaves the successfully planned calls in {@code open}.
-     */
+    /** Plans blocked consumers, then calls. Leaves the planned calls in {@code open}. */
     private List<PlannedCall> plan(Round round, List<GroupCall> open) {
         List<PlannedCall> plans = new ArrayList<>();
         blocked.serve(round, call -> plan(round, call, plans));
@@ -216,9 +209,7 @@ final class GroupCallBatcher {
         }
     }
 
-    /**
-     * Replies to the calls or defers them to the next batch; returns true if an event was stored.
-     */
+    /** Replies to the calls or defers them to the next batch; true if an event was stored. */
     private boolean execute(Round round, List<PlannedCall> plans) {
         List<PlannedCall> changes = plans.stream().filter(plan -> plan.request() != null).toList();
         List<GroupCall> readOnlyCalls =
@@ -266,9 +257,7 @@ final class GroupCallBatcher {
         return true;
     }
 
-    /**
-     * Stores the requests, preceded by the offers that they need; returns the requests' outcomes.
-     */
+    /** Stores the requests after the offers that they need; returns the requests' outcomes. */
     private List<Outcome> store(Round round, List<PlannedCall> changes) throws IOException {
         List<GroupRequest> requests = new ArrayList<>(round.offers(spare));
         int offers = requests.size();
@@ -292,10 +281,7 @@ final class GroupCallBatcher {
         }
     }
 
-    /**
-     * Returns the error reply for a failure. After a bug, discards the possibly inconsistent groups
-     * so that they are reloaded.
-     */
+    /** Returns the error reply. After a bug, discards the groups so that they are reloaded. */
     private String textOf(Throwable problem) {
         if (problem instanceof RefusedException rejection) {
             return rejection.text();

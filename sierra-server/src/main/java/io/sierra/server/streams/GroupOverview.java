@@ -26,7 +26,6 @@ import org.slf4j.LoggerFactory;
 public final class GroupOverview {
     private static final Logger LOG = LoggerFactory.getLogger(GroupOverview.class);
 
-    /** Maximum number of streams whose groups one listing loads. */
     private static final int MAX_STREAMS = 1000;
 
     private static final StreamRange LOGS =
@@ -35,11 +34,7 @@ public final class GroupOverview {
     private final Node node;
     private final StreamGroups groups;
 
-    /**
-     * One consumer group in a listing.
-     *
-     * @param setAside a sample of the group's parked entries, oldest first
-     */
+    /** A consumer group in a listing, with a sample of its parked entries, oldest first. */
     public record Shown(GroupStatus status, List<Entry> setAside) {}
 
     public GroupOverview(Node node, StreamGroups groups) {
@@ -61,10 +56,7 @@ public final class GroupOverview {
         return answers.stream().flatMap(answer -> answer.join().stream()).toList();
     }
 
-    /**
-     * Returns the groups that are stored or in use on this node. Contacts no other node, and waits
-     * at most half a second.
-     */
+    /** Returns the groups stored or used on this node, within 500 ms and without remote calls. */
     public List<GroupStatus> nearby() {
         try {
             EventReader reader = node.reader().nearby();

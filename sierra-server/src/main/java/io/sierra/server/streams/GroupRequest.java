@@ -2,15 +2,11 @@ package io.sierra.server.streams;
 
 import java.util.List;
 
-/**
- * A change to a consumer group. Each request is self-contained, so every node applies it
- * identically.
- */
+/** A self-contained change to a consumer group, which every node applies identically. */
 public sealed interface GroupRequest {
     /** Marks an optional number that the client omitted. */
     long NONE = -1;
 
-    /** Name of the group. */
     String group();
 
     /** {@code XGROUP CREATE}. */
@@ -51,11 +47,7 @@ public sealed interface GroupRequest {
     record ReadAgain(String group, String consumer, Limit limit, long first)
             implements GroupRequest {}
 
-    /**
-     * {@code XAUTOCLAIM}, starting at version {@code first}.
-     *
-     * @param isDelivery true if the claim increments the delivery count
-     */
+    /** {@code XAUTOCLAIM} from a version; {@code isDelivery} increments the delivery counts. */
     record AutoClaim(
             String group,
             String consumer,

@@ -76,11 +76,7 @@ record GroupsSnapshot(long end, GroupStateMachine lists) {
         }
     }
 
-    /**
-     * Decodes a payload; returns null if it is malformed and thus not written by a server.
-     *
-     * @throws IOException if a newer release wrote the payload
-     */
+    /** Decodes a payload; returns null if malformed, and throws if a newer release wrote it. */
     static @Nullable GroupsSnapshot decode(byte[] payload) throws IOException {
         try {
             FieldReader in = new FieldReader(payload, FORMAT);

@@ -41,7 +41,6 @@ public final class PendingList {
         return byVersion.size();
     }
 
-    /** Returns the number of parked entries. */
     public int setAsideCount() {
         indexNewEntries();
         return parked.size();
@@ -70,11 +69,7 @@ public final class PendingList {
         return pending != null && pending.entry().millis() == entry.millis() ? pending : null;
     }
 
-    /**
-     * Returns the claimable entries, longest idle first.
-     *
-     * @param includeParked true to include parked entries
-     */
+    /** Returns the claimable entries, longest idle first. */
     Iterable<Pending> due(long nowMillis, long minIdleMillis, boolean includeParked) {
         return () ->
                 Stream.iterate(
@@ -85,9 +80,7 @@ public final class PendingList {
                         .iterator();
     }
 
-    /**
-     * Returns the entry after {@code last} by idle time (the first if null), or null at the end.
-     */
+    /** Returns the entry after {@code last} (or the first) by idle time; null at the end. */
     private @Nullable Pending after(@Nullable Pending last, boolean includeParked) {
         indexNewEntries();
         Pending next = after(last, active);

@@ -11,7 +11,6 @@ public record Position(long next, Entry last, long entriesRead) {
     /** The {@code entriesRead} of a group that has read nothing since its position was set. */
     public static final long UNKNOWN = -1;
 
-    /** Returns this position advanced to {@code newNext}. */
     Position movedTo(long newNext, Entry newLast) {
         long read = entriesRead == UNKNOWN ? newNext : entriesRead + (newNext - next);
         return new Position(newNext, newLast, read);

@@ -37,9 +37,7 @@ import org.jspecify.annotations.Nullable;
  * @param maxDeliveries the writing node's limit on deliveries before parking; 0 for no limit
  */
 record RequestBatch(long millis, long maxDeliveries, List<GroupRequest> all) {
-    /**
-     * The timestamp of an acknowledgement in a transaction: fixed, so a retry has the same bytes.
-     */
+    /** The fixed timestamp of acknowledgements in transactions, so retries have equal bytes. */
     static final long IN_TRANSACTION = 0;
 
     private static final int FORMAT = 1;
@@ -98,11 +96,7 @@ record RequestBatch(long millis, long maxDeliveries, List<GroupRequest> all) {
         return out.number(kind).name(request.group());
     }
 
-    /**
-     * Decodes a payload; returns null if it is malformed and thus not written by a server.
-     *
-     * @throws IOException if a newer release wrote the payload
-     */
+    /** Decodes a payload; returns null if malformed, and throws if a newer release wrote it. */
     static @Nullable RequestBatch decode(byte[] payload) throws IOException {
         try {
             FieldReader in = new FieldReader(payload, FORMAT);

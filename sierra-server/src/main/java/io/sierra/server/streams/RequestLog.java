@@ -4,16 +4,9 @@ import java.io.IOException;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/**
- * A node's view of {@code $pending-<stream>}, the log of a stream's consumer group requests. Old
- * events may be trimmed.
- */
+/** A node's view of {@code $pending-<stream>}: the trimmable log of consumer group requests. */
 interface RequestLog {
-    /**
-     * An event of the log.
-     *
-     * @param payload empty if the event is neither a request batch nor a snapshot
-     */
+    /** A log event. The payload is empty unless it is a request batch or a snapshot. */
     record Event(long version, boolean isSnapshot, byte[] payload) {}
 
     /** Returns the exclusive end of the readable versions. */
@@ -22,9 +15,7 @@ interface RequestLog {
     /** Waits until every event that is committed on any node is readable here. */
     void refreshFromLeader() throws IOException;
 
-    /**
-     * Returns the first page of events in {@code [first, end)}; empty only if the range has none.
-     */
+    /** Returns the first page of events in {@code [first, end)}; empty only if there are none. */
     List<Event> read(long first, long end) throws IOException;
 
     /** Returns the last snapshot in {@code [first, end)}, or null. */

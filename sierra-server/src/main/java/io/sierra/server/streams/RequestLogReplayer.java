@@ -51,10 +51,7 @@ final class RequestLogReplayer {
         return snapshotMismatches;
     }
 
-    /**
-     * Returns how many entries the transaction at this log version acknowledged, or null if
-     * unknown.
-     */
+    /** Returns how many entries the transaction at a version acknowledged; null if unknown. */
     @Nullable Long acknowledgedAt(long version) {
         return acknowledgedByVersion.get(version);
     }
@@ -186,10 +183,7 @@ final class RequestLogReplayer {
         }
     }
 
-    /**
-     * Replays the log from {@code first} to the current position into {@code other}; returns false
-     * if events are missing.
-     */
+    /** Replays the log from {@code first} into {@code other}; false if events are missing. */
     private boolean replay(GroupStateMachine other, long first) throws IOException {
         long next = first;
         while (next < position) {
@@ -213,17 +207,12 @@ final class RequestLogReplayer {
         return new GroupsSnapshot(position, lists).digest();
     }
 
-    /**
-     * Returns true if the requests since the last snapshot take at least as many bytes as that
-     * snapshot, and at least {@code minBytes}.
-     */
+    /** Returns true if the requests since the last snapshot outweigh it and {@code minBytes}. */
     boolean needsSnapshot(long minBytes) {
         return bytesSinceSnapshot >= Math.max(minBytes, snapshotBytes);
     }
 
-    /**
-     * Encodes a snapshot, and resets {@link #needsSnapshot} even if the snapshot is never stored.
-     */
+    /** Encodes a snapshot. Resets {@link #needsSnapshot}, even if it is never stored. */
     byte[] takeSnapshot() {
         byte[] payload = new GroupsSnapshot(position, lists).encode();
         snapshotBytes = payload.length;

@@ -29,15 +29,11 @@ public final class Round {
         return groups;
     }
 
-    /** Returns the timestamp of this batch's requests. */
     public long nowMillis() {
         return nowMillis;
     }
 
-    /**
-     * Returns true if the group exists and has an entry left for {@code take} after the batch's
-     * earlier reads.
-     */
+    /** Returns true if the group has an entry left for {@code take} after earlier reads. */
     public boolean hasEntryFor(Take take) {
         StreamGroup group = groups.group(take.group());
         if (group == null) {
@@ -69,7 +65,6 @@ public final class Round {
                 : group.pending().firstDueMillis(take.minIdleMillis(), !groups.setsAside());
     }
 
-    /** Adds a request's demand to this batch. */
     void add(GroupRequest request) {
         if (request instanceof Take take) {
             demand.merge(
@@ -82,10 +77,7 @@ public final class Round {
         }
     }
 
-    /**
-     * Reads the entries that the batch demands, within each group's free capacity, plus {@code
-     * spare} extra entries.
-     */
+    /** Reads the demanded entries that fit each group's capacity, plus {@code spare} more. */
     List<Offer> offers(long spare) throws IOException {
         List<Offer> offers = new ArrayList<>();
         for (Map.Entry<String, Limit> takes : demand.entrySet()) {

@@ -29,12 +29,9 @@ public final class StoredGroups {
     /** Minimum bytes of requests between two snapshots: about a thousand small events. */
     private static final long SNAPSHOT_BYTES = 256 << 10;
 
-    /** Maximum number of pending entries that one event removes. */
     private static final int MAX_DROPPED = 10_000;
 
-    /**
-     * Delay before the log is trimmed up to a snapshot, since other nodes may still be reading it.
-     */
+    /** Delay before trimming the log up to a snapshot; other nodes may still be reading it. */
     private static final long TRIM_DELAY_NANOS = TimeUnit.SECONDS.toNanos(3);
 
     private final StoredStream stream;
@@ -66,7 +63,6 @@ public final class StoredGroups {
         reader.catchUp();
     }
 
-    /** Returns the stream that the groups consume. */
     public StoredStream stream() {
         return stream;
     }
@@ -76,7 +72,6 @@ public final class StoredGroups {
         return reader.lists().groups();
     }
 
-    /** Returns the group with this name, or null. */
     public @Nullable StreamGroup group(String name) {
         return all().get(name);
     }
@@ -122,9 +117,7 @@ public final class StoredGroups {
         return outcomes;
     }
 
-    /**
-     * Removes erased or trimmed entries from a group's pending list. A rejection is only logged.
-     */
+    /** Removes erased or trimmed entries from a pending list. A rejection is only logged. */
     public void drop(String group, List<Entry> deleted) throws IOException {
         if (deleted.isEmpty()) {
             return;
@@ -238,10 +231,7 @@ public final class StoredGroups {
         }
     }
 
-    /**
-     * Returns how many entries the {@link #acknowledgement} at this log version acknowledged, or
-     * null if unknown.
-     */
+    /** Returns the entry count of the {@link #acknowledgement} at a version; null if unknown. */
     public @Nullable Long acknowledgedAt(long version) {
         return reader.acknowledgedAt(version);
     }
@@ -261,7 +251,6 @@ public final class StoredGroups {
                 polledMillis.getOrDefault(new ConsumerName(group, consumer.name()), 0L));
     }
 
-    /** Discards the poll times of deleted consumers. */
     private void prunePolls() {
         polledMillis
                 .keySet()

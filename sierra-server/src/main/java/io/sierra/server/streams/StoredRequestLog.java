@@ -30,10 +30,7 @@ final class StoredRequestLog implements RequestLog {
     private static final EventSelection SNAPSHOTS =
             new EventSelection(Long.MIN_VALUE, Long.MAX_VALUE, List.of(SNAPSHOT));
 
-    /**
-     * A read ends once its events take this much memory, counting {@link #EVENT_BYTES} of overhead
-     * each.
-     */
+    /** Memory limit of one read, which counts {@link #EVENT_BYTES} of overhead per event. */
     private static final int PAGE_BYTES = 1 << 20;
 
     private static final int EVENT_BYTES = 64;
@@ -119,7 +116,6 @@ final class StoredRequestLog implements RequestLog {
         return node.features().contains(Features.EXPIRED);
     }
 
-    /** Trims the events before a version. */
     void trim(long firstVersion) throws IOException {
         int partitionId = node.partitioning().partitionOf(stream.key());
         EraseOrder tombstone =

@@ -18,10 +18,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
 
-/**
- * A consistent view of a stream and its request log, at one watermark of their partition. Not
- * thread-safe.
- */
+/** A view of a stream and its request log at one partition watermark. Not thread-safe. */
 public final class StoredStream {
     /** Approximate size of an entry in a reply, excluding its name, payload and metadata. */
     private static final int FIXED_BYTES = 128;
@@ -47,9 +44,7 @@ public final class StoredStream {
         refresh();
     }
 
-    /**
-     * Locates a stream under its default partition key, or else under the first explicit key found.
-     */
+    /** Locates a stream under its default partition key, or else its first explicit key. */
     static StoredStream find(Node node, StreamId id) throws IOException {
         StoredStream underDefaultKey = new StoredStream(node, id, node.keyRule().keyOf(id));
         if (underDefaultKey.exists()) {
@@ -110,7 +105,6 @@ public final class StoredStream {
         return node.reader();
     }
 
-    /** Returns the partition watermark that bounds this view. */
     public long watermark() {
         return watermark;
     }

@@ -34,7 +34,6 @@ public final class StreamGroups implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(StreamGroups.class);
     private static final long SHUTDOWN_TIMEOUT_SECONDS = 5;
 
-    /** Timeout for collecting fresh statistics. */
     private static final long STATUS_TIMEOUT_NANOS = TimeUnit.MILLISECONDS.toNanos(500);
 
     /**
@@ -47,9 +46,7 @@ public final class StreamGroups implements AutoCloseable {
     private final long maxDeliveries;
     private final long maxPending;
 
-    /**
-     * Both submitting a task and ending a stream's thread use {@code compute}, so no task is lost.
-     */
+    /** Submitting a task and ending a thread both use {@code compute}, so no task is lost. */
     private final Map<StreamId, GroupCallBatcher> queues = new ConcurrentHashMap<>();
 
     private final ExecutorService threads =
@@ -116,10 +113,7 @@ public final class StreamGroups implements AutoCloseable {
         return queue;
     }
 
-    /**
-     * Rejects the creation of a group if any node runs a release without consumer groups on
-     * streams.
-     */
+    /** Rejects the creation of a group if any node's release lacks consumer groups on streams. */
     public void requireCapability() {
         ClusterStatus cluster = node.clusterStatus();
         for (ClusterStatus.Member member :
@@ -160,9 +154,7 @@ public final class StreamGroups implements AutoCloseable {
         }
     }
 
-    /**
-     * Returns true if the stream has ever had a group, up to a watermark. May block on disk I/O.
-     */
+    /** Returns true if the stream has had a group, up to a watermark. May block on disk I/O. */
     public static boolean hasLog(
             StreamId stream, PartitionKey key, EventReader reader, long watermark)
             throws IOException {

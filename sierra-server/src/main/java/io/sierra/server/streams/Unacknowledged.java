@@ -11,6 +11,5 @@ public record Unacknowledged(long first, long firstPending) {
     /** Greater than every version. */
     public static final long NONE = Long.MAX_VALUE;
 
-    /** The value for a stream without groups. */
     public static final Unacknowledged NOTHING = new Unacknowledged(NONE, NONE);
 }

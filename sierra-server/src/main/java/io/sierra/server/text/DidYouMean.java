@@ -19,10 +19,7 @@ public final class DidYouMean {
                 .or(() -> known.stream().filter(key -> key.endsWith("." + word)).findFirst());
     }
 
-    /**
-     * Returns true if the words differ by exactly one typo. Equivalent to a {@link #distance} of 1,
-     * but allocates nothing.
-     */
+    /** Returns true if the words differ by one typo (a {@link #distance} of 1). No allocation. */
     public static boolean isOneSlip(String word, String known) {
         int shorter = Math.min(word.length(), known.length());
         int longer = Math.max(word.length(), known.length());
@@ -46,10 +43,7 @@ public final class DidYouMean {
         return Math.max(2, word.length() / LETTERS_PER_MISTAKE);
     }
 
-    /**
-     * Returns the restricted Damerau-Levenshtein distance: the number of insertions, deletions,
-     * substitutions and swaps of adjacent letters.
-     */
+    /** Counts insertions, deletions, substitutions and adjacent swaps (Damerau-Levenshtein). */
     static int distance(String from, String to) {
         int[] beforePrevious = {};
         int[] previous = new int[to.length() + 1];

@@ -17,12 +17,10 @@ public final class GlobPattern {
     private final List<Element> elements;
     private final byte[] literalStart;
 
-    /** One element of a compiled pattern. */
     private sealed interface Element {
         /** Matches any text, including the empty text. */
         record AnyText() implements Element {}
 
-        /** Matches one character of a class. */
         record OneCharacter(CharacterClass characters) implements Element {}
     }
 
@@ -63,7 +61,6 @@ public final class GlobPattern {
                 && Arrays.equals(prefix, 0, length, literalStart, 0, length);
     }
 
-    /** Returns true if the whole text matches. */
     public boolean matches(String text) {
         byte[] utf8 = text.getBytes(StandardCharsets.UTF_8);
         return matches(utf8, utf8.length);
@@ -132,7 +129,6 @@ public final class GlobPattern {
         return (b & ~CONTINUATION_MASK) == (byte) 0x80;
     }
 
-    /** Parses the text of a pattern into elements. */
     private static final class PatternParser {
         private final int[] pattern;
         private final List<Element> elements = new ArrayList<>();

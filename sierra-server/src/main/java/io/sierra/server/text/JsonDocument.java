@@ -12,9 +12,7 @@ import org.jspecify.annotations.Nullable;
  * thread-safe.
  */
 public final class JsonDocument {
-    /**
-     * Maximum nesting depth. Deeper documents count as text, since JSON parsers have limits too.
-     */
+    /** Maximum nesting depth. Deeper documents count as text, since parsers have limits too. */
     public static final int MAX_DEPTH = 500;
 
     private static final byte[] NOTHING = {};
@@ -26,18 +24,12 @@ public final class JsonDocument {
     private int position;
     private int depth;
 
-    /**
-     * Supplies further chunks from {@link #restOffset}; null if {@link #data} is the whole input.
-     */
+    /** Supplies chunks from {@link #restOffset}; null if {@link #data} is the whole input. */
     private @Nullable StoredBytes rest;
 
     private int restOffset;
 
-    /**
-     * Returns true if the first {@code length} bytes are one JSON value, ignoring whitespace.
-     *
-     * @param utf8 must be well-formed UTF-8
-     */
+    /** Returns true if the first {@code length} bytes, which must be UTF-8, are one JSON value. */
     public boolean is(byte[] utf8, int length) {
         data = utf8;
         end = length;
@@ -162,7 +154,6 @@ public final class JsonDocument {
         return false;
     }
 
-    /** Consumes the part of an escape sequence after the backslash. */
     private boolean escape() {
         char kind = peek();
         position++;

@@ -16,7 +16,6 @@ import java.util.regex.Pattern;
  * midnight UTC.
  */
 public final class TimeText {
-    /** An example timestamp for error messages. */
     public static final String EXAMPLE = "2024-05-06T07:08:09Z";
 
     /** The latest event timestamp, in milliseconds: its value in nanoseconds must fit 63 bits. */
@@ -75,11 +74,7 @@ public final class TimeText {
         return millis >= 0 && millis <= MAX_EVENT_MILLIS;
     }
 
-    /**
-     * Returns the error message for a time outside the range of event timestamps.
-     *
-     * @param given the rejected time as text, including the unit of a number
-     */
+    /** Returns the error for a timestamp out of range; {@code given} should include any unit. */
     public static String outOfRange(String given) {
         return "must be between 1970 and 2262, not " + given;
     }

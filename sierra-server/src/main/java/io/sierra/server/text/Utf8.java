@@ -15,7 +15,6 @@ public final class Utf8 {
 
     private Utf8() {}
 
-    /** Returns true if the bytes are well-formed UTF-8. */
     public static boolean isValid(byte[] bytes) {
         return isValid(bytes, bytes.length);
     }

@@ -23,7 +23,6 @@ public final class UuidParser {
 
     private UuidParser() {}
 
-    /** Returns the UUID, or null if the text is malformed. */
     public static @Nullable UUID parse(byte[] text) {
         if (text.length == HYPHENATED_LENGTH) {
             UUID uuid = hyphenated(text, 0);
@@ -56,9 +55,7 @@ public final class UuidParser {
         return hasHyphens ? groups(text, start, 1) : null;
     }
 
-    /**
-     * Parses five digit groups that are {@code gap} characters apart; null if a digit is invalid.
-     */
+    /** Parses five digit groups, {@code gap} characters apart; null if a digit is invalid. */
     private static @Nullable UUID groups(byte[] text, int start, int gap) {
         long high = 0;
         long low = 0;

@@ -1,7 +1,4 @@
-/**
- * Independent parsers and validators for text from users: numbers, timestamps, UUIDs, glob
- * patterns, JSON and misspelt words.
- */
+/** Parsers for user input: numbers, timestamps, UUIDs, glob patterns, JSON and misspelt words. */
 @NullMarked
 package io.sierra.server.text;
 

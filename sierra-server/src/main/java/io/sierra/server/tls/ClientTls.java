@@ -15,9 +15,7 @@ import javax.net.ssl.TrustManager;
 import javax.net.ssl.TrustManagerFactory;
 import org.jspecify.annotations.Nullable;
 
-/**
- * Client-side TLS: verifies the server's certificate and optionally presents a client certificate.
- */
+/** Client-side TLS: verifies the server's certificate, and may present a client certificate. */
 public final class ClientTls {
     private static final char[] NO_PASSWORD = {};
 

@@ -35,11 +35,7 @@ final class LegacyKeyConverter {
         return pkcs8(RSA, key);
     }
 
-    /**
-     * Converts an elliptic curve key from SEC1.
-     *
-     * @throws InvalidKeySpecException if the key is corrupt or does not name its curve
-     */
+    /** Converts an elliptic curve key from SEC1; throws if it is corrupt or names no curve. */
     static PKCS8EncodedKeySpec ofSec1(byte[] key) throws InvalidKeySpecException {
         try {
             ByteBuffer parts = ByteBuffer.wrap(read(SEQUENCE, ByteBuffer.wrap(key)));

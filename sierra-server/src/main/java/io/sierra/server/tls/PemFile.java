@@ -25,9 +25,7 @@ import javax.crypto.SecretKeyFactory;
 import javax.crypto.spec.PBEKeySpec;
 import org.jspecify.annotations.Nullable;
 
-/**
- * A TLS file named by a setting, with a parser for PEM blocks such as {@code BEGIN CERTIFICATE}.
- */
+/** A TLS file named by a setting, with a parser for its PEM blocks. */
 record PemFile(String setting, Path path, byte[] bytes) {
     private static final Pattern BLOCK =
             Pattern.compile("-----BEGIN ([A-Z0-9 ]+)-----([^-]+(?:-[^-]+)*)-----END \\1-----");
@@ -57,7 +55,6 @@ record PemFile(String setting, Path path, byte[] bytes) {
         }
     }
 
-    /** Returns true if the file contains a PEM block. */
     boolean isPem() {
         return BLOCK.matcher(text()).find();
     }
@@ -86,9 +83,7 @@ record PemFile(String setting, Path path, byte[] bytes) {
         }
     }
 
-    /**
-     * Returns the first private key in the file. {@code password} is empty if none is configured.
-     */
+    /** Returns the file's first private key. {@code password} is empty if none is set. */
     PrivateKey key(char[] password) throws TlsFileException {
         for (MatchResult block : blocks()) {
             switch (block.group(1)) {

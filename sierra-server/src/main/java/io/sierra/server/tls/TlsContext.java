@@ -37,12 +37,8 @@ public final class TlsContext implements AutoCloseable {
     }
 
     private final TlsFiles files;
-    @Published private volatile Loaded loaded;
+    @Published private volatile LoadedCertificate loaded;
 
-    /**
-     * The files' contents at the last poll; {@link #isLoadAttempted} is true once loading was
-     * attempted.
-     */
     private List<ByteBuffer> lastContents;
 
     private boolean isLoadAttempted = true;
@@ -54,13 +50,9 @@ public final class TlsContext implements AutoCloseable {
         this.loaded = load(files);
     }
 
-    private record Loaded(SslContext context, Instant end, boolean isCurrent) {}
+    private record LoadedCertificate(SslContext context, Instant end, boolean isCurrent) {}
 
-    /**
-     * Loads the certificate and key.
-     *
-     * @throws TlsFileException if a file is invalid; the message names the file
-     */
+    /** Loads the certificate and key. Throws, naming the file, if a file is invalid. */
     public static TlsContext of(TlsFiles files) throws TlsFileException {
         return new TlsContext(files);
     }
@@ -79,9 +71,7 @@ public final class TlsContext implements AutoCloseable {
         return loaded.end;
     }
 
-    /**
-     * Returns false if the files have changed but are invalid, so an older certificate is in use.
-     */
+    /** Returns false if the files changed but are invalid, so an older certificate is in use. */
     public boolean isCurrent() {
         return loaded.isCurrent;
     }
@@ -104,10 +94,7 @@ public final class TlsContext implements AutoCloseable {
         poller = thread;
     }
 
-    /**
-     * Reloads changed files once they are stable, since key and certificate are replaced
-     * separately.
-     */
+    /** Reloads changed files once they are stable, as key and certificate change separately. */
     private void pollFiles() {
         List<ByteBuffer> now = files.contents();
         if (!now.equals(lastContents)) {
@@ -118,7 +105,7 @@ public final class TlsContext implements AutoCloseable {
             try {
                 loaded = load(files);
             } catch (TlsFileException | RuntimeException e) {
-                loaded = new Loaded(loaded.context, loaded.end, /* isCurrent= */ false);
+                loaded = new LoadedCertificate(loaded.context, loaded.end, /* isCurrent= */ false);
                 LOG.warn(
                         "cannot reload the TLS files, keeping the previous certificate: {}",
                         e.getMessage());
@@ -126,7 +113,7 @@ public final class TlsContext implements AutoCloseable {
         }
     }
 
-    private static Loaded load(TlsFiles files) throws TlsFileException {
+    private static LoadedCertificate load(TlsFiles files) throws TlsFileException {
         TlsIdentity identity = TlsIdentity.read(files);
         SslContextBuilder builder =
                 SslContextBuilder.forServer(identity.key(), identity.chain())
@@ -142,7 +129,7 @@ public final class TlsContext implements AutoCloseable {
         try {
             SslContext context = builder.build();
             logExpiry(files, end);
-            return new Loaded(context, end, /* isCurrent= */ true);
+            return new LoadedCertificate(context, end, /* isCurrent= */ true);
         } catch (SSLException e) {
             throw new TlsFileException(
                     "tls.certificate", files.certificate(), String.valueOf(e.getMessage()), e);

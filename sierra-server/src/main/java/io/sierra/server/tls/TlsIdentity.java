@@ -14,11 +14,7 @@ import java.util.Collections;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/**
- * A private key and its certificate chain.
- *
- * @param chain the leaf certificate first, then its intermediate certificates
- */
+/** A private key and its certificate chain, leaf certificate first. */
 record TlsIdentity(PrivateKey key, List<X509Certificate> chain) {
     private static final String CERTIFICATE = "tls.certificate";
     private static final char[] NO_PASSWORD = {};

@@ -33,9 +33,7 @@ final class AccessSettingsTest {
         assertThat(host.settings().access().isProtected()).isFalse();
     }
 
-    /**
-     * Stores of earlier releases have random ids, and may have remote clients without passwords.
-     */
+    /** Stores of earlier releases have random ids, and may have passwordless remote clients. */
     @Test
     void protectedMode_storeOfEarlierRelease_isOffByDefault() throws Exception {
         makeStore();

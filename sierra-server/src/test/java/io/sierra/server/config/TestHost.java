@@ -55,7 +55,6 @@ final class TestHost {
         return load().settings();
     }
 
-    /** Loads the settings, expects a failure, and returns its message. */
     String failure() {
         try {
             load();

@@ -71,9 +71,7 @@ record RetentionTestClient(RespClient client) implements AutoCloseable {
         RealCluster.await(stream + " begins at " + version, () -> first(stream) == version);
     }
 
-    /**
-     * Disconnects members of group {@code g} on a {@code Poison} event until its stream is parked.
-     */
+    /** Disconnects members of group {@code g} on a {@code Poison} event until it is parked. */
     void park(Callable<RespClient> connector) throws Exception {
         while (!hasParkedStream()) {
             try (RetentionTestClient member = new RetentionTestClient(connector.call())) {
@@ -100,7 +98,6 @@ record RetentionTestClient(RespClient client) implements AutoCloseable {
         return ok("EPSUB * FROM 0 WITH GROUP g NAMES 1 " + eventName).string();
     }
 
-    /** Returns the next push that carries an event. */
     List<Reply> nextEvent() throws IOException {
         List<Reply> push = Reply.read(client).elements();
         return push.getFirst().string().equals("message") ? push : nextEvent();

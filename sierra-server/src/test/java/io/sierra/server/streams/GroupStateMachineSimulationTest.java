@@ -171,9 +171,7 @@ final class GroupStateMachineSimulationTest {
         private RequestLogReplayer reader = new RequestLogReplayer("log", this);
         private long visibleEnd = 1;
 
-        /**
-         * The batch in flight to the log; {@link #sentVersion} is set once it has been appended.
-         */
+        /** The batch in flight to the log; {@link #sentVersion} is set once it is appended. */
         private @Nullable RequestBatch sent;
 
         private long sentVersion = -1;

@@ -38,9 +38,7 @@ final class PemFileTest {
         assertThat(read(TestIdentity.pem("RSA PRIVATE KEY", pkcs1))).isEqualTo(key);
     }
 
-    /**
-     * The format of {@code openssl ecparam -genkey}, which repeats the curve in a leading block.
-     */
+    /** The format of {@code openssl ecparam -genkey}, with the curve in a leading block. */
     @Test
     void key_inSec1_isRead() throws Exception {
         ECPrivateKey key = (ECPrivateKey) newKey("EC", 384);

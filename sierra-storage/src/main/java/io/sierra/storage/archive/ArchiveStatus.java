@@ -18,7 +18,6 @@ public record ArchiveStatus(
         long localBytes,
         int dueSegments,
         String problem) {
-    /** The status of a store without cold storage. */
     public static final ArchiveStatus OFF = new ArchiveStatus("", 0, 0, 0, 0, 0, "");
 
     /** Returns true if cold storage is configured or already holds segments. */

@@ -65,10 +65,7 @@ public final class Archiver implements AutoCloseable {
     private final PeriodicTask task =
             new PeriodicTask("sierra-archive", PASS_INTERVAL, this::moveWhatIsDue);
 
-    /**
-     * Caches the ends of local segments, which are recorded in the next segment's header, possibly
-     * in cold storage.
-     */
+    /** Caches segment ends, which are read from the next segment, possibly in cold storage. */
     private final Map<SegmentId, SegmentEnd> ends = new HashMap<>();
 
     /** The first corruption found in each segment that therefore stays local. */
@@ -84,12 +81,7 @@ public final class Archiver implements AutoCloseable {
 
     @Published private volatile ArchiveStatus status;
 
-    /**
-     * The end of a sealed segment.
-     *
-     * @param millis when the next segment was created
-     * @param fileOffset the offset after the last frame
-     */
+    /** When a segment was sealed, and the file offset after its last frame. */
     private record SegmentEnd(long millis, long fileOffset) {}
 
     private record DueSegment(
@@ -109,11 +101,7 @@ public final class Archiver implements AutoCloseable {
         this(store, device, options, clock, ArchiveTiming.DEFAULT);
     }
 
-    /**
-     * Creates an archiver with the given grace period.
-     *
-     * @param grace how long a local file is kept after its copy has been verified
-     */
+    /** Creates an archiver that keeps a local file for {@code grace} after verifying its copy. */
     public Archiver(
             EventStore store,
             Device device,
@@ -123,7 +111,6 @@ public final class Archiver implements AutoCloseable {
         this(store, device, options, clock, new ArchiveTiming(grace, System::nanoTime));
     }
 
-    /** Creates an archiver with the given grace period and monotonic clock. */
     public Archiver(
             EventStore store,
             Device device,
@@ -146,10 +133,7 @@ public final class Archiver implements AutoCloseable {
         task.start();
     }
 
-    /**
-     * Returns the status of the last pass, or a failing status if cold storage hangs. Thread-safe;
-     * never blocks.
-     */
+    /** Returns the last pass's status, or a failure if cold storage hangs. Never blocks. */
     public ArchiveStatus status() {
         boolean isStalled =
                 stalls.isStalled()
@@ -236,10 +220,7 @@ public final class Archiver implements AutoCloseable {
         probeNext(buckets);
     }
 
-    /**
-     * Moves due segments for at most {@link #PASS_INTERVAL}, so that a backlog does not delay
-     * linking.
-     */
+    /** Moves segments for at most {@link #PASS_INTERVAL}, so a backlog cannot delay linking. */
     private void moveSome(List<DueSegment> due) throws IOException {
         long startNanos = timing.nowNanos();
         for (DueSegment next : due) {
@@ -254,9 +235,7 @@ public final class Archiver implements AutoCloseable {
         }
     }
 
-    /**
-     * Reads from one file in cold storage, because the marker does not prove that the files exist.
-     */
+    /** Reads from one file in cold storage: the marker does not prove that the files exist. */
     private void probeNext(List<BucketStore> buckets) throws IOException {
         List<BucketStore> linked =
                 buckets.stream().filter(bucket -> bucket.archive().segments() > 0).toList();

@@ -70,7 +70,6 @@ final class AddArguments {
         return trimArguments;
     }
 
-    /** Parses the fields and builds the event. */
     NewEvent takeEvent() {
         if (words.atEnd() || words.remaining() % 2 != 0) {
             throw Words.wrongCount("xadd");

@@ -41,7 +41,7 @@ public final class AddCommand implements ServerCommand {
         }
         return new Request.Append(
                 new Command.Append(add.key(), event),
-                new Reply(event, add.id(), add.mayCreateStream(), add.trimArguments(), client));
+                new AddReply(event, add.id(), add.mayCreateStream(), add.trimArguments(), client));
     }
 
     /** Redacts the arguments of an XADD to {@code $users}, which may contain passwords. */
@@ -53,7 +53,7 @@ public final class AddCommand implements ServerCommand {
     }
 
     /** Replies with the entry's id, or with Redis's error if the requested id is not available. */
-    private record Reply(
+    private record AddReply(
             NewEvent event,
             NewEntryId id,
             boolean mayCreateStream,
@@ -71,9 +71,7 @@ public final class AddCommand implements ServerCommand {
             }
         }
 
-        /**
-         * Requests a trim of the stream as of this version; returns false if no policy allows it.
-         */
+        /** Requests a trim as of this version; returns false if no policy allows the trim. */
         private boolean tryRequestTrim(TrimArguments trim, PartitionKey key, long version) {
             StreamId streamId = event.streamId();
             Node node = client.node();

@@ -19,7 +19,6 @@ public record EntryId(long millis, long version) implements Comparable<EntryId> 
     /** An id that sorts after every entry. */
     public static final EntryId MAX = new EntryId(Long.MAX_VALUE, Long.MAX_VALUE);
 
-    /** Returns the entry id of an event. */
     public static EntryId of(EventView event) {
         return new EntryId(
                 TimeUnit.NANOSECONDS.toMillis(event.timestampNanos()), event.streamVersion());
@@ -51,7 +50,6 @@ public record EntryId(long millis, long version) implements Comparable<EntryId> 
         return millis < 0 || version < 0 ? null : new EntryId(millis, version);
     }
 
-    /** Returns Redis's error for a malformed id. */
     public static RefusedException invalid() {
         return new RefusedException("ERR Invalid stream ID specified as stream command argument");
     }

@@ -52,17 +52,13 @@ public final class EntryPosition {
         this.isInRead = isInRead;
     }
 
-    /**
-     * Creates a resolver for a reader thread. A long search moves the read to a dedicated thread.
-     */
+    /** Creates a resolver for a reader thread; long searches move to a dedicated thread. */
     public static EntryPosition inRead(
             ReadContext context, StreamId streamId, PartitionKey key, long watermark) {
         return new EntryPosition(context.reader(), streamId, key, watermark, /* isInRead= */ true);
     }
 
-    /**
-     * Returns true if an entry, even an erased one, has both the time and the version of this id.
-     */
+    /** Returns true if an entry, even an erased one, has exactly this time and version. */
     public boolean has(EntryId id) throws IOException {
         return id.equals(idOf(id.version()));
     }
@@ -111,9 +107,7 @@ public final class EntryPosition {
         return has(id) || isTrimmed(id) ? id.version() : after(id);
     }
 
-    /**
-     * Like {@link #after}, but returns {@link #AHEAD} if future entries may still precede the id.
-     */
+    /** Like {@link #after}, but returns {@link #AHEAD} if the id lies beyond the stream's end. */
     public long findAfter(EntryId id) throws IOException {
         long known = afterKnownEntry(id);
         return known != AHEAD ? known : firstGreater(id, /* firstVersion= */ 0);
@@ -121,7 +115,7 @@ public final class EntryPosition {
 
     /** Returns the first version from {@code firstVersion} with a greater id, or {@link #AHEAD}. */
     public long firstGreater(EntryId id, long firstVersion) throws IOException {
-        Search search = new Search(id, firstVersion);
+        GreaterIdSearch search = new GreaterIdSearch(id, firstVersion);
         for (int parts = 1; !advance(search); parts++) {
             if (isInRead) {
                 ReadContext.requirePatience(parts);
@@ -130,7 +124,10 @@ public final class EntryPosition {
         return search.found();
     }
 
-    /** Like {@link #findAfter}, but also returns {@link #AHEAD} if a {@link Search} is needed. */
+    /**
+     * Like {@link #findAfter}, but also returns {@link #AHEAD} if a {@link GreaterIdSearch} is
+     * needed.
+     */
     long afterKnownEntry(EntryId id) throws IOException {
         if (id.equals(EntryId.MIN)) {
             return 0;
@@ -154,7 +151,7 @@ public final class EntryPosition {
     }
 
     /** Runs one bounded step of a search; returns true if the search has finished. */
-    boolean advance(Search search) throws IOException {
+    boolean advance(GreaterIdSearch search) throws IOException {
         EventSelection notEarlier = new EventSelection(search.id.millis(), Long.MAX_VALUE);
         ScanRange rest =
                 new ScanRange(search.next, Long.MAX_VALUE, /* isBackwards= */ false, notEarlier);
@@ -162,16 +159,13 @@ public final class EntryPosition {
         return search.found != AHEAD || search.next == ScanRange.NO_MORE;
     }
 
-    /**
-     * A linear search for the first entry with a greater id. Timestamps are not monotonic, so a
-     * binary search is impossible.
-     */
-    static final class Search implements EventVisitor {
+    /** A search for the first entry with a greater id; linear, as timestamps may decrease. */
+    static final class GreaterIdSearch implements EventVisitor {
         private final EntryId id;
         private long next;
         private long found = AHEAD;
 
-        Search(EntryId id, long firstVersion) {
+        GreaterIdSearch(EntryId id, long firstVersion) {
             this.id = id;
             this.next = firstVersion;
         }

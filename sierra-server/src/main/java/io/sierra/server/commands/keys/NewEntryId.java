@@ -24,7 +24,6 @@ record NewEntryId(long time, long version) {
     /** An expected version that no stream has: 2^64 - 1. */
     private static final ExpectedVersion NEVER = ExpectedVersion.at(-1);
 
-    /** Parses the next argument as an id. */
     static NewEntryId take(Words words) {
         if (words.takeKeyword("*")) {
             return NEXT;

@@ -19,16 +19,16 @@ public final class RangeCommand extends KeyCommand {
     @Override
     public Request parse(Words words, Client client) {
         StreamId streamId = words.takeStreamId("stream id");
-        Bound from = takeBound(words);
-        Bound to = takeBound(words);
+        RangeBound from = takeBound(words);
+        RangeBound to = takeBound(words);
         long count =
                 words.takeKeyword("COUNT")
                         ? words.takeNumber("number after COUNT")
                         : Long.MAX_VALUE;
         words.requireEnd();
         boolean isBackwards = words.command().equals("xrevrange");
-        Bound first = isBackwards ? to : from;
-        Bound last = isBackwards ? from : to;
+        RangeBound first = isBackwards ? to : from;
+        RangeBound last = isBackwards ? from : to;
         EventSelection times = new EventSelection(first.fromMillis(), last.toMillis());
         return new StreamRead(
                 streamId,
@@ -41,11 +41,11 @@ public final class RangeCommand extends KeyCommand {
                             EntryPosition.inRead(
                                     context, stream.id(), stream.key(), stream.watermark());
                     long start =
-                            first.version() == Bound.NONE
+                            first.version() == RangeBound.NONE
                                     ? 0
                                     : first.resolve(positions, /* isAfter= */ first.isExclusive());
                     long end =
-                            last.version() == Bound.NONE
+                            last.version() == RangeBound.NONE
                                     ? Long.MAX_VALUE
                                     : last.resolve(positions, /* isAfter= */ !last.isExclusive());
                     ScanRange range =
@@ -56,9 +56,10 @@ public final class RangeCommand extends KeyCommand {
                 });
     }
 
-    private static Bound takeBound(Words words) {
+    private static RangeBound takeBound(Words words) {
         byte[] word = words.peekWord();
-        Bound bound = word == null ? null : Bound.parse(new String(word, StandardCharsets.UTF_8));
+        RangeBound bound =
+                word == null ? null : RangeBound.parse(new String(word, StandardCharsets.UTF_8));
         if (bound == null) {
             throw words.unexpected("id of an entry (-, +, milliseconds or milliseconds-version)");
         }
@@ -74,13 +75,13 @@ public final class RangeCommand extends KeyCommand {
      * @param version {@link #NONE} if the id is only a time
      * @param isExclusive true if the named event or time is outside the range
      */
-    private record Bound(long millis, long version, boolean isExclusive) {
+    private record RangeBound(long millis, long version, boolean isExclusive) {
         private static final long NONE = -1;
-        private static final Bound OLDEST = new Bound(0, 0, /* isExclusive= */ false);
-        private static final Bound NEWEST =
-                new Bound(Long.MAX_VALUE, Long.MAX_VALUE, /* isExclusive= */ false);
+        private static final RangeBound OLDEST = new RangeBound(0, 0, /* isExclusive= */ false);
+        private static final RangeBound NEWEST =
+                new RangeBound(Long.MAX_VALUE, Long.MAX_VALUE, /* isExclusive= */ false);
 
-        static @Nullable Bound parse(String text) {
+        static @Nullable RangeBound parse(String text) {
             if (text.equals("-")) {
                 return OLDEST;
             }
@@ -95,8 +96,8 @@ public final class RangeCommand extends KeyCommand {
                 }
             }
             return switch (numbers.length) {
-                case 1 -> new Bound(numberOf(numbers[0]), NONE, isExclusive);
-                case 2 -> new Bound(numberOf(numbers[0]), numberOf(numbers[1]), isExclusive);
+                case 1 -> new RangeBound(numberOf(numbers[0]), NONE, isExclusive);
+                case 2 -> new RangeBound(numberOf(numbers[0]), numberOf(numbers[1]), isExclusive);
                 default -> null;
             };
         }

@@ -92,7 +92,7 @@ public final class ReadCommand extends KeyCommand {
             return null;
         }
         if (words.takeKeyword("+")) {
-            return new ReadStartSearches.AtLast();
+            return new ReadStartSearches.AtLastEntry();
         }
         if (words.isKeyword(">")) {
             throw new RefusedException(
@@ -100,6 +100,6 @@ public final class ReadCommand extends KeyCommand {
                             + " <group> <consumer> option.");
         }
         EntryId id = EntryId.take(words);
-        return id.equals(EntryId.MIN) ? null : new ReadStartSearches.After(id);
+        return id.equals(EntryId.MIN) ? null : new ReadStartSearches.AfterId(id);
     }
 }

@@ -14,14 +14,14 @@ final class ReadStartSearches {
     private ReadStartSearches() {}
 
     /** Finds the position after an id, as defined by {@link EntryPosition}. */
-    static final class After implements StartSearch {
+    static final class AfterId implements StartSearch {
         private final EntryId id;
-        private EntryPosition.@Nullable Search search;
+        private EntryPosition.@Nullable GreaterIdSearch search;
 
         /** True if the id lies beyond the end of the stream, for example on a lagging node. */
         private boolean isAhead;
 
-        After(EntryId id) {
+        AfterId(EntryId id) {
             this.id = id;
         }
 
@@ -34,7 +34,7 @@ final class ReadStartSearches {
                 if (known != EntryPosition.AHEAD) {
                     return known;
                 }
-                search = new EntryPosition.Search(id, /* firstVersion= */ 0);
+                search = new EntryPosition.GreaterIdSearch(id, /* firstVersion= */ 0);
             }
             if (!position.advance(search)) {
                 return UNFINISHED;
@@ -55,7 +55,7 @@ final class ReadStartSearches {
     }
 
     /** Finds the last entry that is not erased, or else the end of the stream. */
-    static final class AtLast implements StartSearch {
+    static final class AtLastEntry implements StartSearch {
         private long next = Long.MAX_VALUE;
         private long found = UNFINISHED;
 

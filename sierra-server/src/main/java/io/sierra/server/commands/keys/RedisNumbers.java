@@ -10,7 +10,6 @@ public final class RedisNumbers {
 
     private RedisNumbers() {}
 
-    /** Parses the next argument as an integer. */
     public static long take(Words words) {
         return take(words, "value");
     }

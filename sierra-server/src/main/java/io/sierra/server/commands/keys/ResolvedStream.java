@@ -47,8 +47,7 @@ record ResolvedStream(StreamId id, PartitionKey key, long watermark, long lastVe
         if (lastVersion >= 0 && !isDeleted(id, key, lastVersion, context)) {
             return new ResolvedStream(id, key, context.watermark(), lastVersion);
         }
-        if (StreamGroups.hasLog(
-                id, key, reader, context.watermark())) { // for example after MKSTREAM
+        if (StreamGroups.hasLog(id, key, reader, context.watermark())) { // as after MKSTREAM
             return new ResolvedStream(id, key, context.watermark(), lastVersion);
         }
         StreamRange range = new StreamRange(id.utf8(), NOTHING);
@@ -69,9 +68,7 @@ record ResolvedStream(StreamId id, PartitionKey key, long watermark, long lastVe
                 && context.reader().lifeStart(id, key, context.watermark()) > lastVersion;
     }
 
-    /**
-     * Returns the number of events. Versions may have gaps, so only the stream catalogue is exact.
-     */
+    /** Counts the events. Versions may have gaps, so only the stream catalogue is exact. */
     long length(ReadContext context) throws IOException {
         Partitioning partitioning = context.node().partitioning();
         long[] ends = new long[partitioning.partitionCount()];
@@ -92,10 +89,7 @@ record ResolvedStream(StreamId id, PartitionKey key, long watermark, long lastVe
         return firstVersion < 0 ? 0 : lastVersion - firstVersion + 1;
     }
 
-    /**
-     * Returns true if a trim after the watermark has removed events, which the stream catalogue may
-     * already reflect.
-     */
+    /** Returns true if a trim after the watermark may already show in the stream catalogue. */
     private boolean isTrimmedSince(ReadContext context) throws IOException {
         EventReader reader = context.reader();
         long now = reader.watermark(context.node().partitioning().partitionOf(key));

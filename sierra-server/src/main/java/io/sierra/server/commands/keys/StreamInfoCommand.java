@@ -30,7 +30,6 @@ public final class StreamInfoCommand extends KeyCommand {
 
     private static final String NO_ID = "0-0";
 
-    /** Writes part of the reply about a stream. */
     private interface StreamReplyWriter {
         void write(ResolvedStream stream, ReadContext context, RespWriter out) throws IOException;
     }
@@ -66,10 +65,7 @@ public final class StreamInfoCommand extends KeyCommand {
                 });
     }
 
-    /**
-     * Returns a writer that uses {@code detail}, or {@code otherwise} if the stream never had a
-     * group.
-     */
+    /** Writes with {@code detail}, or with {@code otherwise} if the stream never had a group. */
     private static StreamReplyWriter ofGroups(
             StreamGroups groups, GroupReplyWriter detail, StreamReplyWriter otherwise) {
         return (stream, context, out) -> {

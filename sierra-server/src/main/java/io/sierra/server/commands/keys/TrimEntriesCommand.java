@@ -17,9 +17,7 @@ import java.io.IOException;
  * oldest entries of a stream, except entries that a consumer group has not acknowledged.
  */
 public final class TrimEntriesCommand extends KeyCommand {
-    /**
-     * An approximate trim removes at least this many entries (one Redis node), or the whole stream.
-     */
+    /** Minimum size of an approximate trim (one Redis node), unless it empties the stream. */
     private static final long APPROXIMATE_ENTRIES = 100;
 
     @Override
@@ -55,11 +53,7 @@ public final class TrimEntriesCommand extends KeyCommand {
                 (stored, out) -> out.integer(stored == null ? 0 : stored.events()));
     }
 
-    /**
-     * Returns the first version to keep.
-     *
-     * @param needed the first version that some consumer group has not acknowledged
-     */
+    /** Returns the first version to keep; at most {@code needed}, which a group still needs. */
     private static long endOf(
             TrimArguments args, long needed, StreamOrder order, EventReader reader, long watermark)
             throws IOException {

@@ -115,7 +115,7 @@ public final class AckCommand extends WorkerCommand {
                         .anyMatch(entry -> group.pending().find(entry) != null);
     }
 
-    private static final class AckCall extends Call {
+    private static final class AckCall extends SingleReplyCall {
         private final GroupRequest.Acknowledge request;
 
         AckCall(GroupCallReply reply, GroupRequest.Acknowledge request) {

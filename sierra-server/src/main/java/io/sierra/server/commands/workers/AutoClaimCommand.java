@@ -72,7 +72,7 @@ public final class AutoClaimCommand extends WorkerCommand {
                 reply -> new AutoClaimCall(reply, args));
     }
 
-    private static final class AutoClaimCall extends Call {
+    private static final class AutoClaimCall extends SingleReplyCall {
         private final AutoClaimArguments args;
 
         AutoClaimCall(GroupCallReply reply, AutoClaimArguments args) {

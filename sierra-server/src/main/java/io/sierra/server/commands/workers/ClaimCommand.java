@@ -115,7 +115,7 @@ public final class ClaimCommand extends WorkerCommand {
         return id;
     }
 
-    private static final class ClaimCall extends Call {
+    private static final class ClaimCall extends SingleReplyCall {
         private final ClaimArguments args;
 
         ClaimCall(GroupCallReply reply, ClaimArguments args) {

@@ -26,7 +26,6 @@ public final class ClientCalls implements ClientState {
     /** The index at which the next XREADGROUP over many streams starts, for fairness. */
     private int nextStream;
 
-    /** Returns the consumer group calls of a client. */
     public static ClientCalls of(Client client) {
         return client.state(Kind.GROUP_CALLS, ClientCalls.class, _ -> new ClientCalls());
     }
@@ -46,11 +45,7 @@ public final class ClientCalls implements ClientState {
         return heldBytes;
     }
 
-    /**
-     * Unblocks a blocked XREADGROUP.
-     *
-     * @param error the error reply; null for an empty reply
-     */
+    /** Unblocks a blocked XREADGROUP with an error, or with an empty reply if that is null. */
     public void endWait(@Nullable String error) {
         Consumer<@Nullable String> action = unblocker;
         if (action != null) {

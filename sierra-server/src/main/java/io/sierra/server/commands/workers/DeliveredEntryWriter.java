@@ -14,7 +14,6 @@ import java.util.List;
 
 /** Reads delivered entries from their stream and writes them as a RESP array. */
 final class DeliveredEntryWriter {
-    /** The reply format of one entry. */
     enum Form {
         /** Id and fields. */
         ENTRY,
@@ -22,7 +21,6 @@ final class DeliveredEntryWriter {
         HISTORY,
         /** Id, fields, idle time and number of earlier deliveries. */
         WITH_DELIVERY_INFO,
-        /** Only the id. */
         ID
     }
 
@@ -58,7 +56,6 @@ final class DeliveredEntryWriter {
         }
     }
 
-    /** Returns the number of entries written. */
     int count() {
         return deliveries.size() - deleted.size();
     }

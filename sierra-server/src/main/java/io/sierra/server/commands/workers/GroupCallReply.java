@@ -28,7 +28,6 @@ final class GroupCallReply extends EncodedReply {
         BLOCKING
     }
 
-    /** Writes a reply or a part of it. */
     interface Encoder {
         void write(RespWriter out) throws IOException;
     }
@@ -86,9 +85,7 @@ final class GroupCallReply extends EncodedReply {
         connection().completions().flush();
     }
 
-    /**
-     * Sends the reply, or nil if {@code encoded} is null. Call from a completion on the event loop.
-     */
+    /** Sends the reply, or nil if it is null. Call from a completion on the event loop. */
     void finish(@Nullable Frames encoded) {
         if (encoded != null) {
             succeed(encoded);

@@ -59,9 +59,7 @@ public final class GroupInfo {
         }
     }
 
-    /**
-     * Writes the groups of {@code XINFO STREAM FULL}, with up to {@code count} entries per list.
-     */
+    /** Writes the groups of {@code XINFO STREAM FULL}, each list limited to {@code count}. */
     public static void inFull(StoredGroups groups, long count, RespWriter out) throws IOException {
         out.arrayHeader(groups.all().size());
         for (Map.Entry<String, StreamGroup> named : groups.all().entrySet()) {

@@ -77,7 +77,7 @@ public final class NackCommand extends WorkerCommand {
         return entries;
     }
 
-    private static final class NackCall extends Call {
+    private static final class NackCall extends SingleReplyCall {
         private final GiveBack nack;
         private final boolean isForced;
 

@@ -26,7 +26,7 @@ public final class PendingCommand extends WorkerCommand {
     /** The idle time that Redis reports for a nacked entry. */
     private static final long NACKED_IDLE_TIME = -1;
 
-    private interface Report {
+    private interface PendingReplyWriter {
         void write(Round round, StreamGroup group, RespWriter out) throws IOException;
     }
 
@@ -35,7 +35,8 @@ public final class PendingCommand extends WorkerCommand {
         words.requireCount();
         StreamId stream = takeStream(words);
         String group = takeName(words, "group");
-        Report report = words.atEnd() ? (_, found, out) -> summary(found, out) : takeRange(words);
+        PendingReplyWriter report =
+                words.atEnd() ? (_, found, out) -> summary(found, out) : takeRange(words);
         User limits = client.access().limits();
         if (limits != null && !limits.sees(stream)) {
             throw noGroup(stream, group); // as for a stream that does not exist
@@ -45,7 +46,7 @@ public final class PendingCommand extends WorkerCommand {
                 client,
                 GroupCallReply.Kind.EXCLUSIVE,
                 reply ->
-                        new Call(reply) {
+                        new SingleReplyCall(reply) {
                             @Override
                             public void answer(Round round) throws IOException {
                                 StreamGroup found = existing(round, group);
@@ -78,7 +79,7 @@ public final class PendingCommand extends WorkerCommand {
         }
     }
 
-    private static Report takeRange(Words words) {
+    private static PendingReplyWriter takeRange(Words words) {
         long minIdleMillis =
                 words.remaining() >= 3 && words.takeKeyword("IDLE")
                         ? takeNumber(words, NO_INTEGER)

@@ -12,13 +12,8 @@ import io.sierra.server.streams.StoredStream;
 import java.io.IOException;
 import java.util.Objects;
 
-/**
- * The start or end of a range of pending entries.
- *
- * @param isExclusive true if the entry with this id is outside the range
- */
+/** The inclusive or exclusive start or end of a range of pending entries. */
 record PendingRangeBound(EntryId id, boolean isExclusive) {
-    /** Parses the start of a range. */
     static PendingRangeBound takeStart(Words words) {
         PendingRangeBound start = take(words, /* missingVersion= */ 0);
         if (start.isExclusive && start.id.equals(EntryId.MAX)) {
@@ -27,7 +22,6 @@ record PendingRangeBound(EntryId id, boolean isExclusive) {
         return start;
     }
 
-    /** Parses the end of a range. */
     static PendingRangeBound takeEnd(Words words) {
         PendingRangeBound end = take(words, /* missingVersion= */ Long.MAX_VALUE);
         if (end.isExclusive && end.id.equals(EntryId.MIN)) {
@@ -64,10 +58,7 @@ record PendingRangeBound(EntryId id, boolean isExclusive) {
         return resolve(stream, list, /* isAfter= */ !isExclusive);
     }
 
-    /**
-     * Maps the id to a version. Checks the pending list first, since it is in memory and includes
-     * trimmed entries.
-     */
+    /** Maps the id to a version. The pending list is tried first: it has trimmed entries too. */
     private long resolve(StoredStream stream, PendingList list, boolean isAfter)
             throws IOException {
         if (id.equals(EntryId.MIN) || id.equals(EntryId.MAX)) {

@@ -20,16 +20,10 @@ record ReadGroupArguments(
         long blockMillis,
         long minIdleMillis,
         boolean needsNoAck,
-        List<Source> sources) {
-    /**
-     * A stream to read.
-     *
-     * @param after the id after which to reread the consumer's pending entries; null for new
-     *     entries
-     */
-    record Source(StreamId stream, @Nullable EntryId after) {}
+        List<StreamSource> sources) {
+    /** A stream to read: pending entries after the id {@code after}, or new entries if null. */
+    record StreamSource(StreamId stream, @Nullable EntryId after) {}
 
-    /** Returns the request for new entries of one stream. */
     GroupRequest.Take take(long pageBytes) {
         return new GroupRequest.Take(
                 group, consumer, Limit.of(count, pageBytes), minIdleMillis, needsNoAck);

@@ -55,9 +55,9 @@ public final class ReadGroupCommand extends WorkerCommand {
         while (streams.size() < words.remaining()) {
             streams.add(takeStreamToChange(words, client));
         }
-        List<ReadGroupArguments.Source> sources = new ArrayList<>();
+        List<ReadGroupArguments.StreamSource> sources = new ArrayList<>();
         streams.forEach(
-                stream -> sources.add(new ReadGroupArguments.Source(stream, takeId(words))));
+                stream -> sources.add(new ReadGroupArguments.StreamSource(stream, takeId(words))));
         ReadGroupArguments args =
                 new ReadGroupArguments(
                         group,

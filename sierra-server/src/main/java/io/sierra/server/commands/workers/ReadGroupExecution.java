@@ -29,7 +29,7 @@ final class ReadGroupExecution {
     private static final int MAX_STREAMS_PER_READ = 100;
 
     private final ReadGroupArguments args;
-    private final List<ReadGroupArguments.Source> sources;
+    private final List<ReadGroupArguments.StreamSource> sources;
     private final GroupCallReply reply;
     private final ClientConnection connection;
     private final ClientCalls calls;
@@ -143,10 +143,7 @@ final class ReadGroupExecution {
         }
     }
 
-    /**
-     * Stops blocking. A read that has already started is awaited, since its entries must reach the
-     * client.
-     */
+    /** Stops blocking, but awaits a read in flight, whose entries must reach the client. */
     private void endWait(@Nullable String reason) {
         if (mayWait && error == null) {
             error = reason;

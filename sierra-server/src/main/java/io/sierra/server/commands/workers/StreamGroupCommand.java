@@ -142,7 +142,7 @@ public final class StreamGroupCommand extends WorkerCommand {
         return new Position(stream.end(), entryOf(positions.lastId(stream.end() - 1)), read);
     }
 
-    private static final class ChangeCall extends Call {
+    private static final class ChangeCall extends SingleReplyCall {
         private final ParsedSubcommand change;
         private final StreamGroups groups;
 

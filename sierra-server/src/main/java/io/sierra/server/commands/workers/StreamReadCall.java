@@ -17,29 +17,21 @@ import org.jspecify.annotations.Nullable;
 /** The part of an {@code XREADGROUP} that reads one stream. Runs on that stream's thread. */
 final class StreamReadCall implements GroupCall {
     private final ReadGroupArguments args;
-    private final ReadGroupArguments.Source source;
+    private final ReadGroupArguments.StreamSource source;
     private final GroupRequest.Take take;
     private final boolean isProbe;
     private final GroupCallReply reply;
     private final Consumer<Result> receiver;
 
-    /**
-     * The result of probing or reading one stream.
-     *
-     * @param entries the encoded array of delivered entries; null if none were delivered
-     */
+    /** The result for one stream; {@code entries} is the encoded array of deliveries, if any. */
     record Result(boolean hasEntries, @Nullable Frames entries, @Nullable String error) {
         static final Result NOTHING = new Result(false, null, null);
     }
 
-    /**
-     * Creates the call.
-     *
-     * @param isProbe true to only check whether entries are available
-     */
+    /** Creates the call. A probe only checks whether entries are available. */
     StreamReadCall(
             ReadGroupArguments args,
-            ReadGroupArguments.Source source,
+            ReadGroupArguments.StreamSource source,
             long pageBytes,
             boolean isProbe,
             GroupCallReply reply,
@@ -52,7 +44,6 @@ final class StreamReadCall implements GroupCall {
         this.receiver = receiver;
     }
 
-    /** Wraps this call as a blocked consumer. */
     Waiter asWaiter(CompletableFuture<Boolean> ticket) {
         return new Waiter(take, this, ticket);
     }

@@ -33,10 +33,10 @@ abstract class WorkerCommand implements ServerCommand {
     }
 
     /** A group call that sends exactly one reply. */
-    abstract static class Call implements GroupCall {
+    abstract static class SingleReplyCall implements GroupCall {
         final GroupCallReply reply;
 
-        Call(GroupCallReply reply) {
+        SingleReplyCall(GroupCallReply reply) {
             this.reply = reply;
         }
 
@@ -88,9 +88,7 @@ abstract class WorkerCommand implements ServerCommand {
         return stream;
     }
 
-    /**
-     * Like {@link #takeStream}, and checks the client's permission to change the stream's groups.
-     */
+    /** Like {@link #takeStream}, and checks the permission to change the stream's groups. */
     static StreamId takeStreamToChange(Words words, Client client) {
         StreamId stream = takeStream(words);
         User limits = client.access().limits();
@@ -103,7 +101,6 @@ abstract class WorkerCommand implements ServerCommand {
         return stream;
     }
 
-    /** Parses the name of a group or a consumer. */
     static String takeName(Words words, String of) {
         int lengthBytes = words.atEnd() ? 0 : words.request().bytes(words.position()).length;
         if (lengthBytes > MAX_NAME_LENGTH_BYTES) {

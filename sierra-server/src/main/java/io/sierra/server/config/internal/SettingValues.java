@@ -4,11 +4,7 @@ import java.util.Collections;
 import java.util.LinkedHashMap;
 import java.util.Map;
 
-/**
- * The settings of a server as text, for {@code CONFIG GET}.
- *
- * @param byKey every setting except secrets, with {@code auto} replaced by the chosen value
- */
+/** The non-secret settings as text for {@code CONFIG GET}, with {@code auto} resolved. */
 public record SettingValues(Map<String, String> byKey) {
     /** For a server that was started without a configuration. */
     public static final SettingValues NONE = new SettingValues(Map.of());

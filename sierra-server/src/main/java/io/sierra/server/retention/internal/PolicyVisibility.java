@@ -7,11 +7,7 @@ import io.sierra.server.access.User;
 import io.sierra.storage.internal.SnapshotStreams;
 import org.jspecify.annotations.Nullable;
 
-/**
- * What a user may learn about retention policies and their streams.
- *
- * @param user null for a user without restrictions
- */
+/** What a user may learn about retention policies. A null user is unrestricted. */
 public record PolicyVisibility(@Nullable User user) {
     public static final PolicyVisibility UNRESTRICTED = new PolicyVisibility(/* user= */ null);
 
