@@ -8,6 +8,9 @@ import java.util.Set;
 /**
  * The settings and resource limits for client connections.
  *
+ * <p>This record is frozen, because a new component would break callers' record patterns. New
+ * settings go into the internal {@code ServerConfig}.
+ *
  * @param clientAddress the listen address; port 0 selects a free port
  * @param eventLoops the number of network threads, at least 1
  * @param defaultProtocol the protocol version before HELLO
