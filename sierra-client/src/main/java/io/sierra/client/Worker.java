@@ -481,7 +481,8 @@ abstract class Worker<E> {
         try {
             StoredEvent event = lookup.find(entry.id()).orElse(null);
             if (event == null && !lookup.hasExpired(stream, entry.partition(), entry.sequence())) {
-                throw new IllegalStateException("no node returned the event");
+                throw new IllegalStateException(
+                        "the parked event was not found on any node, although it has not expired");
             }
             if (event == null || !types.shows(event)) {
                 removeParked(entry);
