@@ -10,7 +10,6 @@ public abstract class AppendRequest {
     private final Command.Write command;
     private final AppendSink sink;
 
-    /** Creates a request whose result goes to {@code sink}. */
     protected AppendRequest(Command.Write command, AppendSink sink) {
         this.command = command;
         this.sink = sink;

@@ -9,7 +9,7 @@ import io.sierra.storage.agent.AppendSink;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 
-/** An append whose thread waits for the result, for what a server stores by itself. */
+/** A synchronous append, for events that the server writes on its own behalf. */
 public final class BlockingAppend extends AppendRequest {
     private final CompletableFuture<AppendResult> result = new CompletableFuture<>();
 
@@ -20,17 +20,17 @@ public final class BlockingAppend extends AppendRequest {
     /** Appends events and waits for the result. */
     public static AppendResult to(Node node, Command.Write command) {
         BlockingAppend append = new BlockingAppend(command);
-        Failure refusal = node.offer(append);
-        return refusal == null ? append.result.join() : new Refused(refusal);
+        Failure rejection = node.offer(append);
+        return rejection == null ? append.result.join() : new Refused(rejection);
     }
 
-    /** Hands all appends over before it waits for the first, so that they share syncs. */
+    /** Submits all appends before waiting for any result, so that they share disk syncs. */
     public static List<AppendResult> allTo(Node node, List<? extends Command.Write> commands) {
         List<BlockingAppend> appends = commands.stream().map(BlockingAppend::new).toList();
         for (BlockingAppend append : appends) {
-            Failure refusal = node.offer(append);
-            if (refusal != null) {
-                append.result.complete(new Refused(refusal));
+            Failure rejection = node.offer(append);
+            if (rejection != null) {
+                append.result.complete(new Refused(rejection));
             }
         }
         return appends.stream().map(append -> append.result.join()).toList();

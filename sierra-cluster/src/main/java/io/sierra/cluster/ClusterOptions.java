@@ -7,22 +7,22 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Nodes of a cluster, and how they reach each other.
+ * Cluster settings of a node. A standalone node has none.
  *
- * @param nodeIndex of this one, 0 to {@code nodeCount - 1}
- * @param nodeCount at least 2; a node that is alone has no such options
- * @param replicationFactor copies of each partition; 0 for the usual number
- * @param address where this node listens for the others
- * @param peers addresses of the nodes as {@code host:port}, with or without this one; names are
- *     resolved again and again. Empty if multicast finds them
- * @param multicast whether nodes are looked for on the local network. Not with keys: any machine in
- *     that network could pass for a node
- * @param keys file with the key that all nodes have; null if they trust the network
- * @param moveBytesPerSecond limit for copies to nodes that do not have a partition yet
- * @param clientAddress where clients connect to this node, to be shown
- * @param tlsAddress where they do by TLS; empty if they cannot
- * @param version of this program, to be shown
- * @param patience longest wait of an append for a leader
+ * @param nodeIndex index of this node, 0 to {@code nodeCount - 1}
+ * @param nodeCount at least 2
+ * @param replicationFactor replicas per partition; 0 for the default
+ * @param address where this node listens for other nodes
+ * @param peers node addresses as {@code host:port}, optionally including this node's; host names
+ *     are resolved repeatedly. Empty with multicast discovery
+ * @param multicast whether to discover nodes on the local network. Incompatible with {@code keys},
+ *     because any machine on that network could impersonate a node
+ * @param keys file with the shared cluster key; null if the nodes trust the network
+ * @param moveBytesPerSecond rate limit for copying partitions to new replicas
+ * @param clientAddress address for clients, for display
+ * @param tlsAddress TLS address for clients; empty without TLS
+ * @param version server version, for display
+ * @param patience how long an append waits for a leader
  */
 public record ClusterOptions(
         int nodeIndex,
@@ -38,13 +38,12 @@ public record ClusterOptions(
         String version,
         Duration patience) {
     /**
-     * Distance from the port where a node without keys listens to the one where it shows that it is
-     * alive. Nodes of one machine tend to have ports that are 1, 10, 100 or 1000 apart; this is
-     * none of their sums below 97 nodes.
+     * Offset from the cluster port of a node without keys to its failure-detection port. Nodes on
+     * one machine tend to use ports 1, 10, 100 or 1000 apart, which cannot collide below 97 nodes.
      */
     public static final int SECOND_PORT_OFFSET = 97;
 
-    private static final int USUAL_COPIES = 3;
+    private static final int DEFAULT_REPLICATION_FACTOR = 3;
 
     public ClusterOptions {
         peers = List.copyOf(peers);
@@ -54,7 +53,7 @@ public record ClusterOptions(
         }
     }
 
-    /** Options of a node without TLS for clients. */
+    /** Creates options for a node that offers no TLS to clients. */
     public ClusterOptions(
             int nodeIndex,
             int nodeCount,
@@ -82,9 +81,10 @@ public record ClusterOptions(
                 patience);
     }
 
-    /** Number of copies of each partition in a cluster of so many nodes. */
+    /** Returns the effective replication factor in a cluster of the given size. */
     public int copiesOn(int nodes) {
-        return Math.min(nodes, replicationFactor == 0 ? USUAL_COPIES : replicationFactor);
+        return Math.min(
+                nodes, replicationFactor == 0 ? DEFAULT_REPLICATION_FACTOR : replicationFactor);
     }
 
     /**

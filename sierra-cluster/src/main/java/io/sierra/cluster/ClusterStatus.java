@@ -5,15 +5,15 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * State of a cluster, as one of its nodes knows it.
+ * The state of a cluster, as reported by one of its nodes.
  *
- * @param nodeIndex of the node that was asked
- * @param nodeCount number of nodes that partitions are placed on, as all have agreed
- * @param replicationFactor desired copies of each partition
- * @param waitsFor indexes of the nodes without which the cluster cannot begin; empty once it has
- * @param nodes by index; more than {@code nodeCount} if others are there or still needed
+ * @param nodeIndex index of the reporting node
+ * @param nodeCount agreed number of nodes on which partitions are placed
+ * @param replicationFactor target number of replicas per partition
+ * @param waitsFor indexes of the nodes still needed to form the cluster; empty once formed
+ * @param nodes by index; exceeds {@code nodeCount} if extra nodes are up or still needed
  * @param partitions by id
- * @param conflicts partitions of which the node that was asked has events that others lack
+ * @param conflicts partitions in which the reporting node has events that other nodes lack
  */
 public record ClusterStatus(
         int nodeIndex,
@@ -25,31 +25,31 @@ public record ClusterStatus(
         List<Conflict> conflicts) {
 
     /**
-     * Events that one node knows to be confirmed and that the others have gone on without, because
-     * disks were set back to old copies.
+     * A log divergence: events that are committed on one node but missing on the other nodes, whose
+     * disks were restored from old copies.
      *
-     * @param firstSequence first one at which the others have another event
-     * @param endSequence exclusive; the same if only entries without events differ
+     * @param firstSequence first sequence at which the other nodes have a different event
+     * @param endSequence exclusive; equals {@code firstSequence} if only entries without events
+     *     differ
      */
     public record Conflict(int partition, long firstSequence, long endSequence) {}
 
     /**
-     * A node.
+     * The status of one node.
      *
-     * @param isUp whether the node that was asked hears it
-     * @param upSinceMillis start of its process, since the Unix epoch; 0 if it was never seen
-     * @param address where the other nodes reach it; empty if it was never seen
-     * @param clientAddress where clients do; empty if it was never seen
-     * @param tlsAddress where clients do by TLS; empty if it has told none
-     * @param usableBytes room on its disk
-     * @param totalBytes length of its disk; 0 if that is not known
-     * @param wantedNodes desired number of nodes, as far as it knows; 0 if it was never seen
-     * @param wantedCopies desired copies of each partition
-     * @param protocol newest version of the node protocol that it knows; 0 if not known
-     * @param clockAheadMillis least lead of its clock over the asked node's; null if it is not
-     *     known
-     * @param refusal reason why it cannot be in one cluster with the asked node; empty if it can
-     * @param lag confirmed entries that it lacks, as it said last; null if it is not known
+     * @param isUp whether the reporting node can reach this node
+     * @param upSinceMillis process start time, since the Unix epoch; 0 if never seen
+     * @param address address for other nodes; empty if never seen
+     * @param clientAddress address for clients; empty if never seen
+     * @param tlsAddress TLS address for clients; empty if none was announced
+     * @param usableBytes free disk space
+     * @param totalBytes disk capacity; 0 if unknown
+     * @param wantedNodes the node's target cluster size; 0 if never seen
+     * @param wantedCopies the node's target replication factor
+     * @param protocol newest node protocol version that the node supports; 0 if unknown
+     * @param clockAheadMillis minimum clock offset from the reporting node; null if unknown
+     * @param refusal why the node is incompatible with the reporting node; empty if compatible
+     * @param lag last reported replication lag, in committed entries; null if unknown
      */
     public record Member(
             int index,
@@ -67,7 +67,7 @@ public record ClusterStatus(
             @Nullable Long clockAheadMillis,
             String refusal,
             @Nullable Long lag) {
-        /** A node that takes part, and whose clock and lag are not known. */
+        /** Creates the status of a compatible node whose clock offset and lag are unknown. */
         public Member(
                 int index,
                 boolean isUp,
@@ -98,17 +98,16 @@ public record ClusterStatus(
                     /* lag= */ null);
         }
 
-        /** Whether it is up and can be in the same cluster. */
+        /** Returns true if the node is up and compatible with the reporting node. */
         public boolean takesPart() {
             return isUp && refusal.isEmpty();
         }
 
-        /** Program that it runs. */
         public Release release() {
             return new Release(version, protocol);
         }
 
-        /** A node that was never seen. */
+        /** Returns a placeholder status for a node that has never been seen. */
         public static Member unseen(int index) {
             return new Member(index, false, 0, "", "", "", 0, 0, 0, 0, 0);
         }
@@ -152,15 +151,15 @@ public record ClusterStatus(
     }
 
     /**
-     * A partition.
+     * The replication status of one partition.
      *
-     * @param leader index of its node; -1 if none is known
-     * @param term of the leader; changes with it
-     * @param confirmedIndex index of the last entry that is known to be confirmed
-     * @param lastIndex index of the last entry of this node's log; -1 if it is to have no copy
-     * @param voters indexes of the nodes that decide, the preferred leader first
-     * @param wanted indexes of the nodes that should have it; empty if the nodes have not agreed
-     * @param leaderChanges seen since this node's start
+     * @param leader node index of the leader; -1 if unknown
+     * @param term the leader's term
+     * @param confirmedIndex the commit index, as far as the reporting node knows
+     * @param lastIndex last index of the reporting node's log; -1 if no replica is assigned to it
+     * @param voters node indexes of the voters, the preferred leader first
+     * @param wanted node indexes of the target replicas; empty until the nodes agree on a size
+     * @param leaderChanges leader changes seen since the reporting node started
      */
     public record Partition(
             int id,

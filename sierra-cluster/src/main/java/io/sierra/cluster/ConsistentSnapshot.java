@@ -5,13 +5,13 @@ import java.util.Set;
 import java.util.UUID;
 
 /**
- * Snapshot of the ends of all partitions, for a backup.
+ * The end sequences of all partitions, which define the contents of a backup.
  *
- * @param storeId of the store that this node has alone, or of the one that the cluster is
- * @param features of that store, see {@link io.sierra.storage.Features}
- * @param ends exclusive, of the confirmed sequences, by partition id
- * @param isOfOneInstant whether all ends are of the same moment: no event is included without those
- *     that were acknowledged before it was sent
+ * @param storeId id of the standalone store or of the cluster
+ * @param features the store's {@link io.sierra.storage.Features}
+ * @param ends exclusive committed end sequences, by partition id
+ * @param isOfOneInstant whether this is a point-in-time snapshot: if an event is included, so is
+ *     every event that was acknowledged before that event was sent
  */
 public record ConsistentSnapshot(
         UUID storeId,

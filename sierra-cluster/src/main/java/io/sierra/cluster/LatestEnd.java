@@ -3,15 +3,15 @@ package io.sierra.cluster;
 import io.sierra.protocol.reply.Failure;
 import org.jspecify.annotations.Nullable;
 
-/** Receives the latest end of a partition. */
+/** Callback that receives the result of {@link Node#readIndex}. */
 @FunctionalInterface
 public interface LatestEnd {
     /**
-     * Called once, by any thread.
+     * Called once, on any thread.
      *
-     * @param end exclusive end of the sequences that were confirmed anywhere when it was asked for;
-     *     readers of this node see them
-     * @param failure reason why it is not known, else null
+     * @param end exclusive end of the sequences that were committed on any node at the time of the
+     *     request; local readers can see up to this end
+     * @param failure why the end could not be determined; null on success
      */
     void found(long end, @Nullable Failure failure);
 }

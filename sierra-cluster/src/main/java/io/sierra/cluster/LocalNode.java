@@ -55,7 +55,7 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** A node with its store, alone or as one of several. */
+/** A {@link Node} backed by a local store, either standalone or in a cluster. */
 public final class LocalNode implements Node {
     private static final Logger LOG = LoggerFactory.getLogger(LocalNode.class);
 
@@ -66,19 +66,19 @@ public final class LocalNode implements Node {
     private final long recoveryMillis;
     private final EventReader reader;
 
-    /** State of all partitions; null if there are no other nodes. */
+    /** Cluster-wide partition state; null on a standalone node. */
     private final @Nullable KnownPartitions known;
 
-    /** Null if there are no other nodes. */
+    /** Null on a standalone node. */
     private final @Nullable RemotePartitions remote;
 
     private final SegmentAges ages;
     private final Subscriptions subscriptions;
     private final Writers writers;
-    @Published private volatile @Nullable Scrubber scrubber;
+    @Published private volatile @Nullable SegmentScrubber scrubber;
     @Published private volatile @Nullable Archiver archiver;
 
-    /** Layout that the store gets when it is closed; null if it keeps its own. */
+    /** Layout to apply to the store on close; null to keep the current layout. */
     @Published private volatile Hello.@Nullable Layout nextLayout;
 
     private LocalNode(
@@ -93,11 +93,11 @@ public final class LocalNode implements Node {
         this.device = device;
         this.buckets = store.buckets();
         this.recoveryMillis = recoveryMillis;
-        Surroundings around = surroundings(device);
-        this.reader = around == null ? store.reader() : around.remote().reader();
-        this.known = around == null ? null : around.remote().known();
+        Surroundings context = surroundings(device);
+        this.reader = context == null ? store.reader() : context.remote().reader();
+        this.known = context == null ? null : context.remote().known();
         this.ages = new SegmentAges(store, device, clock);
-        this.remote = around == null ? null : around.remote();
+        this.remote = context == null ? null : context.remote();
         if (remote != null) {
             remote.answerAgesBy(ages::agedEnd);
             remote.answerClockJumpBy(ages.watch()::jumpMillis);
@@ -106,11 +106,11 @@ public final class LocalNode implements Node {
                 new Subscriptions(
                         store.partitioning(),
                         reader,
-                        this::outOfService,
+                        this::offlineReason,
                         this::connectivity,
                         options.subscriptionThreads());
-        store.onDamage(new Damage());
-        this.writers = Writers.start(options, store, device, around, subscriptions::onBatch);
+        store.onDamage(new CorruptionHandler());
+        this.writers = Writers.start(options, store, device, context, subscriptions::onBatch);
         for (Bucket bucket : buckets) {
             bucket.onChange(() -> subscriptions.onLoaded(bucket.bucketId()));
         }
@@ -139,21 +139,17 @@ public final class LocalNode implements Node {
         return new Surroundings(cluster, identity, transport, table, partitions);
     }
 
-    /**
-     * Opens the store and starts its writers.
-     *
-     * @throws IOException if the store cannot be opened; the message says why
-     */
+    /** Opens the store and starts its writers; throws if the store cannot be opened. */
     public static LocalNode open(NodeOptions options) throws IOException {
         return open(options, FileDevice.open(options.directory()));
     }
 
-    /** Opens the store on a device, which is closed with it, and starts its writers. */
+    /** Opens the store on a device and starts the writers. Closing the node closes the device. */
     public static LocalNode open(NodeOptions options, Device device) throws IOException {
         return open(options, device, InstantSource.system());
     }
 
-    /** Does the same with another clock for the ages of segments and of orders. */
+    /** Opens the store with a custom clock for the ages of segments and tombstones. */
     public static LocalNode open(NodeOptions options, Device device, InstantSource clock)
             throws IOException {
         long start = System.nanoTime();
@@ -183,34 +179,34 @@ public final class LocalNode implements Node {
     }
 
     /**
-     * Lets an empty node take the layout of the cluster that it has met.
+     * Lets an empty node adopt the partition count and segment size of the cluster that it joins.
      *
-     * @param isToTake whether it may take a layout
-     * @param restart called once the node has to be closed and opened again with the layout
+     * @param mayAdopt decides whether a layout is acceptable
+     * @param restart called when the node must be closed and reopened to apply the layout
      */
-    public void onOtherLayout(Predicate<Hello.Layout> isToTake, Runnable restart) {
+    public void onOtherLayout(Predicate<Hello.Layout> mayAdopt, Runnable restart) {
         writers.onOtherLayout(layout -> {
-            if (nextLayout == null && isToTake.test(layout)) {
+            if (nextLayout == null && mayAdopt.test(layout)) {
                 nextLayout = layout;
                 restart.run();
             }
         });
     }
 
-    /** Starts the search for corruption in the background. To be called once. */
+    /** Starts the background scrub, which looks for corruption. Call at most once. */
     public void startScrub(ScrubOptions scrub) {
-        scrubber = new Scrubber(options.directory(), store, scrub);
+        scrubber = new SegmentScrubber(options.directory(), store, scrub);
     }
 
-    /** Starts to move old segments, with a grace period of one minute. To be called once. */
+    /** Starts moving old segments to cold storage, with a grace period of one minute. Call once. */
     public void startArchive(ArchiveOptions archive) {
         startArchive(archive, ArchiveTiming.DEFAULT.grace());
     }
 
     /**
-     * Starts to move old segments in the background. To be called once.
+     * Starts moving old segments to cold storage in the background. Call at most once.
      *
-     * @param grace time for which a local file is kept after its copy has been verified
+     * @param grace how long a local file is kept after its copy has been verified
      */
     public void startArchive(ArchiveOptions archive, Duration grace) {
         Archiver started = new Archiver(store, device, archive, InstantSource.system(), grace);
@@ -258,8 +254,8 @@ public final class LocalNode implements Node {
     }
 
     @Override
-    public void onShow(IntConsumer follower) {
-        writers.onShow(follower);
+    public void onShow(IntConsumer listener) {
+        writers.onShow(listener);
     }
 
     @Override
@@ -386,11 +382,11 @@ public final class LocalNode implements Node {
 
     @Override
     public ScrubStatus scrubStatus() {
-        Scrubber running = scrubber;
+        SegmentScrubber running = scrubber;
         return running == null ? ScrubStatus.OFF : running.status();
     }
 
-    private final class Damage implements DamageListener {
+    private final class CorruptionHandler implements DamageListener {
         @Override
         public void onPartitionFailed(int partitionId) {
             subscriptions.onBatch(partitioning().bucketOf(partitionId));
@@ -398,7 +394,7 @@ public final class LocalNode implements Node {
 
         @Override
         public void onDamagedFrame(int bucketId, long frameLocation) {
-            Scrubber running = scrubber;
+            SegmentScrubber running = scrubber;
             if (running != null) {
                 running.onDamagedFrame(bucketId, frameLocation);
             }
@@ -418,7 +414,7 @@ public final class LocalNode implements Node {
     @Override
     public @Nullable Failure offer(AppendRequest request) {
         if (options.cluster() != null) {
-            return writers.offer(request); // another node may be able to
+            return writers.offer(request); // another node may accept the append
         }
         int partitionId = partitioning().partitionOf(request.partitionKey());
         int bucketId = partitioning().bucketOf(partitionId);
@@ -434,12 +430,12 @@ public final class LocalNode implements Node {
         if (!partitioning().hasPartition(partitionId)) {
             return new Failure.NoSuchPartition(partitionId, partitioning().partitionCount());
         }
-        KnownPartitions everywhere = known;
-        if (everywhere == null || everywhere.isHere(partitionId)) {
+        KnownPartitions knownState = known;
+        if (knownState == null || knownState.isHere(partitionId)) {
             return store.failureOf(partitionId);
         }
-        if (everywhere.isKnown(partitionId)) {
-            return null; // its nodes know
+        if (knownState.isKnown(partitionId)) {
+            return null; // served by its replicas on other nodes
         }
         Failure failure = store.failureOf(partitionId);
         return failure == null ? new Failure.PartitionUnreachable(partitionId) : failure;
@@ -456,13 +452,13 @@ public final class LocalNode implements Node {
     }
 
     /**
-     * Reason why a partition gets no more events, or none yet. A bucket that takes no more writes
-     * can still be read, but there is nothing to wait for.
+     * Returns why a partition cannot currently receive events, or null if it can. A bucket that has
+     * stopped writing remains readable, but subscribers have nothing to wait for.
      */
-    private @Nullable Failure outOfService(int partitionId) {
+    private @Nullable Failure offlineReason(int partitionId) {
         Failure failure = failureOf(partitionId);
-        KnownPartitions everywhere = known;
-        if (failure != null || (everywhere != null && !everywhere.isHere(partitionId))) {
+        KnownPartitions knownState = known;
+        if (failure != null || (knownState != null && !knownState.isHere(partitionId))) {
             return failure;
         }
         String reason = store.bucket(partitioning().bucketOf(partitionId)).failure();
@@ -515,7 +511,7 @@ public final class LocalNode implements Node {
         return new NodeStatus.Indexes(pendingSeals, files, rebuilds, lastError, areMergesLate);
     }
 
-    /** Progress of all buckets that were loading when the store was opened. */
+    /** Returns the index rebuild progress of the buckets that were loading at startup. */
     private NodeStatus.IndexRebuild rebuild() {
         int loading = 0;
         int failed = 0;
@@ -583,8 +579,8 @@ public final class LocalNode implements Node {
     }
 
     /**
-     * Hands leaderships over to other nodes, as far as possible, and goes on to answer: clients
-     * that are sent away after that find leaders elsewhere at once.
+     * Transfers this node's leaderships to other nodes where possible. The node keeps serving, and
+     * clients that are disconnected afterwards find a leader immediately.
      */
     public void transferLeadership() {
         writers.letOthersLead();
@@ -606,7 +602,7 @@ public final class LocalNode implements Node {
             moving.close();
         }
         try {
-            Scrubber running = scrubber;
+            SegmentScrubber running = scrubber;
             if (running != null) {
                 running.stop();
             }

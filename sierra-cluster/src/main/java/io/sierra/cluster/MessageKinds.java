@@ -1,48 +1,48 @@
 package io.sierra.cluster;
 
 /**
- * First bytes of the messages between nodes, in one table so that each has one meaning. The classes
- * that encode the messages tell what follows.
+ * The type byte that starts each message between nodes. All types are listed here to keep them
+ * unique; the class that encodes a message documents its body.
  */
 public final class MessageKinds {
-    /** An append that another node has to judge. */
+    /** An append that is forwarded to the partition's leader. */
     public static final byte APPEND = 1;
 
-    /** Answers to {@link #APPEND}. */
+    /** Responses to {@link #APPEND}. */
     public static final byte APPEND_ANSWERS = 2;
 
-    /** A question for the latest end of a partition; partition and number follow. */
+    /** Read-index request. Body: partition id and request number. */
     public static final byte FIND_END = 50;
 
-    /** The answer: the number follows, and the end or {@code Replicas.NO_END}. */
+    /** Read-index response. Body: request number, then the end or {@code Replicas.NO_END}. */
     public static final byte END = 51;
 
-    /** A request to pause for a snapshot; the sender's number of the pause follows. */
+    /** Request to pause commits for a snapshot. Body: the sender's pause number. */
     public static final byte PAUSE = 52;
 
-    /** The answer; the number follows, and the partitions with their ends. */
+    /** Response to {@link #PAUSE}. Body: pause number, then partition ids with their ends. */
     public static final byte PAUSED = 53;
 
-    /** The end of a pause; the number follows in this one and the next two. */
+    /** Request to resume commits after {@link #PAUSE}. Body: pause number. */
     public static final byte GO_ON = 54;
 
-    /** Confirmation that the node still led after its pause. */
+    /** Confirms that the sender was still the leader after its pause. Body: pause number. */
     public static final byte SURE = 55;
 
-    /** A refusal: the node pauses for another one, or has just done so. */
+    /** Rejects {@link #PAUSE} because of a current or recent pause. Body: pause number. */
     public static final byte REFUSED = 56;
 
     public static final byte HEARTBEAT = 57;
 
-    /** Metadata of partitions, for nodes without a copy. */
+    /** Partition metadata, sent by leaders to nodes without a replica. */
     public static final byte METADATA = 60;
 
-    /** A read that another node is asked for. */
+    /** Request to read from a replica on the receiving node. */
     public static final byte READ = 61;
 
     public static final byte READ_ANSWER = 62;
 
-    /** The first of the messages between replicas, which go up to {@link #CAMPAIGN}. */
+    /** First of the replication protocol's message types, which end with {@link #CAMPAIGN}. */
     public static final byte PROBE = 101;
 
     public static final byte PROBE_OK = 102;

@@ -22,26 +22,23 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.IntConsumer;
 import org.jspecify.annotations.Nullable;
 
-/** One node of the event store, as its front end sees it. */
+/** One node of the event store: the interface through which the server appends and reads. */
 public interface Node extends AutoCloseable {
 
-    /** Numbers of partitions and buckets. */
     Partitioning partitioning();
 
-    /**
-     * Rule by which streams have their partition keys. Unknown as long as the node has an empty
-     * disk and has not joined its cluster.
-     */
+    /** Returns how stream ids map to partition keys; unknown until an empty node has joined. */
     default KeyRule keyRule() {
         return KeyRule.NAME;
     }
 
     /**
-     * Hands an append to its partition. Never blocks. An implementation must override this method;
-     * the default delegates to the deprecated overload, for implementations written against 0.1.0.
+     * Submits an append to its partition. Never blocks. An implementation must override this
+     * method; the default delegates to the deprecated overload, for implementations written against
+     * 0.1.0.
      *
-     * @return null if the request was accepted and its sink will be told; otherwise why it was
-     *     refused, and the sink will not be told
+     * @return null if the request was accepted, in which case its sink receives the result;
+     *     otherwise the rejection, and the sink is not called
      */
     default @Nullable Failure offer(AppendRequest request) {
         return offer(LegacyAppends.toLegacy(request));
@@ -55,29 +52,23 @@ public interface Node extends AutoCloseable {
         return offer(LegacyAppends.toCurrent(request));
     }
 
-    /**
-     * Reason why a partition cannot be read, or not yet ({@link Failure.PartitionLoading}), or null
-     * if it can; there may be none of this id.
-     */
+    /** Returns why a partition is unreadable (offline, loading, nonexistent), or null. */
     @Nullable Failure failureOf(int partitionId);
 
-    /** Reader of confirmed events. */
+    /** Returns the reader of committed events. */
     EventReader reader();
 
     Subscriptions subscriptions();
 
-    /** The {@link io.sierra.storage.Features} that its store has now. */
+    /** Returns the {@link io.sierra.storage.Features} currently enabled in the store. */
     default Set<String> features() {
         return Set.of();
     }
 
-    /** Status for operators; cheap enough to ask every second. */
+    /** Returns the node's status for monitoring. Cheap enough to call every second. */
     NodeStatus status();
 
-    /**
-     * Whether its readers see all that is confirmed anywhere. If not, {@link #readIndex} finds the
-     * end of a partition.
-     */
+    /** Returns true if local reads are never stale, so that {@link #readIndex} is unnecessary. */
     default boolean seesLatest() {
         return true;
     }
@@ -98,11 +89,7 @@ public interface Node extends AutoCloseable {
         receiver.found(reader().watermark(partitionId), null);
     }
 
-    /**
-     * Blocks until readers here see all of a partition that is confirmed anywhere.
-     *
-     * @return null, or why its end cannot be found
-     */
+    /** Blocks until local reads of a partition are up to date; returns a failure, or null. */
     default @Nullable Failure awaitLatestEnd(int partitionId) {
         if (seesLatest()) {
             return null;
@@ -113,10 +100,10 @@ public interface Node extends AutoCloseable {
     }
 
     /**
-     * Blocks until readers on all other nodes see a partition up to an end that is confirmed. Nodes
-     * that are down, silent for a second or of an older release are left out.
+     * Blocks until readers on all other nodes see a partition up to a committed end. Skips nodes
+     * that are down, do not respond within a second, or run an older release.
      *
-     * @param end exclusive
+     * @param end exclusive end sequence
      */
     default void awaitVisibleOnAllNodes(int partitionId, long end) {
         showEverywhere(partitionId, end);
@@ -128,19 +115,10 @@ public interface Node extends AutoCloseable {
     @Deprecated
     default void showEverywhere(int partitionId, long end) {}
 
-    /**
-     * Adds somebody who has to catch up with a partition before another node's {@link
-     * #awaitVisibleOnAllNodes} ends.
-     *
-     * @param follower takes the id of the partition; may block
-     */
-    default void onShow(IntConsumer follower) {}
+    /** Adds a partition listener that another node's {@link #awaitVisibleOnAllNodes} waits for. */
+    default void onShow(IntConsumer listener) {}
 
-    /**
-     * Finds the ends of all partitions, on any node, for a backup. Blocks.
-     *
-     * @throws IOException if that cannot be known now; the message says why
-     */
+    /** Returns the ends of all partitions for a backup, or throws with the reason. Blocks. */
     default ConsistentSnapshot consistentSnapshot() throws IOException {
         return cut();
     }
@@ -154,50 +132,44 @@ public interface Node extends AutoCloseable {
     }
 
     /**
-     * Makes its cluster keep the partitions on so many nodes, as soon as those are up. Blocks for a
-     * moment.
+     * Sets the target cluster size. Partitions move once all target nodes are up. Blocks briefly.
      *
-     * @throws IllegalArgumentException if there cannot be so many; the message says why
-     * @throws IOException if that is not possible now; the message says why
+     * @throws IllegalArgumentException if the node count is invalid; the message says why
+     * @throws IOException if the cluster cannot currently be resized; the message says why
      */
     default void resize(int nodeCount) throws IOException {
         throw new IllegalArgumentException("this node is not part of a cluster");
     }
 
-    /**
-     * How far each node has carried out erasures. Blocks.
-     *
-     * @param streamId whose erasures count; null for all
-     */
+    /** Returns each node's erasure progress for a stream, or for all streams if null. Blocks. */
     default List<NodeErasures> erasures(@Nullable StreamId streamId) {
         return List.of();
     }
 
-    /** How far this node has carried out the erasures that it has heard of. Asks no other node. */
+    /** Returns the progress of erasures on this node, without contacting other nodes. */
     default EraseStatus eraseStatus() {
         return EraseStatus.NOTHING;
     }
 
-    /** Time from an order to erase events until this node begins to write its files again. */
+    /** Returns the delay between a tombstone and the start of compaction on this node. */
     default long eraseDelayMillis() {
         return 0;
     }
 
-    /**
-     * Whether the bucket of a partition here has too many orders for those of rules. Never blocks.
-     */
+    /** Returns true if the bucket's pending tombstones should pause retention. Never blocks. */
     default boolean hasTooManyOrders(int partitionId) {
         return false;
     }
 
-    /** Ages of its own segments, with the watch over its clock; null if it has none. */
+    /** Returns the tracker of local segment ages and clock jumps; null if there is none. */
     default @Nullable SegmentAges ages() {
         return null;
     }
 
     /**
-     * Exclusive end of a partition's sequences that a majority of its voters have had for so long,
-     * each by its own clock. A voter that is silent or doubts its clock has had none. Blocks.
+     * Returns the exclusive end of the sequences that a quorum has stored for at least {@code age},
+     * each voter by its own clock. Voters that are silent or suspect a clock jump do not count.
+     * Blocks.
      */
     default long agedEnd(int partitionId, Duration age) throws IOException {
         return 0;
@@ -211,35 +183,32 @@ public interface Node extends AutoCloseable {
         return Map.of();
     }
 
-    /** Whether this node leads a partition, as far as it knows. */
+    /** Returns true if this node believes that it leads the partition. */
     default boolean leads(int partitionId) {
         return true;
     }
 
-    /** Index of this node in its cluster; -1 if it is alone. */
+    /** Returns the index of this node in its cluster; -1 if standalone. */
     default int index() {
         return -1;
     }
 
-    /** Index of another node that leads a partition; -1 if none does, as far as this one knows. */
+    /** Returns the node index of a partition's leader; -1 if unknown or if this node leads. */
     default int leaderElsewhere(int partitionId) {
         return -1;
     }
 
-    /** Status of its cluster; null if it is alone. */
+    /** Returns the status of the cluster; null if standalone. */
     default @Nullable ClusterStatus clusterStatus() {
         return null;
     }
 
-    /**
-     * Reason why it gets no new events that other nodes of its cluster have, such as a full disk;
-     * empty if it does.
-     */
+    /** Returns why replication to this node is stalled, such as a full disk; empty if it is not. */
     default String stall() {
         return "";
     }
 
-    /** Durations of log syncs since the start. */
+    /** Returns the durations of log syncs since startup. */
     default DurationCounts syncTimes() {
         return new DurationCounts();
     }
@@ -249,7 +218,7 @@ public interface Node extends AutoCloseable {
         return new BackPressureCounts();
     }
 
-    /** How much of this node's store is where. */
+    /** Returns how much of the store is on local disk and how much in cold storage. */
     default ArchiveStatus archiveStatus() {
         return ArchiveStatus.OFF;
     }

@@ -5,14 +5,14 @@ import java.io.IOException;
 import org.jspecify.annotations.Nullable;
 
 /**
- * How far a node has carried out erasures.
+ * The progress of erasures on one node.
  *
- * @param node its index; 0 if it is alone
- * @param status null if it does not answer, or may have orders that it has not read
- * @param problem reason for that; empty if it answers
+ * @param node node index; 0 if standalone
+ * @param status null if the node does not respond or may have unread tombstones
+ * @param problem why {@code status} is null; otherwise empty
  */
 public record NodeErasures(int node, @Nullable EraseStatus status, String problem) {
-    /** A node that cannot tell, for this reason. */
+    /** Returns the result for a node whose progress could not be determined. */
     public static NodeErasures unknown(int node, IOException reason) {
         return new NodeErasures(node, /* status= */ null, String.valueOf(reason.getMessage()));
     }

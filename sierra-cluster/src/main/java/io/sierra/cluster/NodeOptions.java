@@ -7,14 +7,14 @@ import java.time.Duration;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Settings by which a node stores and writes.
+ * Storage and threading settings of a node.
  *
- * @param directory of the store; created if it is not there
- * @param syncPolicy when an append is durable, compared with when it is acknowledged
- * @param syncInterval between syncs if the policy is {@link SyncPolicy#INTERVAL}
- * @param writerThreads threads that write; divides the bucket count
+ * @param directory data directory; created if missing
+ * @param syncPolicy when an append is synced to disk, relative to its acknowledgement
+ * @param syncInterval time between syncs under {@link SyncPolicy#INTERVAL}
+ * @param writerThreads number of writer threads; must divide the bucket count
  * @param subscriptionThreads threads that read the log for subscriptions, at least 1
- * @param cluster that it belongs to; null if it is alone
+ * @param cluster cluster settings; null for a standalone node
  */
 public record NodeOptions(
         Path directory,
@@ -24,7 +24,7 @@ public record NodeOptions(
         int writerThreads,
         int subscriptionThreads,
         @Nullable ClusterOptions cluster) {
-    /** Two, so that one that waits for the disk does not hold up the others. */
+    /** Two, so that a thread that is blocked on the disk does not stall all subscriptions. */
     private static final int DEFAULT_SUBSCRIPTION_THREADS = 2;
 
     public NodeOptions {
@@ -39,7 +39,7 @@ public record NodeOptions(
         }
     }
 
-    /** Default layout, sync before every acknowledgement, a thread for each bucket. */
+    /** Returns defaults: sync before every acknowledgement, and one writer thread per bucket. */
     public static NodeOptions in(Path directory) {
         StoreOptions store = StoreOptions.defaults();
         return new NodeOptions(
@@ -52,7 +52,7 @@ public record NodeOptions(
                 /* cluster= */ null);
     }
 
-    /** These options with another layout and a thread for each bucket. */
+    /** Returns a copy with the given store options and one writer thread per bucket. */
     public NodeOptions withStore(StoreOptions other) {
         return new NodeOptions(
                 directory,
@@ -64,7 +64,6 @@ public record NodeOptions(
                 cluster);
     }
 
-    /** These options as a node of a cluster. */
     public NodeOptions withCluster(ClusterOptions options) {
         return new NodeOptions(
                 directory,

@@ -6,11 +6,10 @@ import java.util.List;
  * Status of a node, for operators.
  *
  * @param syncPolicy {@code always}, {@code interval} or {@code os}
- * @param recoveryMillis time that opening the store took
- * @param watermarks for each partition the number of its confirmed events
- * @param mappings files that are mapped to be read
- * @param rebuild of indexes that were missing at the start
- * @param indexes of the buckets that are open
+ * @param recoveryMillis time taken to open the store
+ * @param watermarks number of committed events in each partition
+ * @param rebuild progress of rebuilding the indexes that were missing at startup
+ * @param indexes index statistics of the open buckets
  */
 public record NodeStatus(
         String directory,
@@ -22,58 +21,56 @@ public record NodeStatus(
         IndexRebuild rebuild,
         Indexes indexes) {
 
-    /** Confirmed events of all partitions, as far as this node knows. */
+    /** Returns the total number of committed events known to this node. */
     public long events() {
         return watermarks.stream().mapToLong(Long::longValue).sum();
     }
 
     /**
-     * Files that are mapped to be read.
+     * Statistics of the memory-mapped files.
      *
-     * @param files now
-     * @param maxFiles at a time
-     * @param bytes length of those that are mapped
-     * @param evictions since the start, because there were too many
+     * @param files number of files currently mapped
+     * @param maxFiles limit on {@code files}
+     * @param bytes total size of the mapped files
+     * @param evictions files unmapped since startup because the limit was reached
      */
     public record Mappings(long files, int maxFiles, long bytes, long evictions) {}
 
     /**
-     * Rebuild of the indexes that were missing at the start.
+     * Progress of rebuilding the indexes that were missing at startup.
      *
      * @param state {@code off}, {@code running}, or {@code failed} until the next attempt
-     * @param buckets that are not served before their indexes are there
-     * @param readBytes read from segments so far
-     * @param plannedBytes estimate of all that has to be read
+     * @param buckets number of buckets that are unavailable until their indexes are rebuilt
+     * @param readBytes bytes read from segments so far
+     * @param plannedBytes estimated total bytes to read
      */
     public record IndexRebuild(String state, int buckets, long readBytes, long plannedBytes) {}
 
     /**
-     * Indexes of all open buckets together.
+     * Index statistics, summed over all open buckets.
      *
-     * @param pendingSeals sealed indexes that are in memory only
-     * @param files sets of index files: of parts, of segments that no run covers, and runs
-     * @param rebuilds indexes rebuilt since the start, because they were missing or bad
-     * @param lastError last failure in the background, of the first bucket that has one; empty once
-     *     it has succeeded
-     * @param areMergesLate whether the merges of a bucket are slower than its appends
+     * @param pendingSeals sealed indexes that are not yet written to disk
+     * @param files number of index tables: for parts, for segments outside any run, and for runs
+     * @param rebuilds missing or corrupt indexes rebuilt since startup
+     * @param lastError last background error of the first bucket with one; empty after a success
+     * @param areMergesLate whether index merges in some bucket cannot keep up with appends
      */
     public record Indexes(
             int pendingSeals, int files, long rebuilds, String lastError, boolean areMergesLate) {
-        /** Indexes whose merges keep up. */
         public Indexes(int pendingSeals, int files, long rebuilds, String lastError) {
             this(pendingSeals, files, rebuilds, lastError, /* areMergesLate= */ false);
         }
     }
 
     /**
-     * One bucket.
+     * The status of one bucket.
      *
      * @param state {@code writable}, {@code read-only}, {@code loading} or {@code failed}
-     * @param reason why it is not writable, else empty
-     * @param recovery result of opening: {@code clean}, or truncated tails and damage
-     * @param syncs of its files since the start
-     * @param writtenBytes frames written since the start
-     * @param queued appends waiting in its mailbox
+     * @param reason why the bucket is not writable; otherwise empty
+     * @param recovery result of recovery: {@code clean}, or the truncated tails and corruption
+     * @param syncs file syncs since startup
+     * @param writtenBytes bytes of frames written since startup
+     * @param queued appends waiting in the bucket's mailbox
      */
     public record BucketStatus(
             int bucketId,

@@ -5,11 +5,10 @@ import java.time.Duration;
 /**
  * Settings of the scrub, which rereads sealed segments to find corruption.
  *
- * @param delay from the start to the first pass, 0 or more
- * @param bytesPerSecond maximum rate; 0 to read only where another read has met damage
- * @param interval from the end of one pass to the beginning of the next
- * @param doubt from a check that has found damage to the one that has to find the same, 0 or more:
- *     a disk may fail for a while
+ * @param delay time from startup to the first pass, 0 or more
+ * @param bytesPerSecond maximum read rate; 0 to check only segments in which a read hit corruption
+ * @param interval time from the end of one pass to the start of the next
+ * @param doubt wait before corruption is rechecked, 0 or more; a disk fault may be transient
  */
 public record ScrubOptions(Duration delay, long bytesPerSecond, Duration interval, Duration doubt) {
     public ScrubOptions {

@@ -4,12 +4,12 @@ package io.sierra.cluster;
  * Status of the background scrub.
  *
  * @param state {@code off}, {@code running}, {@code waiting}, or {@code failed} until the next pass
- * @param readBytes of the pass that is running, or of the last one
- * @param plannedBytes of that pass, as far as is known at its start
- * @param passes that have ended since the start
- * @param lastEndMillis end of the last one, since the Unix epoch; 0 if none has ended
- * @param findings number of different ones since the start
- * @param lastFinding newest of them, or the reason why the last pass failed; else empty
+ * @param readBytes bytes read in the current or last pass
+ * @param plannedBytes size of that pass, as estimated at its start
+ * @param passes passes completed since startup
+ * @param lastEndMillis end of the last pass, since the Unix epoch; 0 if none has ended
+ * @param findings number of distinct problems found since startup
+ * @param lastFinding the latest problem, or why the last pass failed; otherwise empty
  */
 public record ScrubStatus(
         String state,
@@ -25,13 +25,11 @@ public record ScrubStatus(
     /** Status before the first pass. */
     static final ScrubStatus WAITING = new ScrubStatus("waiting", 0, 0, 0, 0, 0, "");
 
-    /** Status after the start of a pass. */
-    ScrubStatus begun(long planned) {
+    ScrubStatus withPassStarted(long planned) {
         return new ScrubStatus("running", 0, planned, passes, lastEndMillis, findings, lastFinding);
     }
 
-    /** Status after the pass has read so many more bytes. */
-    ScrubStatus read(long lengthBytes) {
+    ScrubStatus withBytesRead(long lengthBytes) {
         return new ScrubStatus(
                 state,
                 readBytes + lengthBytes,
@@ -42,13 +40,12 @@ public record ScrubStatus(
                 lastFinding);
     }
 
-    /** Status with so many findings. */
-    ScrubStatus found(long count, String newest) {
+    ScrubStatus withFindings(long count, String newest) {
         return new ScrubStatus(
                 state, readBytes, plannedBytes, passes, lastEndMillis, count, newest);
     }
 
-    ScrubStatus ended(String endState, long endMillis, String finding) {
+    ScrubStatus withPassEnded(String endState, long endMillis, String finding) {
         return new ScrubStatus(
                 endState, readBytes, plannedBytes, passes + 1, endMillis, findings, finding);
     }

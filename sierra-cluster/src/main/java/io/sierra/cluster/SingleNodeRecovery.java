@@ -14,9 +14,9 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * The data of a node whose cluster has lost so many disks that the others have no majority. It can
- * go on alone, as a store that was restored does: it begins a cluster of its own, with all that is
- * in its logs, and others join that with empty disks. Nodes of the old cluster are refused.
+ * Recovers a node whose cluster has permanently lost its quorum. Like a restored store, the node
+ * then founds a new cluster from everything in its logs. Other nodes join with empty disks, and
+ * nodes of the old cluster are rejected.
  */
 public final class SingleNodeRecovery implements AutoCloseable {
     private final Device device;
@@ -24,14 +24,14 @@ public final class SingleNodeRecovery implements AutoCloseable {
     private final Identity identity;
 
     /**
-     * Data of a partition on this node.
+     * What this node stores of one partition.
      *
-     * @param events that were confirmed, as far as it knows; none before these is missing
-     * @param laterEntries of its log, which may not have been acknowledged; there may have been
-     *     others in their place, or after them
+     * @param events number of events known to be committed; this prefix has no gaps
+     * @param laterEntries log entries after the commit index. They may never have been
+     *     acknowledged, and the cluster may have replaced or extended them
      */
     public record Partition(int id, long events, long laterEntries) {
-        /** Whether the node has anything of it. */
+        /** Returns true if the node stores any data of the partition. */
         public boolean isHere() {
             return events > 0 || laterEntries > 0;
         }
@@ -43,11 +43,7 @@ public final class SingleNodeRecovery implements AutoCloseable {
         this.identity = identity;
     }
 
-    /**
-     * Opens the data of a node that has stopped.
-     *
-     * @throws IOException if it runs, or belongs to no cluster; the message says so
-     */
+    /** Opens a stopped node's data directory; throws if it is in use or not a cluster node's. */
     public static SingleNodeRecovery open(Path directory) throws IOException {
         if (!Files.exists(directory.resolve(Identity.PATH))) {
             throw new IOException(directory + " is not the data directory of a cluster node");
@@ -65,24 +61,23 @@ public final class SingleNodeRecovery implements AutoCloseable {
         return new SingleNodeRecovery(device, EventStore.openReplica(device, options), identity);
     }
 
-    /** Options that load all of the store, however long that takes. */
+    /** Returns options that load the whole store at open, however long that takes. */
     private static StoreOptions optionsFor(MetaFile meta) {
-        StoreOptions usual = StoreOptions.defaults();
+        StoreOptions defaults = StoreOptions.defaults();
         return new StoreOptions(
                 meta.partitioning(),
                 meta.segmentSizeBytes(),
-                usual.cacheBytes(),
-                usual.indexBytes(),
-                usual.maxMappings(),
+                defaults.cacheBytes(),
+                defaults.indexBytes(),
+                defaults.maxMappings(),
                 /* maxRebuildBytesAtOpen= */ Long.MAX_VALUE);
     }
 
-    /** Index of the node in its cluster. */
     public int nodeIndex() {
         return identity.nodeIndex();
     }
 
-    /** Data of all partitions, by id. */
+    /** Returns what this node stores of each partition, ordered by id. */
     public List<Partition> partitions() {
         List<Partition> partitions = new ArrayList<>();
         for (int id = 0; id < store.partitioning().partitionCount(); id++) {
@@ -96,7 +91,7 @@ public final class SingleNodeRecovery implements AutoCloseable {
         return partitions;
     }
 
-    /** Partitions that are damaged here, and so out of service. */
+    /** Returns the ids of the partitions that are offline because of corruption. */
     public List<Integer> damagedPartitions() {
         List<Integer> damaged = new ArrayList<>();
         for (int id = 0; id < store.partitioning().partitionCount(); id++) {
@@ -107,7 +102,7 @@ public final class SingleNodeRecovery implements AutoCloseable {
         return damaged;
     }
 
-    /** Makes it go on alone at its next start. */
+    /** Deletes the node's cluster identity, so that it next starts independently. */
     public void leaveCluster() throws IOException {
         device.delete(Identity.PATH);
         device.syncDirectory("");

@@ -1,7 +1,7 @@
 /**
- * A node as its front end sees it: {@link Node}. {@link LocalNode} is the only kind: it opens the
- * store, runs the threads that read for subscriptions and scrub, and leaves appends to {@link
- * io.sierra.cluster.writers.Writers}.
+ * The node API through which the server appends, reads and subscribes. Start with {@link Node}. Its
+ * implementation, {@link LocalNode}, opens the store and assembles the subpackages, which never
+ * refer back to that class.
  */
 @NullMarked
 package io.sierra.cluster;

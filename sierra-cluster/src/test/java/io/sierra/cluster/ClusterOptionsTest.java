@@ -14,15 +14,15 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 final class ClusterOptionsTest {
-    /** A factor of 0 means that none was chosen. */
+    /** A replication factor of 0 selects the default. */
     @ParameterizedTest
     @CsvSource({"0, 2, 2", "0, 3, 3", "0, 5, 3", "2, 5, 2", "5, 5, 5", "5, 3, 3"})
-    void copiesOn_soManyNodes(int factor, int nodes, int copies) {
+    void copiesOn_capsTheReplicationFactorAtTheNodeCount(int factor, int nodes, int copies) {
         assertThat(options(factor, false, null).copiesOn(nodes)).isEqualTo(copies);
     }
 
     @Test
-    void multicast_goesPastKeys_andIsRefusedWithThem() {
+    void multicast_withClusterKeys_isRejected() {
         assertThat(options(0, true, null).multicast()).isTrue();
         assertThatIllegalArgumentException()
                 .isThrownBy(() -> options(0, true, Path.of("keys")))

@@ -18,7 +18,7 @@ import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Three nodes that are one store. */
+/** Tests appends, failover and recovery in a three-node cluster. */
 @IntegrationTest
 final class ClusterTest {
     private static final ExpectedVersion ANY = new ExpectedVersion.Any();
@@ -26,7 +26,7 @@ final class ClusterTest {
     @TempDir Path directory;
 
     @Test
-    void append_atAnyNode_isVisibleThereAndSoonEverywhere() throws Exception {
+    void append_onAnyNode_isVisibleThereImmediatelyAndOnAllNodesEventually() throws Exception {
         try (TestCluster cluster = new TestCluster(directory, 3)) {
             cluster.startAll();
             for (int i = 0; i < 30; i++) {
@@ -54,7 +54,7 @@ final class ClusterTest {
     }
 
     @Test
-    void append_wrongVersionAtAnotherNode_isRefusedWithTheCurrentOne() throws Exception {
+    void append_wrongVersionOnAnyNode_isRejectedWithCurrentVersion() throws Exception {
         try (TestCluster cluster = new TestCluster(directory, 3)) {
             cluster.startAll();
             TestCluster.append(cluster.node(0), "s", new ExpectedVersion.Empty(), null);
@@ -78,7 +78,7 @@ final class ClusterTest {
     }
 
     @Test
-    void append_afterANodeHasGone_goesOnWithNothingLost() throws Exception {
+    void append_afterNodeStops_succeedsWithoutDataLoss() throws Exception {
         try (TestCluster cluster = new TestCluster(directory, 3)) {
             cluster.startAll();
             for (int i = 0; i < 20; i++) {
@@ -100,11 +100,11 @@ final class ClusterTest {
     }
 
     @Test
-    void start_nodeThatWasAloneWithTwoEmptyOnes_growsAndServesAllTheTime() throws Exception {
+    void standaloneNode_joinedByTwoEmptyNodes_growsIntoClusterWhileServing() throws Exception {
         try (TestCluster cluster = new TestCluster(directory, 3)) {
             NodeOptions options = cluster.options(1);
             try (EventStore old = EventStore.open(options.directory(), options.store())) {
-                old.setFeatures(Set.of()); // an old release knew none
+                old.setFeatures(Set.of()); // as if an old release had created it
             }
             try (LocalNode alone = LocalNode.open(options)) {
                 for (int i = 0; i < 50; i++) {
@@ -127,7 +127,7 @@ final class ClusterTest {
     }
 
     @Test
-    void start_withALostDisk_isAnotherMemberAndGetsEverythingAgain() throws Exception {
+    void start_withWipedDisk_rejoinsAndReplicatesAllEvents() throws Exception {
         try (TestCluster cluster = new TestCluster(directory, 3)) {
             cluster.startAll();
             for (int i = 0; i < 50; i++) {
@@ -147,14 +147,15 @@ final class ClusterTest {
     }
 
     @Test
-    void withoutAMajority_appendsAreRefused_andHeartbeatsStopUntilTheSubscriptionEnds()
-            throws Exception {
+    void lostQuorum_rejectsAppends_andFailsSubscriptionsWithHeartbeats() throws Exception {
         try (TestCluster cluster = new TestCluster(directory, 3)) {
             cluster.startAll();
             TestCluster.append(cluster.node(0), "s", ANY, null);
             TestCluster.await("all have three voters", () -> hasVoters(cluster.node(0), 3));
-            Collector beating = Collector.ofAll(cluster.node(0), /* heartbeatMillis= */ 100);
-            Collector waiting = Collector.ofAll(cluster.node(0), /* heartbeatMillis= */ 0);
+            CollectingSubscriber beating =
+                    CollectingSubscriber.ofAll(cluster.node(0), /* heartbeatMillis= */ 100);
+            CollectingSubscriber waiting =
+                    CollectingSubscriber.ofAll(cluster.node(0), /* heartbeatMillis= */ 0);
             TestCluster.await("there are heartbeats", () -> beating.heartbeats.get() > 1);
             cluster.stop(1);
             cluster.stop(2);
@@ -174,7 +175,7 @@ final class ClusterTest {
     }
 
     @Test
-    void readIndex_atANodeThatHasNotHeardYet_tellsWhatIsConfirmed() throws Exception {
+    void readIndex_onAnotherNode_returnsLatestCommittedEnd() throws Exception {
         try (TestCluster cluster = new TestCluster(directory, 3)) {
             cluster.startAll();
             for (int i = 0; i < 30; i++) {

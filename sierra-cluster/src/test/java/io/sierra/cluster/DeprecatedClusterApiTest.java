@@ -176,7 +176,7 @@ final class DeprecatedClusterApiTest {
     }
 
     @Test
-    void replicas_foundAPartitionThatAcceptsAppendsAndHalts() throws Exception {
+    void replicas_deprecatedFoundOfferAndHalt_stillWork() throws Exception {
         try (EventStore store = EventStore.openReplica(FileDevice.open(directory), OPTIONS)) {
             PartitionTable table = new PartitionTable(1);
             ReplicaContext context =
@@ -217,7 +217,7 @@ final class DeprecatedClusterApiTest {
     }
 
     @Test
-    void survivor_leavesItsCluster() throws IOException {
+    void survivor_leaveCluster_deletesClusterIdentity() throws IOException {
         try (EventStore store = EventStore.open(directory, OPTIONS)) {
             assertThat(store.append(event())).isInstanceOf(AppendResult.Appended.class);
         }
@@ -236,7 +236,7 @@ final class DeprecatedClusterApiTest {
     }
 
     @Test
-    void membership_refusesFeaturesThatAMemberDoesNotKnow() {
+    void membership_rejectsFeaturesThatAMemberDoesNotSupport() {
         Membership membership =
                 new Membership(
                         new Identity(0, 5, CLUSTER, false),
@@ -300,7 +300,7 @@ final class DeprecatedClusterApiTest {
     }
 
     @Test
-    void leftCopies_ignorePartitionsThatNoOtherNodeHas() throws IOException {
+    void leftCopies_withoutRemoteReplicas_sendsNoRequests() throws IOException {
         try (EventStore store = EventStore.open(directory, OPTIONS)) {
             assertThat(store.append(event())).isInstanceOf(AppendResult.Appended.class);
             List<byte[]> sent = new ArrayList<>();

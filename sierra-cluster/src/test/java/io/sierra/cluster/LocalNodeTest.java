@@ -26,7 +26,7 @@ import org.junit.jupiter.api.io.TempDir;
 final class LocalNodeTest {
     @TempDir Path directory;
 
-    /** Remembers results, and that each batch of them ended with a flush. */
+    /** Records results, and exposes them only after a flush. */
     private static final class RecordingSink implements AppendSink {
         final BlockingQueue<AppendResult> results = new LinkedBlockingQueue<>();
         final List<AppendResult> unflushed = new ArrayList<>();
@@ -70,7 +70,7 @@ final class LocalNodeTest {
     }
 
     @Test
-    void offer_acceptedAppend_isVisibleWhenItIsAnswered() throws Exception {
+    void offer_acceptedAppend_isVisibleBeforeItIsAcknowledged() throws Exception {
         RecordingSink sink = new RecordingSink();
         try (LocalNode node = LocalNode.open(options())) {
             assertThat(node.offer(append("user-123", new ExpectedVersion.Empty(), sink))).isNull();
@@ -99,7 +99,7 @@ final class LocalNodeTest {
     }
 
     @Test
-    void offer_wrongVersion_isRefusedWithTheCurrentOne() throws Exception {
+    void offer_wrongExpectedVersion_isRejected() throws Exception {
         RecordingSink sink = new RecordingSink();
         try (LocalNode node = LocalNode.open(options())) {
             node.offer(append("user-123", new ExpectedVersion.Empty(), sink));
@@ -111,7 +111,7 @@ final class LocalNodeTest {
     }
 
     @Test
-    void close_acceptedAppends_areAnsweredAndSurvive() throws Exception {
+    void close_completesAndPersistsAcceptedAppends() throws Exception {
         RecordingSink sink = new RecordingSink();
         int count = 1_000;
         try (LocalNode node = LocalNode.open(options())) {
@@ -126,7 +126,7 @@ final class LocalNodeTest {
     }
 
     @Test
-    void offer_afterClose_isRefused() throws IOException {
+    void offer_afterClose_isRejected() throws IOException {
         LocalNode node = LocalNode.open(options());
         node.close();
         assertThat(node.offer(append("s", new ExpectedVersion.Any(), new RecordingSink())))

@@ -9,7 +9,7 @@ import java.nio.file.Path;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** A node goes on alone with what it has, and others join it with empty disks. */
+/** Tests that a surviving node founds a new cluster, which nodes with empty disks can join. */
 @IntegrationTest
 final class SingleNodeRecoveryTest {
     private static final int NODES = 3;
@@ -43,7 +43,7 @@ final class SingleNodeRecoveryTest {
     }
 
     @Test
-    void lastNode_growsAgain() throws Exception {
+    void lastSurvivingNode_foundsNewClusterThatEmptyNodesJoin() throws Exception {
         try (TestCluster cluster = new TestCluster(directory, NODES)) {
             cluster.startAll();
             awaitCopies(cluster);

@@ -30,7 +30,7 @@ import java.util.function.BooleanSupplier;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/** Some nodes in this process, each with its own directory, that talk over loopback. */
+/** An in-process cluster whose nodes have separate directories and communicate over loopback. */
 public final class TestCluster implements AutoCloseable {
     private static final int LIMIT_SECONDS = 30;
 
@@ -38,7 +38,7 @@ public final class TestCluster implements AutoCloseable {
     private final List<String> addresses = new ArrayList<>();
     private final @Nullable LocalNode[] nodes;
 
-    /** Node count for later starts. */
+    /** The {@code node.count} setting for nodes that start from now on. */
     int nodeCount;
 
     int copies;
@@ -46,7 +46,7 @@ public final class TestCluster implements AutoCloseable {
     StoreOptions store =
             StoreOptions.defaults().withPartitioning(8, 2).withSegmentSizeBytes(4 << 20);
 
-    /** Nodes that all have everything. */
+    /** Creates a cluster in which every node replicates every partition. */
     TestCluster(Path directory, int count) {
         this(directory, count, count);
     }
@@ -70,7 +70,7 @@ public final class TestCluster implements AutoCloseable {
         return start(index, FileDevice.open(options(index).directory()));
     }
 
-    /** Starts a node on a device of its own, which is closed with it. */
+    /** Starts a node on the given device, which the node closes. */
     LocalNode start(int index, Device device) throws IOException {
         String[] address = addresses.get(index).split(":", -1);
         ClusterOptions cluster =
@@ -105,13 +105,13 @@ public final class TestCluster implements AutoCloseable {
         return node;
     }
 
-    /** One of the running nodes, in turn. */
+    /** Returns a running node, chosen round-robin by {@code number}. */
     synchronized LocalNode up(int number) {
         List<LocalNode> up = Stream.of(nodes).filter(Objects::nonNull).toList();
         return up.get(number % up.size());
     }
 
-    /** Each node's view of the partitions, for the message of a failed test. */
+    /** Describes each node's view of the partitions, for assertion messages. */
     String describe() {
         StringBuilder text = new StringBuilder();
         for (LocalNode node : nodes) {
@@ -155,11 +155,10 @@ public final class TestCluster implements AutoCloseable {
         }
     }
 
-    /** An append that keeps its result. */
-    private static final class Request extends AppendRequest {
+    private static final class FutureAppend extends AppendRequest {
         final CompletableFuture<AppendResult> result = new CompletableFuture<>();
 
-        Request(Command.Write command) {
+        FutureAppend(Command.Write command) {
             super(command.partitionKey(), command.events(), command.checks(), RESULTS);
         }
     }
@@ -168,14 +167,13 @@ public final class TestCluster implements AutoCloseable {
             new AppendSink() {
                 @Override
                 public void completed(AppendRequest request, AppendResult result) {
-                    ((Request) request).result.complete(result);
+                    ((FutureAppend) request).result.complete(result);
                 }
 
                 @Override
                 public void flush() {}
             };
 
-    /** Appends and waits for the answer. */
     public static AppendResult append(
             LocalNode node, String stream, ExpectedVersion expected, @Nullable EventId id)
             throws Exception {
@@ -186,10 +184,9 @@ public final class TestCluster implements AutoCloseable {
         return append(node, streamId.defaultPartitionKey(), event);
     }
 
-    /** Appends and waits for the answer. */
     public static AppendResult append(LocalNode node, PartitionKey key, NewEvent event)
             throws Exception {
-        Request request = new Request(new Command.Append(key, event));
+        FutureAppend request = new FutureAppend(new Command.Append(key, event));
         Failure refusal = node.offer(request);
         return refusal == null
                 ? request.result.get(LIMIT_SECONDS, TimeUnit.SECONDS)

@@ -19,9 +19,7 @@ import org.jspecify.annotations.Nullable;
 public final class BucketAgent implements Runnable {
     private final io.sierra.storage.agent.BucketAgent agent;
 
-    /**
-     * Creates an agent that reports unexpected errors to its thread's uncaught exception handler.
-     */
+    /** Creates an agent that reports errors to its thread's uncaught exception handler. */
     public BucketAgent(
             Partitioning partitioning,
             List<Bucket> buckets,

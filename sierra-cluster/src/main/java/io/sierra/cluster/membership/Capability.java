@@ -1,6 +1,6 @@
 package io.sierra.cluster.membership;
 
-/** Things that users can do only if the nodes that take part know a later {@link Protocol}. */
+/** User-visible features that require a minimum {@link Protocol} version on the nodes involved. */
 public enum Capability {
     CUTS(Protocol.WITH_CUTS, "point-in-time backups"),
     RESIZE(Protocol.WITH_RESIZE, "`cluster resize`"),
@@ -26,12 +26,12 @@ public enum Capability {
         this.title = title;
     }
 
-    /** First version of the protocol that has it. */
+    /** Returns the first protocol version that supports this capability. */
     int protocol() {
         return protocol;
     }
 
-    /** Name that users know it by. */
+    /** Returns the name of this capability in user-facing messages. */
     String title() {
         return title;
     }

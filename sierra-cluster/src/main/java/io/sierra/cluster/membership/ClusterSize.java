@@ -8,14 +8,14 @@ import java.io.IOException;
 import java.util.Comparator;
 
 /**
- * Number of nodes that partitions are placed on, and of copies of each, as all nodes have agreed
- * last. Nodes that are started with other numbers go by it until they all agree on those.
+ * The node count and replication factor on which all nodes last agreed. A node that starts with
+ * other settings uses these values until all nodes agree on the new settings.
  *
- * <p>It is in {@code cluster-size.json} beside {@code cluster.json}, which older versions would not
- * read if it had more fields.
+ * <p>Stored in {@code cluster-size.json}, because older releases reject extra fields in {@code
+ * cluster.json}.
  *
- * @param number greater for a later agreement; 0 if there was none
- * @param nodeCount 0 if it is not known
+ * @param number increases with each agreement; 0 if there has been none
+ * @param nodeCount 0 if unknown
  */
 @JsonIgnoreProperties(ignoreUnknown = true)
 public record ClusterSize(
@@ -23,23 +23,22 @@ public record ClusterSize(
         @JsonProperty("node_count") int nodeCount,
         @JsonProperty("replication_factor") int replicationFactor)
         implements Comparable<ClusterSize> {
-    /** Size before the nodes have agreed on any. */
+    /** Placeholder until the nodes have agreed on a size. */
     public static final ClusterSize NONE = new ClusterSize(0, 0, 0);
 
-    /** Name of the file in the store's directory. */
     private static final String PATH = "cluster-size.json";
 
-    /** Order by which all nodes take the same of two that were agreed on at the same time. */
+    /** Total order, so that all nodes pick the same winner among concurrent agreements. */
     private static final Comparator<ClusterSize> ORDER =
             Comparator.comparingLong(ClusterSize::number)
                     .thenComparingInt(ClusterSize::nodeCount)
                     .thenComparingInt(ClusterSize::replicationFactor);
 
     /**
-     * Reads the size from a disk.
+     * Reads the agreed size from the data directory.
      *
-     * @param wanted current settings of its node. A cluster that is older than this file had the
-     *     same on all nodes, and most likely still has
+     * @param wanted this node's settings, assumed for a cluster that predates the file: such a
+     *     cluster had the same settings on all nodes
      */
     public static ClusterSize read(Device device, Identity identity, Wanted wanted)
             throws IOException {
@@ -48,12 +47,11 @@ public record ClusterSize(
                     ? NONE
                     : new ClusterSize(0, wanted.nodeCount, wanted.replicationFactor);
         }
-        return SharedFile.read(device, PATH, ClusterSize.class);
+        return ClusterStateFile.read(device, PATH, ClusterSize.class);
     }
 
-    /** Writes the size to a disk. */
     public void write(Device device) throws IOException {
-        SharedFile.write(device, PATH, this);
+        ClusterStateFile.write(device, PATH, this);
     }
 
     /** Settings of a node: {@code node.count} and {@code replication.factor}. */
@@ -65,14 +63,13 @@ public record ClusterSize(
         }
     }
 
-    /** Whether nodes have agreed on it, and it is not just assumed. */
+    /** Returns true if the nodes agreed on this size, and false if it is only assumed. */
     @JsonIgnore
     public boolean isAgreed() {
         return number > 0;
     }
 
-    /** Whether these are the same counts. */
-    boolean is(Wanted wanted) {
+    boolean matches(Wanted wanted) {
         return nodeCount == wanted.nodeCount && replicationFactor == wanted.replicationFactor;
     }
 

@@ -7,8 +7,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * {@code cluster.reserve}: room for the small files that confirm a feature. Without it, one node
- * whose disk others have filled to the last byte would keep the whole cluster from erasing.
+ * The file {@code cluster.reserve}, which reserves disk space for recording a store feature.
+ * Without the reserve, one completely full disk would block erasure in the whole cluster.
  */
 final class DiskReserve {
     private static final Logger LOG = LoggerFactory.getLogger(DiskReserve.class);
@@ -18,7 +18,7 @@ final class DiskReserve {
 
     private DiskReserve() {}
 
-    /** Sets the room aside, if there is any: a start has to work on a full disk. */
+    /** Creates the reserve file if possible; startup must succeed even on a full disk. */
     static void keep(Device device) {
         try {
             if (!device.exists(PATH)) {
@@ -29,7 +29,7 @@ final class DiskReserve {
         }
     }
 
-    /** Gives the room free; false if none was set aside. */
+    /** Deletes the reserve file to free its space; returns false if there is no such file. */
     static boolean release(Device device) throws IOException {
         if (!device.exists(PATH)) {
             return false;

@@ -22,27 +22,27 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Agreement of all voters on a feature, before the first record that older releases cannot read.
+ * Gets all voters to agree on a store feature before the first record that needs it is written.
  *
  * <pre>
- * state    when                                          nodes that do not know the feature
- * wanted   an append needs it, and waits                 take part
- * proposed all voters know it and were heard since then; take part, unless their own
- *          each writes it into meta.json and says so     meta.json has it
- * agreed   all voters have said so; appends go on        are shut out
+ * state    condition                                     nodes that lack the feature
+ * wanted   an append is waiting for the feature          participate
+ * proposed all voters support it and have responded;     participate, unless their own
+ *          each adds it to meta.json and announces that  meta.json lists it
+ * agreed   all voters have announced it; appends resume  are rejected
  * </pre>
  *
- * <p>A program refuses a store with a feature that it does not know. So no voter can come back with
- * an older release once it has confirmed, and nodes may be down afterwards. Proposals and
- * confirmations are in {@link Hello}s, which are repeated until they arrive. Releases before {@link
- * Protocol#WITH_PROPOSALS} confirm, too: they take each feature that a member's store has.
+ * <p>A release refuses to open a store with an unknown feature. A voter therefore cannot downgrade
+ * after confirming, and may safely be down afterwards. Proposals and confirmations travel in {@link
+ * Hello}s, which are resent until they arrive. Releases before {@link Protocol#WITH_PROPOSALS} also
+ * confirm, because they adopt every feature of a member's store.
  *
- * <p>For the thread that owns the {@link Membership}, except for {@link #refusalOf}.
+ * <p>Confined to the thread that owns the {@link Membership}, except for {@link #refusalOf}.
  */
 public final class FeatureAgreement {
     private static final Logger LOG = LoggerFactory.getLogger(FeatureAgreement.class);
 
-    /** Features that a store gets with its first record of them, and the limit without each. */
+    /** Features that are enabled on first use, each with its error text while unavailable. */
     private static final Map<String, String> LIMITS =
             Map.of(
                     Features.LONG_IDS,
@@ -59,72 +59,64 @@ public final class FeatureAgreement {
     private final EventStore store;
     private final Device device;
     private final Peers peers;
-    private final long patienceNanos;
+    private final long timeoutNanos;
     private final LongSupplier nanoClock;
 
-    /** Content of {@link ProposedFeatures}; after a crash the store may lack one of them. */
+    /** Contents of {@link ProposedFeaturesFile}; after a crash the store may lack one of them. */
     private Set<String> proposed;
 
     private @Nullable String lastProblem;
 
-    /** Time since which a feature is wanted or waits for confirmations. */
+    /** By feature: when an append first started waiting for the agreement. */
     private final Map<String, Long> waitsSince = new ConcurrentHashMap<>();
 
-    private final Map<String, Failure> refusals = new ConcurrentHashMap<>();
+    private final Map<String, Failure> rejections = new ConcurrentHashMap<>();
 
     @Published private volatile Set<String> agreed = Set.of();
 
-    /** The other nodes. */
+    /** Access to the other nodes of the cluster. */
     public interface Peers {
-        /** Whether a message of a node has come after this time. */
+        /** Returns true if a message from the node arrived after {@code nanos}. */
         boolean isHeardSince(int node, long nanos);
 
-        /**
-         * Tells them of the changed {@link Membership#knowledge}, and shuts out those it has to.
-         */
+        /** Announces the changed {@link Membership#knowledge} and rejects incompatible nodes. */
         void onKnowledge();
     }
 
-    /**
-     * Goes on where the last process has ended.
-     *
-     * @param device of the store
-     * @param patience longest wait of an append for nodes that seem to be up
-     * @param nanoClock as {@link System#nanoTime}
-     */
+    /** Restores the persisted proposals; appends wait up to {@code timeout} for live nodes. */
     public FeatureAgreement(
             Membership membership,
             EventStore store,
             Device device,
             Peers peers,
-            Duration patience,
+            Duration timeout,
             LongSupplier nanoClock)
             throws IOException {
         this.membership = membership;
         this.store = store;
         this.device = device;
         this.peers = peers;
-        this.patienceNanos = patience.toNanos();
+        this.timeoutNanos = timeout.toNanos();
         this.nanoClock = nanoClock;
-        this.proposed = ProposedFeatures.read(device);
+        this.proposed = ProposedFeaturesFile.read(device);
         DiskReserve.keep(device);
     }
 
     /**
-     * Reason why a record with a feature must not be appended now; null if it may. While the nodes
-     * are about to agree that is {@link Failure.NoLeader}, after which routers of all releases try
-     * again and keep the order of their appends. Any thread.
+     * Returns why a record that needs a feature cannot be appended now, or null if it can. During
+     * the agreement the result is {@link Failure.NoLeader}, which makes the routers of all releases
+     * retry in order. Thread-safe.
      */
     public @Nullable Failure refusalOf(String feature, int partitionId) {
-        Failure refusal = refusals.get(feature);
-        if (refusal != null || agreed.contains(feature)) {
-            return refusal;
+        Failure rejection = rejections.get(feature);
+        if (rejection != null || agreed.contains(feature)) {
+            return rejection;
         }
         waitsSince.putIfAbsent(feature, nanoClock.getAsLong());
         return new Failure.NoLeader(partitionId);
     }
 
-    /** Takes the features that the store has, once they count: it has data, or a cluster. */
+    /** Publishes the store's features. Call once the store has data or belongs to a cluster. */
     public void onStore() {
         Set<String> features = store.features();
         Set<String> unconfirmed = new TreeSet<>(proposed);
@@ -133,7 +125,7 @@ public final class FeatureAgreement {
         agreed = membership.knowledge().agreed();
     }
 
-    /** Gives the store a feature for good, and shuts out the nodes that do not know it. */
+    /** Enables a feature permanently, and rejects the nodes that do not support it. */
     public void agree(String feature) throws IOException {
         write(feature, /* isProposed= */ false);
     }
@@ -154,28 +146,25 @@ public final class FeatureAgreement {
     private void writeFiles(String feature, boolean isProposed) throws IOException {
         Set<String> changed = new TreeSet<>(proposed);
         if (isProposed ? changed.add(feature) : changed.remove(feature)) {
-            ProposedFeatures.write(device, changed); // first: a feature without it counts as agreed
+            ProposedFeaturesFile.write(
+                    device, changed); // first, or a crash would make the feature look agreed
             proposed = changed;
         }
         store.addFeature(feature);
     }
 
-    /**
-     * Takes the steps that are due.
-     *
-     * @param voters nodes that decide about any partition, as far as known
-     */
+    /** Advances each feature's agreement, given the voters of all partitions. Call regularly. */
     public void look(Set<Integer> voters) {
         if (membership.identity().clusterId() == null) {
             return;
         }
-        List<Integer> others = othersThatCount(voters);
+        List<Integer> others = requiredPeers(voters);
         LIMITS.keySet()
                 .forEach(feature -> {
-                    String refusal;
+                    String rejection;
                     try {
-                        follow(feature, others);
-                        refusal = voters.isEmpty() ? null : goOn(feature, others);
+                        adopt(feature, others);
+                        rejection = voters.isEmpty() ? null : advance(feature, others);
                     } catch (IOException e) {
                         if (!e.toString().equals(lastProblem)) {
                             lastProblem = e.toString();
@@ -185,18 +174,18 @@ public final class FeatureAgreement {
                                     lastProblem);
                         }
                         waitsSince.remove(feature);
-                        refusal = unconfirmedBy(membership.identity().nodeIndex(), feature);
+                        rejection = unconfirmedBy(membership.identity().nodeIndex(), feature);
                     }
-                    if (refusal == null) {
-                        refusals.remove(feature);
+                    if (rejection == null) {
+                        rejections.remove(feature);
                     } else {
-                        refusals.put(feature, new Failure.InvalidArgument(refusal));
+                        rejections.put(feature, new Failure.InvalidArgument(rejection));
                     }
                 });
     }
 
-    /** Other nodes that vote or may be about to, by index. */
-    private List<Integer> othersThatCount(Set<Integer> voters) {
+    /** Returns the indexes of the other nodes that are voters or may become voters. */
+    private List<Integer> requiredPeers(Set<Integer> voters) {
         Set<Integer> nodes = new TreeSet<>(voters);
         IntStream.range(0, membership.size().nodeCount()).forEach(nodes::add);
         membership.known().stream()
@@ -206,8 +195,8 @@ public final class FeatureAgreement {
         return List.copyOf(nodes);
     }
 
-    /** Takes a feature that another member has agreed on or proposes. */
-    private void follow(String feature, List<Integer> others) throws IOException {
+    /** Adopts a feature that another member has agreed on or proposed. */
+    private void adopt(String feature, List<Integer> others) throws IOException {
         if (agreed.contains(feature)) {
             return;
         }
@@ -223,38 +212,38 @@ public final class FeatureAgreement {
             agree(feature);
         } else if (!having.isEmpty() && !isProposed(feature)) {
             if (having.stream().noneMatch(proposes)) {
-                agree(feature); // an older release has it without a proposal: there are records
-            } else if (refusalByRelease(feature, others) == null) {
+                agree(feature); // an older release enabled it, so records exist
+            } else if (rejectionByRelease(feature, others) == null) {
                 write(feature, /* isProposed= */ true);
             }
         }
     }
 
-    /** Proposes a feature or agrees on it, if it is time; returns why appends are refused. */
-    private @Nullable String goOn(String feature, List<Integer> others) throws IOException {
-        String refusal = refusalByRelease(feature, others);
+    /** Proposes or finalizes a feature when possible; returns why appends are rejected, or null. */
+    private @Nullable String advance(String feature, List<Integer> others) throws IOException {
+        String rejection = rejectionByRelease(feature, others);
         List<Integer> unconfirmed =
                 others.stream().filter(node -> !hasConfirmed(node, feature)).toList();
-        if (refusal == null && !agreed.contains(feature)) {
-            refusal = refusalByAbsence(feature, unconfirmed);
+        if (rejection == null && !agreed.contains(feature)) {
+            rejection = rejectionByAbsence(feature, unconfirmed);
         }
-        if (refusal != null || agreed.contains(feature)) {
+        if (rejection != null || agreed.contains(feature)) {
             waitsSince.remove(feature);
-            return refusal;
+            return rejection;
         }
         if (!isProposed(feature)) {
             Long since = waitsSince.get(feature);
             if (since == null) {
                 return null;
             }
-            // A node that has just ended seems to be up, and no node that proposes can go back.
+            // A node that just exited still appears up, and proposing rules out a downgrade.
             for (int node : unconfirmed) {
                 if (!peers.isHeardSince(node, since)) {
                     return isOverdue(feature) ? unconfirmedBy(node, feature) : null;
                 }
             }
-            if (refusals.containsKey(feature)) {
-                waitsSince.remove(feature); // the append that wanted it has its answer
+            if (rejections.containsKey(feature)) {
+                waitsSince.remove(feature); // the waiting append has been rejected
                 return null;
             }
             write(feature, /* isProposed= */ true);
@@ -272,10 +261,10 @@ public final class FeatureAgreement {
 
     private boolean isOverdue(String feature) {
         Long since = waitsSince.get(feature);
-        return since != null && nanoClock.getAsLong() - since > patienceNanos;
+        return since != null && nanoClock.getAsLong() - since > timeoutNanos;
     }
 
-    /** Whether the store of a node has a feature, as it said last. */
+    /** Returns true if the node's last handshake lists the feature in its store. */
     private boolean hasConfirmed(int node, String feature) {
         Hello hello = membership.helloOf(node);
         return hello != null
@@ -283,8 +272,8 @@ public final class FeatureAgreement {
                 && membership.isMember(node);
     }
 
-    /** Names a node of the cluster whose release does not know a feature, up or not. */
-    private @Nullable String refusalByRelease(String feature, List<Integer> nodes) {
+    /** Returns an error naming a member, up or down, that lacks the feature; null if none does. */
+    private @Nullable String rejectionByRelease(String feature, List<Integer> nodes) {
         for (int node : nodes) {
             Hello hello = membership.helloOf(node);
             if (hello != null
@@ -296,7 +285,7 @@ public final class FeatureAgreement {
         return null;
     }
 
-    private @Nullable String refusalByAbsence(String feature, List<Integer> unconfirmed) {
+    private @Nullable String rejectionByAbsence(String feature, List<Integer> unconfirmed) {
         for (int node : unconfirmed) {
             if (!membership.isUp(node)) {
                 return "%s until node %d, which is down, has confirmed that it supports this feature"

@@ -18,20 +18,20 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Description that a node sends of itself when it meets another one, and after changes.
+ * The handshake in which a node describes itself, sent on connection and after each change.
  *
- * @param incarnation of its disk
- * @param clusterId null if it belongs to none yet
- * @param isEmpty whether its disk holds nothing
- * @param layout settings that have to be the same on all nodes
- * @param wanted desired numbers of nodes and copies, as far as it knows
- * @param size that the nodes have agreed on, as far as it knows
- * @param resize the last one that it has heard of; {@code wanted} goes by it if there was one
- * @param startedAtMillis since the Unix epoch
- * @param address where other nodes reach it
- * @param clientAddress where clients do
- * @param tlsAddress where clients do by TLS; empty if they cannot, or it does not tell
- * @param version of its program, to be shown
+ * @param incarnation identifies the node's disk
+ * @param clusterId null if the node has not joined a cluster
+ * @param isEmpty whether the node's store is empty
+ * @param layout settings that must match on all nodes
+ * @param wanted the node's target node count and replication factor
+ * @param size the last agreed cluster size known to the node
+ * @param resize the last resize request known to the node, which determines {@code wanted}
+ * @param startedAtMillis process start time, since the Unix epoch
+ * @param address address for other nodes
+ * @param clientAddress address for clients
+ * @param tlsAddress TLS address for clients; empty if none is announced
+ * @param version server version, for display
  */
 public record Hello(
         long incarnation,
@@ -52,9 +52,9 @@ public record Hello(
     private static final UUID NONE = new UUID(0, 0);
     private static final String SEPARATOR = " ";
 
-    /** Settings that have to be the same on all nodes. */
+    /** The storage settings that must match on all nodes. */
     public record Layout(int partitionCount, long segmentSizeBytes) {
-        /** The settings that differ, with both values. */
+        /** Describes the settings that differ from {@code other}, with both values. */
         String differenceFrom(Layout other) {
             return Stream.of(
                             difference("partition.count", partitionCount, other.partitionCount),
@@ -70,22 +70,23 @@ public record Hello(
     }
 
     /**
-     * Features of stores, see {@link Features}.
+     * The store {@link Features} that a node supports and uses.
      *
-     * @param known to its program
-     * @param needed to work with its store; none as long as that is empty and of no cluster
-     * @param proposed needed ones that not all voters have confirmed, see {@link FeatureAgreement}
+     * @param known features that the node's release supports
+     * @param needed features enabled in its store; empty while that is empty and in no cluster
+     * @param proposed enabled features that not all voters have confirmed; see {@link
+     *     FeatureAgreement}
      */
     public record Knowledge(Set<String> known, Set<String> needed, Set<String> proposed) {
-        /** Knowledge of programs that do not tell. */
-        static final Knowledge UNTOLD = new Knowledge(Features.UNLISTED, Set.of());
+        /** Assumed for older releases, which do not report features. */
+        static final Knowledge UNREPORTED = new Knowledge(Features.UNLISTED, Set.of());
 
-        /** Knowledge of a node that proposes nothing. */
+        /** Creates a value without proposed features. */
         public Knowledge(Set<String> known, Set<String> needed) {
             this(known, needed, Set.of());
         }
 
-        /** Features of which there may be records, so that every node has to know them. */
+        /** Returns the features that records may already use, which every node must support. */
         public Set<String> agreed() {
             Set<String> agreed = new TreeSet<>(needed);
             agreed.removeAll(proposed);
@@ -94,22 +95,22 @@ public record Hello(
     }
 
     /**
-     * Room on a disk.
+     * The disk space of a node.
      *
-     * @param totalBytes 0 if that is not known
-     * @param isFull whether the node takes no appends for lack of room
+     * @param totalBytes disk capacity; 0 if unknown
+     * @param isFull whether the node rejects appends for lack of disk space
      */
     public record Room(long usableBytes, long totalBytes, boolean isFull) {
-        private static final int MOST_USED_PERCENT = 85;
+        private static final int MAX_USED_PERCENT = 85;
 
-        /** Room of a node that takes appends. */
+        /** Creates a value for a disk that is not full. */
         public Room(long usableBytes, long totalBytes) {
             this(usableBytes, totalBytes, /* isFull= */ false);
         }
 
-        /** Whether it is too little for partitions that others can keep as well. */
+        /** Returns true if the disk is over 85% full, so that new replicas should go elsewhere. */
         public boolean isScarce() {
-            return totalBytes - usableBytes > totalBytes / 100 * MOST_USED_PERCENT;
+            return totalBytes - usableBytes > totalBytes / 100 * MAX_USED_PERCENT;
         }
 
         /**
@@ -118,16 +119,11 @@ public record Hello(
         @Deprecated public static final Room UNKNOWN = new Room(0, 0);
     }
 
-    /** Program of its node. */
     public Release release() {
         return new Release(version, protocol.newest());
     }
 
-    /**
-     * Whether its node may be a target of other partitions than before, or of none.
-     *
-     * @param before its last one; null if there was none
-     */
+    /** Returns true if this handshake, compared with the last (or null), may move partitions. */
     public boolean changesTargets(@Nullable Hello before) {
         return before == null
                 || incarnation != before.incarnation
@@ -137,11 +133,11 @@ public record Hello(
     }
 
     /**
-     * Encodes the hello. Fields of later versions come last, where earlier ones do not read them.
-     * All versions can read each other's names, and the protocols that they speak.
+     * Encodes the handshake. Newer fields come last, where older releases ignore them, so all
+     * releases can read each other's version and protocol range.
      *
-     * <p>The first version expects the counts that it was started with itself. The nodes have
-     * agreed on these as long as one of them is of that version.
+     * <p>Protocol version 1 expects the counts that it was started with. Those are also the agreed
+     * counts while any node runs that version.
      */
     public byte[] encode() {
         ByteArrayOutputStream bytes = new ByteArrayOutputStream();
@@ -173,23 +169,19 @@ public record Hello(
             out.writeUTF(String.join(SEPARATOR, knowledge.proposed));
             out.writeUTF(tlsAddress);
         } catch (IOException e) {
-            throw new UncheckedIOException(e); // in memory
+            throw new UncheckedIOException(e); // cannot happen with an in-memory stream
         }
         return bytes.toByteArray();
     }
 
-    /**
-     * Reads what {@link #encode} made.
-     *
-     * @throws IOException if it is something else
-     */
+    /** Decodes the output of {@link #encode}; throws if the bytes are malformed. */
     public static Hello decode(byte[] bytes) throws IOException {
         try (DataInputStream in = new DataInputStream(new ByteArrayInputStream(bytes))) {
             long incarnation = in.readLong();
             UUID id = new UUID(in.readLong(), in.readLong());
             UUID clusterId = id.equals(NONE) ? null : id;
             boolean isEmpty = in.readBoolean();
-            Wanted told = new Wanted(in.readInt(), in.readInt());
+            Wanted reported = new Wanted(in.readInt(), in.readInt());
             Layout layout = new Layout(in.readInt(), in.readLong());
             long startedAtMillis = in.readLong();
             long usableBytes = in.readLong();
@@ -197,7 +189,7 @@ public record Hello(
             String clientAddress = in.readUTF();
             String version = in.readUTF();
             boolean isFirstVersion = in.available() == 0;
-            Wanted wanted = isFirstVersion ? told : new Wanted(in.readInt(), in.readInt());
+            Wanted wanted = isFirstVersion ? reported : new Wanted(in.readInt(), in.readInt());
             long number = isFirstVersion ? clusterId == null ? 0 : 1 : in.readLong();
             long totalBytes = isFirstVersion ? 0 : in.readLong();
             boolean hasProtocol = in.available() > 0;
@@ -205,7 +197,7 @@ public record Hello(
                     hasProtocol ? new Protocol(in.readInt(), in.readInt()) : Protocol.FIRST;
             long resize = hasProtocol ? in.readLong() : 0;
             Knowledge knowledge =
-                    in.available() > 0 ? new Knowledge(names(in), names(in)) : Knowledge.UNTOLD;
+                    in.available() > 0 ? new Knowledge(names(in), names(in)) : Knowledge.UNREPORTED;
             boolean isFull = in.available() > 0 && in.readBoolean();
             Set<String> proposed = in.available() > 0 ? names(in) : Set.of();
             String tlsAddress = in.available() > 0 ? in.readUTF() : "";
@@ -217,7 +209,8 @@ public record Hello(
                     wanted,
                     number == 0
                             ? ClusterSize.NONE
-                            : new ClusterSize(number, told.nodeCount(), told.replicationFactor()),
+                            : new ClusterSize(
+                                    number, reported.nodeCount(), reported.replicationFactor()),
                     resize == 0 ? Resize.NONE : new Resize(resize, wanted.nodeCount()),
                     startedAtMillis,
                     new Room(usableBytes, totalBytes, isFull),
@@ -305,7 +298,7 @@ public record Hello(
                 clientAddress,
                 version,
                 protocol,
-                Knowledge.UNTOLD);
+                Knowledge.UNREPORTED);
     }
 
     /**

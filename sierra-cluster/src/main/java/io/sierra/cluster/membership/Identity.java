@@ -12,12 +12,12 @@ import java.util.UUID;
 import org.jspecify.annotations.Nullable;
 
 /**
- * {@code cluster.json} beside a store: the node and the cluster that this disk belongs to. Without
- * it a disk is a new one, whatever is on it.
+ * The file {@code cluster.json}, which records the node and cluster that a data directory belongs
+ * to. A directory without this file counts as a new disk, whatever it contains.
  *
- * @param incarnation random, drawn for this disk; a disk that replaces it has another
- * @param clusterId drawn when the cluster began; null as long as it has not
- * @param isFounding whether this node is about to begin it
+ * @param incarnation random id of this disk; a replacement disk gets a new id
+ * @param clusterId generated when the cluster is founded; null until then
+ * @param isFounding whether this node is still bootstrapping the cluster
  */
 @JsonIgnoreProperties(ignoreUnknown = true)
 public record Identity(
@@ -30,11 +30,7 @@ public record Identity(
 
     private static final ObjectMapper JSON = new ObjectMapper();
 
-    /**
-     * Reads the identity of a disk, or creates one.
-     *
-     * @throws IOException if the disk belongs to another node, or the file is damaged
-     */
+    /** Reads or creates the identity; throws if it is corrupt or belongs to another node. */
     public static Identity readOrCreate(Device device, int nodeIndex, long newIncarnation)
             throws IOException {
         if (!device.exists(PATH)) {
@@ -53,11 +49,7 @@ public record Identity(
         return identity;
     }
 
-    /**
-     * Reads the identity of a disk.
-     *
-     * @throws IOException if there is none, or the file is damaged
-     */
+    /** Reads the identity from the data directory; throws if the file is missing or corrupt. */
     public static Identity read(Device device) throws IOException {
         try {
             return JSON.readValue(AtomicFile.read(device, PATH), Identity.class);
@@ -70,13 +62,13 @@ public record Identity(
         }
     }
 
-    /** Writes the identity to a disk, before any other node may be told. */
+    /** Persists the identity, which must happen before it is announced to other nodes. */
     public void write(Device device) throws IOException {
         AtomicFile.write(
                 device, PATH, JSON.writerWithDefaultPrettyPrinter().writeValueAsBytes(this));
     }
 
-    /** Identity as a node of this cluster. */
+    /** Returns a copy of this identity that belongs to the given cluster. */
     public Identity in(UUID cluster, boolean founding) {
         return new Identity(nodeIndex, incarnation, cluster, founding);
     }

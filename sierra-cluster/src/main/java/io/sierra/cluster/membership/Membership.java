@@ -21,11 +21,11 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Nodes that belong to the cluster, by their hellos, and the voters that each partition should
- * have. Not for use by several threads.
+ * Tracks the members of the cluster from their handshakes, and computes the target voters of each
+ * partition. Not thread-safe.
  *
- * <p>A cluster begins once, see {@link #step}. After that a node that comes with an empty disk
- * joins it, and one that has the data of another cluster is left alone.
+ * <p>A cluster is founded once; see {@link #step}. Afterwards a node with an empty disk joins the
+ * cluster, and a node with another cluster's data is ignored.
  */
 public final class Membership {
     private final int nodeIndex;
@@ -36,16 +36,15 @@ public final class Membership {
     private Resize resize;
     private Wanted wanted;
 
-    /** See {@link Features}; none as long as this node is empty and belongs to no cluster. */
+    /** This node's {@link Features}; none are enabled while it is empty and in no cluster. */
     private Hello.Knowledge knowledge = new Hello.Knowledge(Features.KNOWN, Set.of());
 
-    /** Placement by {@link #size}; null if that is not known. */
+    /** Replica placement for {@link #size}; null while the size is unknown. */
     private @Nullable Placement placement;
 
-    /** Other nodes by index, including those that have gone. */
+    /** Other nodes by index, including nodes that are down. */
     private final Map<Integer, Peer> peers = new TreeMap<>();
 
-    /** Last hello of another node. */
     private static final class Peer {
         final long incarnation;
         final Hello hello;
@@ -57,23 +56,23 @@ public final class Membership {
         }
     }
 
-    /** Next step of this node. */
+    /** What this node must do next to found the cluster. */
     public enum Step {
-        /** Nothing: the cluster has begun, or other nodes have to come first. */
+        /** Nothing: the cluster already exists, or other nodes must act first. */
         NONE,
-        /** This node has data, and begins the cluster with it. */
+        /** Found the cluster with this node's existing data. */
         BEGIN_WITH_DATA,
-        /** All nodes are up and empty, and this is the first of them: it begins the cluster. */
+        /** Found an empty cluster: all nodes are up and empty, and this is node 0. */
         BEGIN_EMPTY
     }
 
     /**
-     * Creates the membership of a node that has started.
+     * Creates the membership state at startup.
      *
-     * @param size that the nodes have agreed on last
-     * @param resize the last one that it has heard of
-     * @param wanted counts by that resize, or those that it was started with
-     * @param isEmpty whether its disk holds nothing
+     * @param size the last agreed cluster size
+     * @param resize the last known resize request
+     * @param wanted the target counts, from that request or else from the settings
+     * @param isEmpty whether this node's store is empty
      */
     public Membership(
             Identity identity,
@@ -103,30 +102,30 @@ public final class Membership {
         return identity;
     }
 
-    /** Sets the identity of this node, which is on disk already. */
+    /** Sets this node's identity, which the caller has already persisted. */
     public void onIdentity(Identity changed) {
         identity = changed;
     }
 
-    /** Counts that the nodes have agreed on. */
+    /** Returns the agreed node count and replication factor. */
     public ClusterSize size() {
         return size;
     }
 
-    /** Nodes that should have each partition; null as long as the nodes have not agreed. */
+    /** Returns the replica placement; null until the nodes have agreed on a size. */
     public @Nullable Placement placement() {
         return placement;
     }
 
-    /** Sets the counts that this node goes by. */
+    /** Sets the cluster size and recomputes the placement. */
     public void onSize(ClusterSize changed) {
         size = changed;
         placement = placementOf(changed);
     }
 
     /**
-     * Counts that this node should go by: the latest that a member of the cluster goes by, or those
-     * that all nodes want by now. Nodes that node 0 does not count are about to leave.
+     * Returns the size that this node should adopt: the newest that any member uses, or a new size
+     * that all nodes now want. Nodes beyond node 0's count are leaving and have no say.
      */
     public ClusterSize latestSize() {
         if (identity.clusterId() == null) {
@@ -134,13 +133,13 @@ public final class Membership {
         }
         ClusterSize latest = size;
         for (Map.Entry<Integer, Peer> peer : peers.entrySet()) {
-            ClusterSize told = peer.getValue().hello.size();
-            if (isMember(peer.getKey()) && told.compareTo(latest) > 0) {
-                latest = told;
+            ClusterSize reported = peer.getValue().hello.size();
+            if (isMember(peer.getKey()) && reported.compareTo(latest) > 0) {
+                latest = reported;
             }
         }
         Wanted common = wantedBy(0);
-        if (common == null || (latest.isAgreed() && latest.is(common))) {
+        if (common == null || (latest.isAgreed() && latest.matches(common))) {
             return latest;
         }
         for (int node = 1; node < common.nodeCount(); node++) {
@@ -151,61 +150,57 @@ public final class Membership {
         return new ClusterSize(latest.number() + 1, common.nodeCount(), common.replicationFactor());
     }
 
-    /** Desired numbers of nodes and copies. */
+    /** Returns this node's target node count and replication factor. */
     public Wanted wanted() {
         return wanted;
     }
 
-    /** Last resize that this node goes by. */
+    /** Returns the last resize request that this node has adopted. */
     public Resize resize() {
         return resize;
     }
 
-    /** Sets the resize that this node goes by, and the counts that it wants. */
+    /** Adopts a resize request and the target counts that follow from it. */
     public void onResize(Resize changed, Wanted wantedNow) {
         resize = changed;
         wanted = wantedNow;
     }
 
-    /** Latest resize that a member of the cluster has heard of. */
+    /** Returns the newest resize request that any member has reported. */
     public Resize latestResize() {
         Resize latest = resize;
         for (Map.Entry<Integer, Peer> peer : peers.entrySet()) {
-            Resize told = peer.getValue().hello.resize();
-            if (isMember(peer.getKey()) && told.compareTo(latest) > 0) {
-                latest = told;
+            Resize reported = peer.getValue().hello.resize();
+            if (isMember(peer.getKey()) && reported.compareTo(latest) > 0) {
+                latest = reported;
             }
         }
         return latest;
     }
 
-    /**
-     * Sets the features of this node's store.
-     *
-     * @param proposed those of them that shut no node out yet
-     */
+    /** Sets the store's features; the {@code proposed} subset does not exclude any node yet. */
     public void onFeatures(Set<String> changed, Set<String> proposed) {
         knowledge = new Hello.Knowledge(Features.KNOWN, Set.copyOf(changed), Set.copyOf(proposed));
     }
 
-    /** Features that this node tells others of. */
+    /** Returns the features that this node announces. */
     public Hello.Knowledge knowledge() {
         return knowledge;
     }
 
     /**
-     * Features that an empty store has to have in a cluster: those that its members tell of. If
-     * this node begins it, those of new stores that all nodes know.
+     * Returns the features that an empty store needs in order to join a cluster: the features that
+     * the members report or, for the founder, the default features that all nodes support.
      */
     public Set<String> featuresIn(UUID cluster) {
         Set<String> ofMembers = new HashSet<>();
         Set<String> ofNewStores = new HashSet<>(Features.OF_NEW_STORES);
         boolean hasMembers = false;
         for (Peer peer : peers.values()) {
-            if (fits(peer.hello) && cluster.equals(peer.hello.clusterId())) {
+            if (isCompatible(peer.hello) && cluster.equals(peer.hello.clusterId())) {
                 ofMembers.addAll(peer.hello.knowledge().agreed());
                 hasMembers = true;
-            } else if (fits(peer.hello) && peer.isUp) {
+            } else if (isCompatible(peer.hello) && peer.isUp) {
                 ofNewStores.retainAll(peer.hello.knowledge().known());
             }
         }
@@ -214,12 +209,12 @@ public final class Membership {
         return needed;
     }
 
-    /** Protocol that this node tells others of. */
+    /** Returns the protocol range that this node announces. */
     public Protocol protocol() {
         return Protocol.ownWith(knowledge.agreed());
     }
 
-    /** Newest protocol that all nodes know which are up. Nothing newer may be sent. */
+    /** Returns the newest protocol version that all live members support, the limit for sending. */
     public int commonProtocol() {
         int common = Protocol.OWN.newest();
         for (Map.Entry<Integer, Peer> peer : peers.entrySet()) {
@@ -230,7 +225,7 @@ public final class Membership {
         return common;
     }
 
-    /** Counts that a node wants; null if it does not take part now. */
+    /** Returns a node's target counts; null if the node is not a live member. */
     private @Nullable Wanted wantedBy(int node) {
         if (node == nodeIndex) {
             return wanted;
@@ -239,17 +234,13 @@ public final class Membership {
         return peer != null && peer.isUp && isMember(node) ? peer.hello.wanted() : null;
     }
 
-    /**
-     * Takes the hello of a node.
-     *
-     * @return reason why it cannot take part, null if it can
-     */
+    /** Records a node's handshake; returns why the node is incompatible, or null. */
     public @Nullable String onHello(int node, long incarnation, Hello hello) {
         peers.put(node, new Peer(incarnation, hello));
         return refusalOf(node);
     }
 
-    /** Reason why a node cannot take part; null if it can, as far as is known. */
+    /** Returns why a node is incompatible with this node; null if no reason is known. */
     public @Nullable String refusalOf(int node) {
         Hello hello = helloOf(node);
         if (hello == null) {
@@ -276,7 +267,7 @@ public final class Membership {
                 : null;
     }
 
-    /** Handles a node that seems to have gone. */
+    /** Marks a node as down, unless it has since reconnected with another incarnation. */
     public void onGone(int node, long incarnation) {
         Peer peer = peers.get(node);
         if (peer != null && peer.incarnation == incarnation) {
@@ -284,17 +275,16 @@ public final class Membership {
         }
     }
 
-    /** Whether a node is in the same cluster, so that its messages count. */
+    /** Returns true if a node belongs to this cluster, so that its messages are accepted. */
     public boolean isMember(int node) {
         Peer peer = peers.get(node);
         return peer != null
-                && fits(peer.hello)
+                && isCompatible(peer.hello)
                 && identity.clusterId() != null
                 && identity.clusterId().equals(peer.hello.clusterId());
     }
 
-    /** Whether its node could be in the same cluster. */
-    private boolean fits(Hello hello) {
+    private boolean isCompatible(Hello hello) {
         return isUnderstood(hello) && hello.layout().equals(layout);
     }
 
@@ -302,28 +292,28 @@ public final class Membership {
         return unknownFeatures(hello) == null && hello.protocol().fits(protocol());
     }
 
-    /** Reason why its node or this one cannot work with the other's store; null if both can. */
+    /** Returns an error if either node lacks a feature that the other's store uses; else null. */
     private @Nullable String unknownFeatures(Hello hello) {
-        Set<String> here = new TreeSet<>(hello.knowledge().agreed());
-        here.removeAll(Features.KNOWN);
-        if (!here.isEmpty()) {
+        Set<String> unsupportedHere = new TreeSet<>(hello.knowledge().agreed());
+        unsupportedHere.removeAll(Features.KNOWN);
+        if (!unsupportedHere.isEmpty()) {
             return "its store uses features that this version does not support (%s): upgrade this node"
-                    .formatted(String.join(", ", here));
+                    .formatted(String.join(", ", unsupportedHere));
         }
-        Set<String> there = new TreeSet<>(knowledge.agreed());
-        there.removeAll(hello.knowledge().known());
-        return there.isEmpty()
+        Set<String> unsupportedByPeer = new TreeSet<>(knowledge.agreed());
+        unsupportedByPeer.removeAll(hello.knowledge().known());
+        return unsupportedByPeer.isEmpty()
                 ? null
                 : "version %s does not support features that this node's store uses (%s): upgrade that node"
-                        .formatted(hello.version(), String.join(", ", there));
+                        .formatted(hello.version(), String.join(", ", unsupportedByPeer));
     }
 
-    /** Indexes of the other nodes that were ever heard. */
+    /** Returns the indexes of all other nodes that have ever sent a handshake. */
     public Set<Integer> known() {
         return Collections.unmodifiableSet(peers.keySet());
     }
 
-    /** Incarnation of a node's last known process; 0 if there was none. */
+    /** Returns a node's last known incarnation; 0 if the node was never seen. */
     public long incarnationOf(int node) {
         Peer peer = peers.get(node);
         return peer == null ? 0 : peer.incarnation;
@@ -334,12 +324,7 @@ public final class Membership {
         return node == nodeIndex || (peer != null && peer.isUp);
     }
 
-    /**
-     * Nodes of the cluster that are up and take no appends for lack of room, with the bytes that
-     * are left on their disks.
-     *
-     * @param own room of this one
-     */
+    /** Returns the free bytes, by node index, of the live nodes with full disks, self included. */
     public Map<Integer, Long> fullNodes(Hello.Room own) {
         Map<Integer, Long> full = new HashMap<>();
         if (own.isFull()) {
@@ -353,29 +338,26 @@ public final class Membership {
         return full;
     }
 
-    /** Last hello of a node; null if there was none. */
+    /** Returns a node's last handshake; null if there is none. */
     public @Nullable Hello helloOf(int node) {
         Peer peer = peers.get(node);
         return peer == null ? null : peer.hello;
     }
 
-    /** The cluster that this node should join, because others are in it; null if there is none. */
+    /** Returns the id of an existing cluster that this empty node should join, or null. */
     public @Nullable UUID clusterToJoin() {
         if (identity.clusterId() != null || !isEmpty) {
             return null;
         }
         return peers.values().stream()
-                .filter(peer -> fits(peer.hello))
+                .filter(peer -> isCompatible(peer.hello))
                 .map(peer -> peer.hello.clusterId())
                 .filter(id -> id != null)
                 .findFirst()
                 .orElse(null);
     }
 
-    /**
-     * The layout with which this node could take part, if it has another one and no data: that of
-     * the cluster, or of the node that begins it. Null if there is none.
-     */
+    /** Returns the cluster's or founder's layout if this empty node must adopt it; else null. */
     public @Nullable Layout layoutToTake() {
         if (identity.clusterId() != null || !isEmpty) {
             return null;
@@ -389,7 +371,7 @@ public final class Membership {
                 .orElse(null);
     }
 
-    /** Whether this node should begin the cluster. */
+    /** Returns whether and how this node should found the cluster. */
     public Step step() {
         if (identity.clusterId() != null) {
             return Step.NONE;
@@ -400,38 +382,35 @@ public final class Membership {
         return nodeIndex == 0 && missing().isEmpty() ? Step.BEGIN_EMPTY : Step.NONE;
     }
 
-    /**
-     * Indexes of the nodes without which the cluster cannot begin: those that are not up, or have
-     * data with which they have to begin it themselves. Empty once it has begun.
-     */
+    /** Returns the nodes that block founding: down, or with data. Empty once the cluster exists. */
     public List<Integer> missing() {
         if (identity.clusterId() != null) {
             return List.of();
         }
         return IntStream.range(0, wanted.nodeCount())
-                .filter(node -> node != nodeIndex && !isReadyToBegin(node))
+                .filter(node -> node != nodeIndex && !isReadyToFound(node))
                 .boxed()
                 .toList();
     }
 
-    private boolean isReadyToBegin(int node) {
+    private boolean isReadyToFound(int node) {
         Peer peer = peers.get(node);
         return peer != null
                 && peer.isUp
                 && peer.hello.isEmpty()
                 && peer.hello.clusterId() == null
-                && fits(peer.hello)
+                && isCompatible(peer.hello)
                 && peer.hello.wanted().equals(wanted);
     }
 
     /**
-     * Target voters of each partition, the preferred leader first; none if they are not known, or
-     * not all of them could vote.
+     * Returns the target voters of each partition, the preferred leader first. A list is empty if
+     * the targets are unknown or cannot all vote.
      *
-     * <p>Nothing moves before this node has begun all partitions: after a restart it would begin a
-     * partition again that has left it.
+     * <p>Nothing moves until this node has bootstrapped all partitions; otherwise a restart would
+     * bootstrap a partition again after it had moved away.
      *
-     * @param voters current ones, by partition id
+     * @param voters current voters, by partition id
      */
     public Map<Integer, List<Member>> targets(Map<Integer, List<Member>> voters) {
         Map<Integer, List<Member>> targets = new HashMap<>();
@@ -447,28 +426,28 @@ public final class Membership {
     }
 
     /**
-     * Members that should have a partition. If one of them does not have it yet and cannot take it,
-     * because it is down or its disk is nearly full, one that has it keeps it for now.
+     * Returns the target members of a partition. While an assigned node is down or short of disk
+     * space and has no replica yet, a current voter keeps its place.
      */
     private List<Member> targetOf(List<Integer> nodes, List<Member> voters) {
-        List<Member> able = new ArrayList<>();
-        List<Member> crowded = new ArrayList<>();
+        List<Member> eligible = new ArrayList<>();
+        List<Member> lowOnSpace = new ArrayList<>();
         List<Member> absent = new ArrayList<>();
         for (int node : nodes) {
             Member member = memberOf(node, voters);
             if (member != null) {
-                boolean isThere = voters.contains(member);
-                List<Member> alike =
-                        !isThere && !isUp(node)
+                boolean isVoter = voters.contains(member);
+                List<Member> group =
+                        !isVoter && !isUp(node)
                                 ? absent
-                                : !isThere && isCrowded(node) ? crowded : able;
-                alike.add(member);
+                                : !isVoter && isLowOnSpace(node) ? lowOnSpace : eligible;
+                group.add(member);
             }
         }
         List<Member> target = new ArrayList<>();
-        add(able, target, nodes.size());
-        add(voters.stream().filter(this::isSame).toList(), target, nodes.size());
-        add(crowded, target, nodes.size()); // rather than to have a copy less
+        add(eligible, target, nodes.size());
+        add(voters.stream().filter(this::isCurrentIncarnation).toList(), target, nodes.size());
+        add(lowOnSpace, target, nodes.size()); // better a nearly full disk than a missing replica
         add(absent, target, nodes.size());
         return target.size() == nodes.size() ? target : List.of();
     }
@@ -482,12 +461,12 @@ public final class Membership {
         }
     }
 
-    /** Whether its node still has the same incarnation. */
-    private boolean isSame(Member voter) {
+    /** Returns true if the voter's node still has the same incarnation. */
+    private boolean isCurrentIncarnation(Member voter) {
         return voter.equals(memberOf(voter.node(), List.of(voter)));
     }
 
-    private boolean isCrowded(int node) {
+    private boolean isLowOnSpace(int node) {
         Hello hello = helloOf(node);
         return hello != null && hello.room().isScarce();
     }

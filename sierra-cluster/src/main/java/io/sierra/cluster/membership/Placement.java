@@ -6,15 +6,14 @@ import java.util.List;
 import java.util.stream.IntStream;
 
 /**
- * Nodes that hold each partition, and the one that leads it if all are up. The placement follows
- * from three numbers that all nodes know, and from nothing else.
+ * Assigns the replicas and the preferred leader of each partition to nodes. A pure function of the
+ * partition count, node count and replication factor.
  *
- * <p>Numbers of copies and of leaderships differ by one at most between nodes. The table is built
- * from one node up: each further node takes copies from those that have most, and a cluster that
- * grows by a node moves only what that node gets.
+ * <p>Replica and leader counts differ by at most one between nodes. The table is built by adding
+ * one node at a time, each taking replicas from the most loaded nodes, so growing a cluster by one
+ * node moves only that node's share.
  *
- * <p>The table must never change once there is data: partitions would be looked for where they are
- * not.
+ * <p>The algorithm must never change, or existing partitions would be sought on the wrong nodes.
  */
 public final class Placement {
     private final int[][] replicas;
@@ -40,15 +39,15 @@ public final class Placement {
                     "replication factor must be 1 to %d, not %d"
                             .formatted(nodeCount, replicationFactor));
         }
-        int[][] replicas = new int[partitionCount][1]; // of node 0
+        int[][] replicas = new int[partitionCount][1]; // initially all on node 0
         for (int node = 1; node < nodeCount; node++) {
-            new Growth(replicas, node).add(replicationFactor);
+            new NodeAddition(replicas, node).add(replicationFactor);
         }
-        spreadHeirs(replicas, nodeCount);
+        spreadSuccessors(replicas, nodeCount);
         return new Placement(replicas, nodeCount);
     }
 
-    /** Placement of a lone node. */
+    /** Returns the placement for a standalone node. */
     public static Placement alone(int partitionCount) {
         return of(partitionCount, 1, 1);
     }
@@ -62,9 +61,9 @@ public final class Placement {
         return nodeCount;
     }
 
-    /** Varies the successors for a leader's partitions: they should not all go to one node. */
-    private static void spreadHeirs(int[][] replicas, int nodeCount) {
-        int[][] heirs = new int[nodeCount][nodeCount];
+    /** Varies each partition's second replica, so that a failed leader's load is spread. */
+    private static void spreadSuccessors(int[][] replicas, int nodeCount) {
+        int[][] successors = new int[nodeCount][nodeCount];
         for (int[] nodes : replicas) {
             int leader = nodes[0];
             int[] others =
@@ -72,31 +71,32 @@ public final class Placement {
                             .skip(1)
                             .boxed()
                             .sorted(
-                                    Comparator.comparingInt((Integer node) -> heirs[leader][node])
+                                    Comparator.comparingInt(
+                                                    (Integer node) -> successors[leader][node])
                                             .thenComparing(Comparator.naturalOrder()))
                             .mapToInt(Integer::intValue)
                             .toArray();
             System.arraycopy(others, 0, nodes, 1, others.length);
             if (others.length > 0) {
-                heirs[leader][others[0]]++;
+                successors[leader][others[0]]++;
             }
         }
     }
 
-    /** Addition of a node, whose index is the number of nodes before it. */
-    private static final class Growth {
+    /** Adds one node to the table; the node's index equals the previous node count. */
+    private static final class NodeAddition {
         private final int[][] replicas;
         private final int added;
         private final int[] copies;
         private final int[] leaderships;
 
-        /** Partitions in an order of this node's own, so that it gets some of all kinds. */
+        /** Partition ids, shuffled per added node so that the node gets a varied share. */
         private final int[] order;
 
-        /** Place in that order from which on a partition of each node is looked for. */
+        /** By node: the position in {@link #order} at which the next search starts. */
         private final int[] cursors;
 
-        Growth(int[][] replicas, int added) {
+        NodeAddition(int[][] replicas, int added) {
             this.replicas = replicas;
             this.added = added;
             this.copies = new int[added + 1];
@@ -126,7 +126,7 @@ public final class Placement {
                     replicas[id][added] = added;
                 }
                 while (leaderships[added] < wantedLeaderships) {
-                    leadOne();
+                    takeLeadership();
                 }
                 return;
             }
@@ -137,11 +137,11 @@ public final class Placement {
             while (copies[added] < wantedCopies) {
                 take(copies, leaderships, /* leading= */ false);
             }
-            level();
+            balance();
         }
 
-        /** Evens out copies: leaderships of the new node may come from only a few others. */
-        private void level() {
+        /** Balances replica counts, since the new node's leaderships may come from few nodes. */
+        private void balance() {
             int most = extreme(/* sign= */ 1);
             int least = extreme(/* sign= */ -1);
             while (copies[most] - copies[least] > 1) {
@@ -162,14 +162,14 @@ public final class Placement {
             return found;
         }
 
-        private int[] followedByOnly(int follower, int stranger) {
+        private int[] followedByOnly(int follower, int nonReplica) {
             return Arrays.stream(replicas)
-                    .filter(nodes -> indexOf(nodes, follower) > 0 && indexOf(nodes, stranger) < 0)
+                    .filter(nodes -> indexOf(nodes, follower) > 0 && indexOf(nodes, nonReplica) < 0)
                     .findFirst()
                     .orElseThrow();
         }
 
-        /** Nodes before the new one, those with most first. */
+        /** Returns the existing nodes, most loaded first. */
         private List<Integer> fullest(int[] counts, int[] thenCounts) {
             return IntStream.range(0, added)
                     .boxed()
@@ -180,7 +180,7 @@ public final class Placement {
                     .toList();
         }
 
-        private void leadOne() {
+        private void takeLeadership() {
             int leader = fullest(leaderships, copies).getFirst();
             int[] nodes = replicas[next(leader, /* leading= */ true)];
             nodes[indexOf(nodes, added)] = leader;
@@ -189,7 +189,7 @@ public final class Placement {
             leaderships[added]++;
         }
 
-        /** Takes the place of the fullest node that has a partition to give. */
+        /** Moves one replica to the new node from the most loaded node that has a candidate. */
         private void take(int[] counts, int[] thenCounts, boolean leading) {
             for (int node : fullest(counts, thenCounts)) {
                 int id = next(node, leading);
@@ -211,7 +211,7 @@ public final class Placement {
             }
         }
 
-        /** Next partition that a node leads, or follows, and the new one does not; or -1. */
+        /** Returns a partition whose leader or follower role can move to the new node, or -1. */
         private int next(int node, boolean leading) {
             for (int i = 0; i < replicas.length; i++) {
                 int id = order[(cursors[node] + i) % replicas.length];

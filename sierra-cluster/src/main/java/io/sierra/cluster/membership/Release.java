@@ -4,34 +4,33 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
- * Program that a node runs. Several releases may have one version, so the protocol is part of the
- * name.
+ * The software release that a node runs. Several releases can share a version string, so the
+ * protocol version is part of the name.
  *
- * @param protocol newest version of the {@link Protocol} that it knows
+ * @param protocol newest {@link Protocol} version that the release supports
  */
 public record Release(String version, int protocol) {
 
-    /** Whether it understands the messages of a capability. */
     public boolean has(Capability capability) {
         return protocol >= capability.protocol();
     }
 
-    /** Whether its hellos have the address for TLS, if there is one. */
+    /** Returns true if this release's handshake includes the TLS address. */
     public boolean tellsTlsAddress() {
         return protocol >= Protocol.WITH_TLS_ADDRESS;
     }
 
-    /** Refusal of a capability that a node with this release lacks. */
+    /** Returns the error message for a capability that a node with this release lacks. */
     public String refusalOf(Capability capability, int node) {
         return refusalOf(capability.title() + " cannot be used", node);
     }
 
-    /** A limit, with the node of this release that causes it. */
+    /** Returns an error message that names a restriction and the node to upgrade. */
     String refusalOf(String limit, int node) {
         return "%s until node %d, which has version %s, is upgraded".formatted(limit, node, this);
     }
 
-    /** End of a sentence on what does not work beside a newer release. */
+    /** Describes what is unavailable while this release runs alongside a newer release. */
     public String limitsBeside(Release newer) {
         String lacking =
                 Stream.of(Capability.values())

@@ -4,19 +4,16 @@ import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 import org.jspecify.annotations.Nullable;
 
-/** Releases of the other nodes, by their last hellos. Any thread. */
+/** The release of each other node, according to its last handshake. Thread-safe. */
 public final class Releases {
     private final Map<Integer, Release> byNode = new ConcurrentHashMap<>();
 
-    /** Notes the release of a node; true if it had another one before, or was not heard. */
+    /** Records a node's release; returns true if it is the first seen or has changed. */
     public boolean onHello(int node, Release release) {
         return !release.equals(byNode.put(node, release));
     }
 
-    /**
-     * Reason why a node must not get the messages of a capability, which names the node and its
-     * release. Null if it understands them, or was never heard: nothing reaches it then.
-     */
+    /** Returns an error if a node's release lacks a capability; null if not, or if never seen. */
     public @Nullable String refusalOf(Capability capability, int node) {
         Release release = byNode.get(node);
         return release == null || release.has(capability)

@@ -1,4 +1,4 @@
-/** Nodes that hold each partition: pure functions. */
+/** Cluster membership, replica placement and version negotiation. Start with {@link Membership}. */
 @NullMarked
 package io.sierra.cluster.membership;
 

@@ -3,10 +3,10 @@ package io.sierra.cluster.partition;
 import java.util.List;
 
 /**
- * Voters of a partition, as a CONFIG entry of its log lists them.
+ * The voters of a partition, as listed in a CONFIG log entry.
  *
  * @param voters the first is the preferred leader
- * @param serveFrom voters needed before the first client is served; 0 once there were so many
+ * @param serveFrom number of voters needed before the first client is served; 0 once reached
  */
 public record Configuration(List<Member> voters, int serveFrom) {
     public Configuration {
@@ -18,13 +18,9 @@ public record Configuration(List<Member> voters, int serveFrom) {
         return voters.size() / 2 + 1;
     }
 
-    /**
-     * Next configuration, with these voters.
-     *
-     * @param wanted final number of voters, which may be fewer than at the beginning
-     */
-    Configuration next(List<Member> others, int wanted) {
+    /** Returns the next configuration; {@code wanted} is the current target number of voters. */
+    Configuration next(List<Member> newVoters, int wanted) {
         int from = Math.min(serveFrom, wanted);
-        return new Configuration(others, voters.size() >= from ? 0 : from);
+        return new Configuration(newVoters, voters.size() >= from ? 0 : from);
     }
 }

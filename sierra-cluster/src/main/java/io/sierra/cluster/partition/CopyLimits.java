@@ -1,15 +1,15 @@
 package io.sierra.cluster.partition;
 
 /**
- * Limits of what the leaders of a node together send to joining members: long logs at a time, and
- * bytes per second. Appends go on meanwhile. Any thread.
+ * Throttles how a node's leaders copy logs to joining members: limits the number of concurrent
+ * copies and their total rate. Appends are not throttled. Thread-safe.
  */
 public final class CopyLimits {
     public static final CopyLimits NONE = new CopyLimits(Integer.MAX_VALUE, Long.MAX_VALUE);
 
     private static final long MICROS_PER_MILLI = 1_000;
 
-    /** Time by which senders may run ahead of the rate; partitions check about this often. */
+    /** How far senders may run ahead of the rate; partitions check about this often. */
     private static final long AHEAD_MICROS = 50 * MICROS_PER_MILLI;
 
     private static final long SECOND_MICROS = 1_000 * MICROS_PER_MILLI;
@@ -18,7 +18,7 @@ public final class CopyLimits {
     private final long bytesPerSecond;
     private int partitions;
 
-    /** Time at which all bytes so far are due at this rate, by the clock of the replicas. */
+    /** When the bytes sent so far would finish at the allowed rate, on the replicas' clock. */
     private long dueMicros = Long.MIN_VALUE / 2;
 
     public CopyLimits(int maxPartitions, long bytesPerSecond) {
@@ -26,7 +26,7 @@ public final class CopyLimits {
         this.bytesPerSecond = bytesPerSecond;
     }
 
-    /** Whether one more partition may be copied, until {@link #end}. */
+    /** Tries to acquire a copy slot, which {@link #end} releases; returns true on success. */
     synchronized boolean tryBegin() {
         if (partitions >= maxPartitions) {
             return false;
@@ -39,14 +39,10 @@ public final class CopyLimits {
         partitions--;
     }
 
-    /**
-     * Counts bytes that were sent.
-     *
-     * @return time at which the sender may go on
-     */
+    /** Records sent bytes, and returns the time at which the sender may continue. */
     synchronized long sent(long nowMillis, long bytes) {
         if (bytesPerSecond == Long.MAX_VALUE) {
-            return nowMillis; // NONE keeps no state: all share it, whatever their clocks
+            return nowMillis; // NONE is shared across clocks, so it must keep no state
         }
         long now = nowMillis * MICROS_PER_MILLI;
         dueMicros = Math.max(dueMicros, now) + bytes * SECOND_MICROS / bytesPerSecond;

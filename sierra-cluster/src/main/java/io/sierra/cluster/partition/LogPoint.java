@@ -3,10 +3,10 @@ package io.sierra.cluster.partition;
 import java.util.Comparator;
 
 /**
- * Position of a log entry: its term and index. Ends of logs compare by term first: a log with an
- * entry of a later leader has everything that was confirmed before.
+ * The term and index of a log entry. Log ends compare by term first, because a log with an entry
+ * from a later leader contains everything committed before that leader's term.
  *
- * @param index 1-based; 0 for the beginning of a log, where the term is 0, too
+ * @param index 1-based; 0, with term 0, denotes the start of the log
  */
 public record LogPoint(long term, long index) implements Comparable<LogPoint> {
     static final LogPoint START = new LogPoint(0, 0);

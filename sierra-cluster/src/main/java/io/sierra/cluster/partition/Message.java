@@ -2,52 +2,43 @@ package io.sierra.cluster.partition;
 
 import java.util.List;
 
-/**
- * A message between replicas of a partition. Any may be lost, doubled, late or overtaken by others.
- */
+/** A message between replicas of a partition. It may be lost, duplicated, delayed or reordered. */
 public sealed interface Message {
-    /** Term of the sender, or of the message that is answered. */
+    /** Returns the sender's term or, in a response, the term of the request. */
     long term();
 
-    /**
-     * Number of a leader's round of APPENDs, and the time of sending by its own clock. Answers
-     * return both.
-     */
+    /** The number and send time of a leader's round of APPENDs, which responses echo. */
     record Round(long number, long sentAtMillis) {}
 
     /**
-     * A voter asks, before its candidacy, whether others hear a leader (rule E1).
+     * Pre-vote: before campaigning, a voter asks whether the others hear a leader (rule E1).
      *
-     * @param term that the sender has promised
+     * @param term the term that the sender has promised
      * @param handOver whether the leader has asked the sender to take over
      */
     record Probe(long term, boolean handOver) implements Message {}
 
-    /** The answer to {@link Probe}. */
+    /** The response to a pre-vote ({@link Probe}). */
     record ProbeOk(long term, long promised, LogPoint end, boolean leaderAlive)
             implements Message {}
 
-    /** A candidate asks for the promise to take part in no earlier term. */
+    /** Vote request: a candidate asks for a promise to reject all earlier terms. */
     record Prepare(long term) implements Message {}
 
-    /** The answer to {@link Prepare}: granted if {@code promised} is {@code term}. */
+    /** The response to {@link Prepare}; the vote is granted if {@code promised == term}. */
     record Promise(long term, long promised, LogPoint end) implements Message {}
 
-    /**
-     * A candidate asks the owner of a more complete log for entries.
-     *
-     * @param from index after which it wants entries
-     */
+    /** A candidate's request for the entries after index {@code from} of a more complete log. */
     record Fetch(long term, long from) implements Message {}
 
-    /** The answer to {@link Fetch}: some entries after {@code previous}. */
+    /** The response to {@link Fetch}: a batch of entries that follow {@code previous}. */
     record Fetched(long term, LogPoint previous, List<ReplicaLog.Entry> entries, boolean last)
             implements Message {}
 
     /**
-     * Entries of a leader after {@code previous}; a heartbeat if there are none.
+     * A leader's entries that follow {@code previous}; a heartbeat if there are none.
      *
-     * @param watermark of the leader, or {@link #FORGOTTEN}
+     * @param watermark the leader's commit index, or {@link #FORGOTTEN}
      */
     record Append(
             long term,
@@ -56,20 +47,20 @@ public sealed interface Message {
             List<ReplicaLog.Entry> entries,
             long watermark)
             implements Message {
-        /** Tells the receiver that it has lost data which it had acknowledged (rule A8). */
+        /** Tells the receiver that it has lost acknowledged data (rule A8). */
         static final long FORGOTTEN = -1;
     }
 
     /**
-     * The answer to {@link Append}.
+     * The response to {@link Append}.
      *
-     * @param match if {@code ok}, index up to which the log is durable and equals the leader's;
-     *     else the index after which the leader should go on
-     * @param last index of the log's last entry
+     * @param match if {@code ok}, the index up to which the log is durable and matches the
+     *     leader's; otherwise the index after which the leader should resend
+     * @param last the last index of the sender's log
      */
     record Ack(long term, Round round, long promised, boolean ok, long match, long last)
             implements Message {}
 
-    /** A leader asks the receiver to take over. */
+    /** Leadership transfer: the leader asks the receiver to start an election. */
     record Campaign(long term) implements Message {}
 }

@@ -12,13 +12,12 @@ import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One replica of a partition: the protocol of {@code docs/internals/replication.md}, whose rules
- * the comments name, as a state machine. Inputs are messages, time and completed syncs; outputs go
- * to its {@link ReplicaLog} and its {@link ReplicaActions}. It has no thread, clock, disk or source
- * of random numbers of its own, so that a simulator runs the same class as a server.
+ * The replication state machine of one partition replica. Labels such as "E1" refer to the rules in
+ * {@code docs/internals/replication.md}. Inputs are messages, time and completed syncs; outputs go
+ * to a {@link ReplicaLog} and to {@link ReplicaActions}. The class has no thread, clock, disk or
+ * randomness of its own, so the simulator runs the same code as the server.
  *
- * <p>The owner calls {@link #flush} after some inputs. A leader sends its messages then, once for
- * all of them.
+ * <p>The owner calls {@link #flush} after a batch of inputs, and a leader then sends its messages.
  */
 public final class PartitionReplica {
     /** A replica that lags by more entries than this delays its candidacy. */
@@ -26,20 +25,20 @@ public final class PartitionReplica {
 
     private static final int MAX_YIELDS = 3;
 
-    /** Messages with entries to one member in a row: others wait while the disk is read. */
+    /** Maximum consecutive batches to one member, since reading the log delays other members. */
     private static final int MESSAGES_AT_ONCE = 3;
 
-    /** A member that lacks fewer entries may become a voter, or the leader. */
+    /** A member that lags by fewer entries than this may become a voter or the leader. */
     private static final long NEARLY_COMPLETE = 1_000;
 
     private static final long READY_TO_LEAD = 20;
 
-    /** Pause between two attempts to hand over of a leader that is to leave or has no room. */
+    /** Interval between leadership transfer attempts when leaving or out of disk space. */
     private static final long LEAVE_WAIT_MILLIS = 1_000;
 
     private static final long MAX_HAND_OVER_WAITS = 64;
 
-    /** Delay of the search for a leader, for each voter that is earlier in the list. */
+    /** Election delay per position in the voter list, which staggers the candidates. */
     private static final long PROBE_STEP_MILLIS = 50;
 
     private static final long ELECTION_STEP_MILLIS = 100;
@@ -53,39 +52,39 @@ public final class PartitionReplica {
     private final Times times;
     private final RandomGenerator random;
     private final CopyLimits copyLimits;
-    private final CopyTurn copyTurn;
-    private final Deque<Waiting> waiting = new ArrayDeque<>();
+    private final LogCopyPermit copyPermit;
+    private final Deque<AfterSyncAction> waiting = new ArrayDeque<>();
 
-    /** Desired voters, in the order of preference; empty if not known. */
+    /** Target voters, in order of preference; empty if unknown. */
     private List<Member> target = List.of();
 
-    /** Nodes that have no room for appends, as far as is known. */
+    /** Indexes of the nodes whose disks are known to be full. */
     private Set<Integer> fullNodes = Set.of();
 
-    private Role role = new Role.Follower();
+    private ReplicaRole role = new ReplicaRole.Follower();
     private @Nullable Member leader;
     private long now;
-    private long heard = NEVER;
+    private long lastHeardMillis = NEVER;
     private long deadline;
     private long promised;
 
-    /** Highest term that any message has named. */
-    private long highest;
+    /** Highest term seen in any message. */
+    private long highestTerm;
 
-    private long watermark;
+    private long commitIndex;
 
-    /** Highest watermark that a leader has sent; this log may lack entries up to it. */
-    private long leadersWatermark;
+    /** Highest commit index received from a leader; may exceed the end of the local log. */
+    private long leaderCommitIndex;
 
     private long handOverWait;
 
-    /** Earliest time at which a joining member may be sent more of the log. */
+    /** Earliest time at which a throttled joining member may be sent more entries. */
     private long copiesAt = Long.MAX_VALUE;
 
-    /** Earliest time at which a leader that is to leave tries to hand over again. */
+    /** Earliest time at which a departing leader retries the leadership transfer. */
     private long nextLeave = NEVER;
 
-    /** Request of a candidate for entries that the log still searches. */
+    /** A candidate's fetch request that waits while the log locates the entries. */
     private @Nullable WaitingFetch waitingFetch;
 
     private record WaitingFetch(Member from, Message.Fetch fetch) {}
@@ -93,39 +92,39 @@ public final class PartitionReplica {
     private int yields;
     private boolean isDiskFailed;
 
-    /** Whether all members know that a leader may be silent for longer while nothing happens. */
-    private boolean mayRest;
+    /** Whether all members support the longer heartbeat interval of idle leaders. */
+    private boolean mayQuiesce;
 
-    /** Time for which an idle leader may be silent, in addition to the usual patience. */
-    private long leadersRest;
+    /** Extra election timeout that applies while the leader is idle. */
+    private long idleAllowance;
 
-    /** Index of a confirmed list of voters without this replica, which its log may lack. */
+    /** Index of a committed configuration that excludes this replica, which its log may lack. */
     private long leftOutAt;
 
-    /** The last round of APPENDs that got a good answer, and the leader's term. */
+    /** The last round of APPENDs that this replica acknowledged; its term is in the next field. */
     private Message.@Nullable Round lastAnswered;
 
     private long lastAnsweredTerm;
 
-    /** Difference between the leader's log and what is confirmed here; null if there is none. */
-    private @Nullable Divergence divergence;
+    /** Search for where the leader's log diverges from the committed local log; usually null. */
+    private @Nullable LogDivergenceSearch divergence;
 
-    /** Members that are known to lack entries which are confirmed here (A9). */
-    private final Set<Member> strangers = new HashSet<>();
+    /** Members known to lack entries that are committed on this replica (rule A9). */
+    private final Set<Member> divergedMembers = new HashSet<>();
 
-    /** Number of requested writes, and how many of them are durable. */
+    /** Number of writes requested so far. */
     private long writes;
 
     private long durableWrites;
 
-    /** An action that runs once everything up to this write is durable. */
-    private record Waiting(long write, Runnable action) {}
+    /** An action that runs once all writes up to number {@code write} are durable. */
+    private record AfterSyncAction(long write, Runnable action) {}
 
     /**
-     * Creates a replica after a start of its node.
+     * Creates a replica at node startup.
      *
      * @param promised last promised term on disk; 0 if there is none
-     * @param watermark of the log, as known from the disk: may be too low, never too high
+     * @param commitIndex the commit index recovered from disk; may be too low, never too high
      * @param random source of jitter and of new terms
      * @param copyLimits shared by all replicas of the node
      */
@@ -137,7 +136,7 @@ public final class PartitionReplica {
             RandomGenerator random,
             CopyLimits copyLimits,
             long promised,
-            long watermark,
+            long commitIndex,
             long nowMillis) {
         this.self = self;
         this.log = log;
@@ -145,161 +144,156 @@ public final class PartitionReplica {
         this.times = times;
         this.random = random;
         this.copyLimits = copyLimits;
-        this.copyTurn = new CopyTurn(copyLimits);
-        this.promised = Math.max(promised, log.end().term()); // T2a
-        assert watermark <= log.end().index() : "confirmed beyond the log: " + watermark;
-        this.watermark = watermark;
+        this.copyPermit = new LogCopyPermit(copyLimits);
+        this.promised = Math.max(promised, log.end().term()); // rule T2a
+        assert commitIndex <= log.end().index() : "confirmed beyond the log: " + commitIndex;
+        this.commitIndex = commitIndex;
         this.now = nowMillis;
         this.handOverWait = times.handOverWait();
-        this.deadline = nowMillis + patience();
+        this.deadline = nowMillis + electionTimeout();
     }
 
-    // ---- Queries of the owner
+    // ---- Queries
 
-    /** Current leader, as far as known. */
+    /** Returns the last known leader, or null. */
     public @Nullable Member leader() {
         return leader;
     }
 
-    /** The leader while it is heard; null while this replica looks for another one. */
+    /** Returns the leader; null if unknown or while this replica runs a pre-vote. */
     public @Nullable Member heardLeader() {
-        return role instanceof Role.Probing ? null : leader;
+        return role instanceof ReplicaRole.Probing ? null : leader;
     }
 
     public boolean isLeading() {
-        return role instanceof Leadership;
+        return role instanceof LeaderState;
     }
 
-    /** Index up to which no other member waits for entries of this one. */
+    /** Returns the index up to which no other member needs entries from this replica. */
     public long sharedIndex() {
-        return role instanceof Leadership leading ? leading.sharedIndex() : Long.MAX_VALUE;
+        return role instanceof LeaderState leading ? leading.sharedIndex() : Long.MAX_VALUE;
     }
 
-    /** Term that it has promised; its own if it leads. */
+    /** Returns the highest promised term, which is this replica's own term if it leads. */
     public long term() {
         return promised;
     }
 
-    /** Index up to which the log is known to be confirmed. */
+    /** Returns the commit index: the last log index known to be committed. */
     public long watermark() {
-        return watermark;
+        return commitIndex;
     }
 
-    /** Confirmed entries that this log lacks, as far as leaders have said. */
+    /** Returns the number of committed entries that the local log is known to lack. */
     public long lag() {
-        return Math.max(0, leadersWatermark - log.end().index());
+        return Math.max(0, leaderCommitIndex - log.end().index());
     }
 
-    /** Whether it judges appends: its leadership is confirmed, and no successor is due (C1). */
+    /** Returns true if this replica is an established leader that accepts appends (rule C1). */
     public boolean isServing() {
-        return role instanceof Leadership leading
-                && watermark >= leading.startIndex
+        return role instanceof LeaderState leading
+                && commitIndex >= leading.startIndex
                 && leading.successor == null
                 && log.configuration().serveFrom() <= log.configuration().voters().size()
-                && (log.configuration().serveFrom() == 0 || watermark >= log.configurationIndex());
+                && (log.configuration().serveFrom() == 0
+                        || commitIndex >= log.configurationIndex());
     }
 
-    /**
-     * Whether it leads and pauses appends for a moment only: its leadership is about to be
-     * confirmed, or to end (H2).
-     */
+    /** Returns true if this leader briefly holds appends as its term starts or ends (rule H2). */
     public boolean isChangingHands() {
-        return role instanceof Leadership leading
-                && (watermark < leading.startIndex || leading.successor != null);
+        return role instanceof LeaderState leading
+                && (commitIndex < leading.startIndex || leading.successor != null);
     }
 
     /**
-     * Index from which on this log has confirmed entries that the leader lacks (A9); 0 if there are
-     * none. May grow a little while the logs are compared.
+     * Returns the first index at which the leader lacks entries that are committed locally (rule
+     * A9); 0 if there is none. The result may increase while the logs are compared.
      */
     public long divergedFrom() {
         return divergence == null ? 0 : divergence.start();
     }
 
-    /** Number of the last requested write, to be passed to {@link #onSynced}. */
+    /** Returns the number of the last requested write, to be passed to {@link #onSynced}. */
     public long writes() {
         return writes;
     }
 
     /**
-     * Number of a round that is sent after this call. Once it {@link #isEchoed}, this replica is
-     * known to have led during the call: its state was the latest then (C5).
+     * Requests a heartbeat round and returns its number. Once that round {@link #isEchoed}, this
+     * replica is proven to have been the leader during this call (rule C5).
      */
     public long nextRound() {
-        if (!(role instanceof Leadership leading)) {
+        if (!(role instanceof LeaderState leading)) {
             throw new IllegalStateException("only a leader has rounds");
         }
         leading.isRoundWanted = true;
         return leading.round.number() + 1;
     }
 
-    /** Whether a majority has answered this round. */
+    /** Returns true if this replica leads and a quorum has acknowledged the given round. */
     public boolean isEchoed(long round) {
-        return role instanceof Leadership leading
+        return role instanceof LeaderState leading
                 && leading.isEchoed(round, log.configuration(), self);
     }
 
     // ---- Inputs
 
-    /** Time at which {@link #onTick} is due next, if no other input comes before. */
+    /** Returns when {@link #onTick} is next due, unless another input arrives first. */
     public long dueAt() {
-        if (!(role instanceof Leadership leading)) {
+        if (!(role instanceof LeaderState leading)) {
             return deadline;
         }
         return leading.successor != null
                 ? now
-                : Math.min(copiesAt, nextBeat(leading.watchedAtMillis, leading));
+                : Math.min(copiesAt, nextHeartbeat(leading.checkedAtMillis, leading));
     }
 
-    /**
-     * First time after this one for heartbeats and a check of the followers. All partitions of a
-     * node share these moments, so that their messages go together.
-     */
-    private long nextBeat(long lastMillis, Leadership leading) {
-        boolean rests = mayRest && !lacksSomething(leading) && !isOwedAnswers(leading);
-        long interval = rests ? times.idleHeartbeat() : times.heartbeat();
+    /** Returns the next heartbeat time, aligned across partitions so that messages are batched. */
+    private long nextHeartbeat(long lastMillis, LeaderState leading) {
+        boolean isIdle = mayQuiesce && !hasPendingWork(leading) && !awaitsQuorum(leading);
+        long interval = isIdle ? times.idleHeartbeat() : times.heartbeat();
         return (Math.floorDiv(lastMillis, interval) + 1) * interval;
     }
 
-    /** Whether fewer than a majority have answered: one lost message must not depose it (S2). */
-    private boolean isOwedAnswers(Leadership leading) {
+    /** Returns true while no quorum has responded, so that heartbeats stay frequent (rule S2). */
+    private boolean awaitsQuorum(LeaderState leading) {
         return !leading.hearsMajority(Long.MAX_VALUE, log.configuration(), self);
     }
 
-    /** Whether an entry is unconfirmed, or a member lacks an entry or the latest watermark. */
-    private boolean lacksSomething(Leadership leading) {
+    /** Returns true if an entry is uncommitted, or a member lacks an entry or the commit index. */
+    private boolean hasPendingWork(LeaderState leading) {
         long last = log.end().index();
-        if (watermark < last) {
+        if (commitIndex < last) {
             return true;
         }
-        for (Leadership.Progress progress : leading.members()) {
-            if (!progress.knows(last, watermark)) {
+        for (LeaderState.MemberProgress progress : leading.members()) {
+            if (!progress.isUpToDate(last, commitIndex)) {
                 return true;
             }
         }
         return false;
     }
 
-    /** Whether it waits for answers, or has something to send at the next {@link #flush}. */
+    /** Returns true if this replica awaits responses or has messages to {@link #flush}. */
     public boolean hasNews() {
         return switch (role) {
-            case Role.Follower _ -> false;
-            case Role.Probing _, Role.Candidate _ -> true;
-            case Leadership leading -> leading.isRoundWanted || lacksSomething(leading);
+            case ReplicaRole.Follower _ -> false;
+            case ReplicaRole.Probing _, ReplicaRole.Candidate _ -> true;
+            case LeaderState leading -> leading.isRoundWanted || hasPendingWork(leading);
         };
     }
 
-    /** Acts on the passing of time. */
+    /** Advances the clock and handles expired timeouts. */
     public void onTick(long nowMillis) {
         now = nowMillis;
-        if (role instanceof Leadership leading) {
-            watchFollowers(leading);
+        if (role instanceof LeaderState leading) {
+            checkFollowers(leading);
         } else if (now >= deadline) {
-            lookForLeader(/* handOver= */ false);
+            startPreVote(/* handOver= */ false);
         }
     }
 
-    /** Takes note that everything up to this write is durable. */
+    /** Records that all writes up to number {@code write} are durable. */
     public void onSynced(long nowMillis, long write) {
         now = nowMillis;
         assert write <= writes : "D1: synced what was not written: " + write;
@@ -309,86 +303,82 @@ public final class PartitionReplica {
         }
     }
 
-    /** Handles a failed write or sync: nothing can be said of this disk any more (D5, S3). */
+    /** Handles a failed write or sync: stops voting, acknowledging and leading (rules D5, S3). */
     public void onDiskFailed(long nowMillis) {
         now = nowMillis;
         isDiskFailed = true;
         waiting.clear();
-        if (role instanceof Leadership) {
+        if (role instanceof LeaderState) {
             follow(null, times.election());
         }
     }
 
-    /** Takes a hint of the transport that a node has gone, which speeds up an election. */
+    /** Handles the transport's hint that a node is down, which speeds up an election. */
     public void onNodeGone(long nowMillis, int node) {
         now = nowMillis;
-        if (leader != null && leader.node() == node && !(role instanceof Leadership)) {
-            heard = NEVER;
+        if (leader != null && leader.node() == node && !(role instanceof LeaderState)) {
+            lastHeardMillis = NEVER;
             deadline = now + position() * PROBE_STEP_MILLIS;
         }
     }
 
-    /** Counts entries of its term that the owner has appended; it may have lost the lead since. */
+    /** Records entries that the owner appended as leader, even if it has since stepped down. */
     public void onAppended(long nowMillis) {
         now = nowMillis;
-        if (role instanceof Leadership leading) {
+        if (role instanceof LeaderState leading) {
             countOwnCopy(leading);
         } else {
-            writes++; // D1
+            writes++; // later messages must wait for this write (D1)
         }
     }
 
     /**
-     * Takes a leader's word that the confirmed list of voters at this index is without this
-     * replica. A removed replica is not sent that entry, and would look for a leader for ever (M4).
+     * Handles a leader's report that the committed configuration at this index excludes this
+     * replica. A removed replica never receives that entry, and would otherwise campaign forever
+     * (rule M4).
      */
     public void onLeftOut(long configurationIndex) {
         leftOutAt = Math.max(leftOutAt, configurationIndex);
     }
 
-    /**
-     * Allows an idle leader to be silent for longer, or forbids it (A2). Members of earlier
-     * versions would look for another one.
-     */
+    /** Enables the longer idle heartbeat interval (A2), which older releases do not support. */
     public void setResting(boolean allowed) {
-        mayRest = allowed;
+        mayQuiesce = allowed;
     }
 
-    /** Sets the desired voters, in the order of preference. */
+    /** Sets the target voters, in order of preference. */
     public void setTarget(List<Member> members) {
         target = List.copyOf(members);
-        if (role instanceof Leadership leading) {
+        if (role instanceof LeaderState leading) {
             setMembers(leading);
         }
     }
 
-    /** Hands the leadership over, as this node is about to stop (S3). */
+    /** Starts a leadership transfer because this node is about to stop (rule S3). */
     public void handOver(long nowMillis) {
         now = nowMillis;
-        if (role instanceof Leadership leading && leading.successor == null) {
-            handOverTo(leading, heirOf(leading));
+        if (role instanceof LeaderState leading && leading.successor == null) {
+            handOverTo(leading, bestSuccessor(leading));
         }
     }
 
-    /**
-     * Sets the nodes that have no room for appends. A hint, like {@link #onNodeGone}: others should
-     * lead (S3).
-     */
+    /** Sets the nodes whose disks are full, as a hint that other nodes should lead (rule S3). */
     public void setFullNodes(long nowMillis, Set<Integer> nodes) {
         now = nowMillis;
         fullNodes = Set.copyOf(nodes);
-        if (role instanceof Leadership leading) {
+        if (role instanceof LeaderState leading) {
             handOverIfFull(leading);
         }
     }
 
-    /** Whether this replica leads and hears another voter that has room for appends. */
+    /** Returns true if this replica leads and another responsive voter has free disk space. */
     public boolean hearsVoterWithRoom() {
-        Member heir = role instanceof Leadership leading ? heirOf(leading) : null;
-        return heir != null && hasRoom(heir);
+        Member candidateLeader =
+                role instanceof LeaderState leading ? bestSuccessor(leading) : null;
+        return candidateLeader != null && hasRoom(candidateLeader);
     }
 
-    /** Whether too few voters have room for anything new to be confirmed (S4). */
+    /** Returns true if too few voters have disk space to commit new entries (rule S4). */
     public boolean isMajorityFull() {
         Configuration configuration = log.configuration();
         return !fullNodes.isEmpty()
@@ -411,10 +401,10 @@ public final class PartitionReplica {
         }
     }
 
-    // ---- Looking for a leader
+    // ---- Elections
 
-    /** E1: asks first, so that a node which hears less than others raises no terms. */
-    private void lookForLeader(boolean handOver) {
+    /** Starts a pre-vote, so that a partitioned node cannot raise the term (rule E1). */
+    private void startPreVote(boolean handOver) {
         Configuration configuration = log.configuration();
         if (isDiskFailed
                 || !mayHaveMajority(configuration)
@@ -428,7 +418,7 @@ public final class PartitionReplica {
             campaign();
             return;
         }
-        role = new Role.Probing(handOver ? now + times.roundTrip() : NEVER);
+        role = new ReplicaRole.Probing(handOver ? now + times.roundTrip() : NEVER);
         deadline =
                 now
                         + times.roundTrip()
@@ -437,35 +427,36 @@ public final class PartitionReplica {
         sendToOtherVoters(new Message.Probe(promised, handOver));
     }
 
-    /** A9: whether enough voters may elect it. A hopeless candidacy would only use up terms. */
+    /** Returns true if enough voters could elect this replica; else a term would be wasted (A9). */
     private boolean mayHaveMajority(Configuration configuration) {
-        return strangers.isEmpty()
+        return divergedMembers.isEmpty()
                 || configuration.voters().stream()
-                                .filter(voter -> !strangers.contains(voter))
+                                .filter(voter -> !divergedMembers.contains(voter))
                                 .count()
                         >= configuration.majority();
     }
 
-    /** E2: says whether a leader is there. Changes nothing. */
+    /** Answers a pre-vote with whether a leader is alive, without changing any state (rule E2). */
     private void onProbe(Member from, Message.Probe probe) {
         boolean isAskedFor = probe.handOver() && probe.term() == promised;
         boolean hearsLeader =
-                role instanceof Leadership
-                        || (leader != null && now - heard < leadersRest + times.election() / 2);
+                role instanceof LeaderState
+                        || (leader != null
+                                && now - lastHeardMillis < idleAllowance + times.election() / 2);
         actions.send(
                 from,
                 new Message.ProbeOk(
                         probe.term(),
                         promised,
                         log.end(),
-                        strangers.contains(from) || (hearsLeader && !isAskedFor)));
+                        divergedMembers.contains(from) || (hearsLeader && !isAskedFor)));
     }
 
-    /** E3: begins a candidacy if a majority hears no leader. */
+    /** Counts a pre-vote response, and campaigns if a quorum hears no leader (rule E3). */
     private void onProbeOk(Member from, Message.ProbeOk answer) {
-        highest = Math.max(highest, answer.promised());
+        highestTerm = Math.max(highestTerm, answer.promised());
         Configuration configuration = log.configuration();
-        if (!(role instanceof Role.Probing probing)
+        if (!(role instanceof ReplicaRole.Probing probing)
                 || answer.term() != promised
                 || answer.leaderAlive()
                 || !configuration.voters().contains(from)) {
@@ -476,10 +467,10 @@ public final class PartitionReplica {
             return;
         }
         LogPoint best = probing.ends.values().stream().max(Comparator.naturalOrder()).orElseThrow();
-        boolean isFarBehind =
+        boolean isLagging =
                 best.compareTo(log.end()) > 0 && best.index() - log.end().index() > FETCH_LIMIT;
         boolean isFull = !hasRoom(self) && probing.ends.keySet().stream().anyMatch(this::hasRoom);
-        if ((isFarBehind || isFull) && yields < MAX_YIELDS) {
+        if ((isLagging || isFull) && yields < MAX_YIELDS) {
             yields++;
             follow(null, times.roundTrip());
         } else {
@@ -487,10 +478,10 @@ public final class PartitionReplica {
         }
     }
 
-    /** E4: takes a new term and asks for promises, when its own is durable. */
+    /** Takes a new term and, once that term is durable, requests promises (rule E4). */
     private void campaign() {
-        promise(Terms.next(Math.max(promised, highest), self.node(), random)); // T2, T3
-        Role.Candidate candidate = new Role.Candidate();
+        promise(Terms.next(Math.max(promised, highestTerm), self.node(), random)); // rules T2, T3
+        ReplicaRole.Candidate candidate = new ReplicaRole.Candidate();
         role = candidate;
         leader = null;
         deadline = now + times.roundTrip() + random.nextInt(RETRY_JITTER_MILLIS);
@@ -503,7 +494,7 @@ public final class PartitionReplica {
         countOwnLog(candidate);
     }
 
-    private void countOwnLog(Role.Candidate candidate) {
+    private void countOwnLog(ReplicaRole.Candidate candidate) {
         candidate.isOwnLogDurable = false;
         candidate.ownWrite = writes;
         whenDurable(() -> {
@@ -514,10 +505,10 @@ public final class PartitionReplica {
         });
     }
 
-    /** E5: promises to take part in no earlier term. */
+    /** Handles a vote request by promising to reject all earlier terms (rule E5). */
     private void onPrepare(Member from, Message.Prepare prepare) {
-        if (strangers.contains(from)) {
-            return; // a refusal would end a candidacy that others may want
+        if (divergedMembers.contains(from)) {
+            return; // a rejection would end a candidacy that other voters may support
         }
         if (prepare.term() < promised) {
             actions.send(from, new Message.Promise(prepare.term(), promised, log.end()));
@@ -531,15 +522,14 @@ public final class PartitionReplica {
         whenDurable(() -> actions.send(from, answer));
     }
 
-    /** E6. */
     private void onPromise(Member from, Message.Promise promise) {
-        highest = Math.max(highest, promise.promised());
-        if (!(role instanceof Role.Candidate candidate)
+        highestTerm = Math.max(highestTerm, promise.promised());
+        if (!(role instanceof ReplicaRole.Candidate candidate)
                 || promise.term() != promised
-                || strangers.contains(from)) {
+                || divergedMembers.contains(from)) {
             return;
         }
-        if (promise.promised() != promise.term()) { // refused: T4
+        if (promise.promised() != promise.term()) { // the vote was rejected (T4)
             follow(null, times.roundTrip() + random.nextInt(RETRY_JITTER_MILLIS));
             return;
         }
@@ -547,9 +537,10 @@ public final class PartitionReplica {
         countPromises(candidate);
     }
 
-    /** E6: leads if no log of a majority is more complete, or fetches what it lacks. */
-    private void countPromises(Role.Candidate candidate) {
-        Configuration configuration = log.configuration(); // as it is now: fetching may change it
+    /** Becomes leader if a quorum's logs are no more complete; otherwise fetches entries (E6). */
+    private void countPromises(ReplicaRole.Candidate candidate) {
+        Configuration configuration =
+                log.configuration(); // reread, as fetched entries may change it
         if (!configuration.voters().contains(self)) {
             follow(null, times.election());
             return;
@@ -574,7 +565,7 @@ public final class PartitionReplica {
         }
     }
 
-    private void fetchFromTheMostComplete(Role.Candidate candidate) {
+    private void fetchFromTheMostComplete(ReplicaRole.Candidate candidate) {
         Map.Entry<Member, LogPoint> mostComplete =
                 candidate.ends.entrySet().stream()
                         .max(
@@ -582,21 +573,21 @@ public final class PartitionReplica {
                                         .thenComparing(entry -> entry.getKey().node()))
                         .orElseThrow();
         Member best = mostComplete.getKey();
-        if (mostComplete.getValue().index() < watermark) {
-            refuseToFollow(best);
+        if (mostComplete.getValue().index() < commitIndex) {
+            rejectDonor(best);
         } else if (!best.equals(candidate.donor)) {
             candidate.donor = best;
-            actions.send(best, new Message.Fetch(promised, watermark));
+            actions.send(best, new Message.Fetch(promised, commitIndex));
         }
     }
 
-    /** E7: its log cannot change as long as the promise stands. */
+    /** Sends entries to a candidate. The log cannot change while the promise holds (rule E7). */
     private void onFetch(Member from, Message.Fetch fetch) {
-        if (fetch.term() != promised || !(role instanceof Role.Follower)) {
+        if (fetch.term() != promised || !(role instanceof ReplicaRole.Follower)) {
             return;
         }
-        if (!isAtHandBehind(fetch.from())) {
-            waitingFetch = new WaitingFetch(from, fetch); // A10: as if it came later
+        if (!isReadableAfter(fetch.from())) {
+            waitingFetch = new WaitingFetch(from, fetch); // retried at the next flush (A10)
             return;
         }
         List<ReplicaLog.Entry> entries = log.entriesFrom(fetch.from() + 1);
@@ -605,21 +596,21 @@ public final class PartitionReplica {
         actions.send(from, new Message.Fetched(fetch.term(), previous, entries, isLast));
     }
 
-    /** E7: entries keep their terms. */
+    /** Stores the entries that this candidate fetched, with their original terms (rule E7). */
     private void onFetched(Member from, Message.Fetched fetched) {
-        if (!(role instanceof Role.Candidate candidate)
+        if (!(role instanceof ReplicaRole.Candidate candidate)
                 || fetched.term() != promised
                 || !from.equals(candidate.donor)
                 || !contains(fetched.previous())) {
             return;
         }
         if (differenceIn(fetched.previous(), fetched.entries()) > 0) {
-            refuseToFollow(from);
+            rejectDonor(from);
             return;
         }
         long stored = store(fetched.previous().index(), fetched.entries());
         if (stored < lastIndexOf(fetched.previous().index(), fetched.entries())) {
-            follow(null, times.election()); // there is no room to lead
+            follow(null, times.election()); // too little disk space to lead
             return;
         }
         if (!fetched.last() && !fetched.entries().isEmpty()) {
@@ -630,19 +621,19 @@ public final class PartitionReplica {
 
     // ---- Following
 
-    /** A1 to A6. */
+    /** Handles a leader's entries or heartbeat (rules A1 to A6). */
     private void onAppend(Member from, Message.Append append) {
         if (append.term() < promised) {
-            refuse(from, append, /* hint= */ 0);
+            reject(from, append, /* hint= */ 0);
             return;
         }
         if (append.term() > promised) {
-            promise(append.term()); // A2
+            promise(append.term()); // rule A2
         }
-        boolean isNews = !append.entries().isEmpty() || append.watermark() < log.end().index();
-        leadersRest = isNews ? 0 : times.idleHeartbeat();
-        follow(from, leadersRest + patience());
-        heard = now;
+        boolean isBusy = !append.entries().isEmpty() || append.watermark() < log.end().index();
+        idleAllowance = isBusy ? 0 : times.idleHeartbeat();
+        follow(from, idleAllowance + electionTimeout());
+        lastHeardMillis = now;
         yields = 0;
         if (append.watermark() == Message.Append.FORGOTTEN) {
             actions.onForgotten();
@@ -652,16 +643,16 @@ public final class PartitionReplica {
             seekDivergence(from, append);
             return;
         }
-        leadersWatermark = Math.max(leadersWatermark, append.watermark());
+        leaderCommitIndex = Math.max(leaderCommitIndex, append.watermark());
         LogPoint previous = append.previous();
-        if (!contains(previous)) { // A3
+        if (!contains(previous)) { // log mismatch (A3)
             long last = log.end().index();
-            refuse(from, append, previous.index() > last ? last : watermark);
+            reject(from, append, previous.index() > last ? last : commitIndex);
             return;
         }
-        strangers.clear(); // followers of one leader have the same log
-        long match = store(previous.index(), append.entries()); // A5: not the log's own end
-        long confirmed = Math.min(append.watermark(), match);
+        divergedMembers.clear(); // followers of the same leader have matching logs
+        long match = store(previous.index(), append.entries()); // may be before the log's end (A5)
+        long committed = Math.min(append.watermark(), match);
         if (divergence != null) {
             return;
         }
@@ -670,8 +661,8 @@ public final class PartitionReplica {
         lastAnswered = append.round();
         lastAnsweredTerm = term;
         whenDurable(() -> {
-            confirm(confirmed); // A6
-            if (promised == term && !isAnswered) { // D2
+            commit(committed); // only once durable (A6)
+            if (promised == term && !isAnswered) { // a newer promise cancels the ACK (D2)
                 actions.send(
                         from,
                         new Message.Ack(
@@ -680,12 +671,12 @@ public final class PartitionReplica {
         });
     }
 
-    /** Whether this round was answered: a new watermark alone needs no second answer. */
+    /** Returns true if this round was already acknowledged; commit updates need no second ACK. */
     private boolean isLastAnswered(long term, Message.Round round) {
         return lastAnsweredTerm == term && round.equals(lastAnswered);
     }
 
-    private void refuse(Member from, Message.Append append, long hint) {
+    private void reject(Member from, Message.Append append, long hint) {
         Message answer =
                 new Message.Ack(
                         append.term(), append.round(), promised, false, hint, log.end().index());
@@ -693,32 +684,32 @@ public final class PartitionReplica {
     }
 
     /**
-     * Whether this entry is in the log. Up to the watermark every leader that can still be accepted
-     * has the same entries (A3).
+     * Returns true if the log contains the entry. Up to the commit index, every acceptable leader
+     * has the same entries (rule A3).
      */
     private boolean contains(LogPoint point) {
-        return point.index() <= watermark
+        return point.index() <= commitIndex
                 || (point.index() <= log.end().index()
                         && log.termAt(point.index()) == point.term());
     }
 
     /**
-     * A9: whether a leader has another entry where this log has a confirmed one. A majority has
-     * forgotten it then: its disks were set back to old copies.
+     * Returns true if the leader's log contradicts a locally committed entry (rule A9). That
+     * happens only if a quorum lost the entry because its disks were restored from old copies.
      */
     private boolean isDivergent(Message.Append append) {
         if (divergence != null && divergence.isOf(append.term())) {
             return true;
         }
-        divergence = null; // the log of this leader may be another one
+        divergence = null; // a new leader may have a different log
         long different = differenceIn(append.previous(), append.entries());
         if (different > 0) {
-            divergence = new Divergence(append.term(), different);
+            divergence = new LogDivergenceSearch(append.term(), different);
         }
         return different > 0;
     }
 
-    /** Index at which a message differs from the settled part of this log; 0 if there is none. */
+    /** Returns an index at which the entries contradict the committed local log; 0 if none does. */
     private long differenceIn(LogPoint previous, List<ReplicaLog.Entry> entries) {
         long settled = settledIndex();
         long index = previous.index();
@@ -727,7 +718,8 @@ public final class PartitionReplica {
         }
         for (int i = 0; i < entries.size() && index < settled; i++) {
             ReplicaLog.Entry entry = entries.get(i);
-            // X5: logs may part within a run, and no chain shows that once it is cut.
+            // Logs may diverge inside a run, which the hash chain cannot show once it is split
+            // (X5).
             index = Math.min(index + entry.span(), settled);
             if (differs(index, entry.term(), settled)) {
                 return index;
@@ -737,16 +729,16 @@ public final class PartitionReplica {
     }
 
     /**
-     * Index up to which entries are never replaced. X5: a run proves that it was confirmed, also
-     * before the watermark says so.
+     * Returns the last index that can never be replaced. A run of expired entries was necessarily
+     * committed, even if the commit index is still lower (rule X5).
      */
     private long settledIndex() {
-        return Math.max(watermark, log.lastGoneIndex());
+        return Math.max(commitIndex, log.lastGoneIndex());
     }
 
     /**
-     * Whether it is certain that a confirmed entry has another term than this one. The disk is not
-     * read for that: a new leader's first entry has a higher term than any before it.
+     * Returns true if the committed entry at {@code index} certainly has a different term. Needs no
+     * disk read, because a new leader's first entry has a higher term than all earlier entries.
      */
     private boolean differs(long index, long term, long settled) {
         if (index > settled || term < 0) {
@@ -756,51 +748,46 @@ public final class PartitionReplica {
         return known < 0 ? term > log.termAt(settled) : term != known;
     }
 
-    /**
-     * A9: rejects a donor whose log ends later, but lacks entries that are confirmed here. Others
-     * may still elect it.
-     */
-    private void refuseToFollow(Member donor) {
-        strangers.add(donor);
+    /** Abandons the candidacy because the donor lacks locally committed entries (rule A9). */
+    private void rejectDonor(Member donor) {
+        divergedMembers.add(donor);
         follow(null, times.election());
     }
 
-    /** Answers the leader only until the first entry that differs is found. */
+    /** Responds to a diverged leader only until the first differing entry is found. */
     private void seekDivergence(Member from, Message.Append append) {
-        strangers.add(from);
+        divergedMembers.add(from);
         if (divergence != null && !divergence.isFound()) {
             divergence.compare(append, log);
             if (!divergence.isFound()) {
-                refuse(from, append, divergence.next());
+                reject(from, append, divergence.next());
             }
         }
     }
 
-    /**
-     * A4: replaces entries only from the first one on that differs.
-     *
-     * @return index up to which they are in the log: of the last one unless there is no room
-     */
+    /** Stores entries from the first conflict on (A4); returns the last index that fitted. */
     private long store(long previousIndex, List<ReplicaLog.Entry> entries) {
         long last = log.end().index();
-        long there = previousIndex;
+        long matched = previousIndex;
         for (int i = 0; i < entries.size(); i++) {
             ReplicaLog.Entry entry = entries.get(i);
-            long before = there;
+            long before = matched;
             long lastOfEntry = before + entry.span();
-            there = Math.clamp(watermark, before, lastOfEntry);
-            while (there < Math.min(lastOfEntry, last) && log.termAt(there + 1) == entry.term()) {
-                there++;
+            matched = Math.clamp(commitIndex, before, lastOfEntry);
+            while (matched < Math.min(lastOfEntry, last)
+                    && log.termAt(matched + 1) == entry.term()) {
+                matched++;
             }
-            if (there < lastOfEntry) {
-                return writeBehind(there, cut(entries.subList(i, entries.size()), there - before));
+            if (matched < lastOfEntry) {
+                return writeAfter(
+                        matched, dropPrefix(entries.subList(i, entries.size()), matched - before));
             }
         }
-        return there;
+        return matched;
     }
 
-    /** X5: leaves out the first indexes of a run, which this log has. */
-    private static List<ReplicaLog.Entry> cut(List<ReplicaLog.Entry> entries, long indexes) {
+    /** Drops the leading indexes of a run, which the local log already has (rule X5). */
+    private static List<ReplicaLog.Entry> dropPrefix(List<ReplicaLog.Entry> entries, long indexes) {
         if (indexes == 0) {
             return entries;
         }
@@ -809,22 +796,22 @@ public final class PartitionReplica {
         return rest;
     }
 
-    /** Writes entries behind an index, and returns the last index that there was room for. */
-    private long writeBehind(long previousIndex, List<ReplicaLog.Entry> entries) {
-        assert !(role instanceof Leadership) : "A4: a leader only appends to its log";
+    /** Writes entries after {@code previousIndex}; returns the last index that fitted on disk. */
+    private long writeAfter(long previousIndex, List<ReplicaLog.Entry> entries) {
+        assert !(role instanceof LeaderState) : "A4: a leader only appends to its log";
         assert entries.getFirst().term() <= promised
                 : "A2: an entry of a term that is not promised";
         assert previousIndex >= log.lastGoneIndex() : "X5: a run would be replaced";
         int written = log.write(previousIndex + 1, entries);
         if (written < 0) {
-            divergence = new Divergence(promised, /* index= */ 1);
+            divergence = new LogDivergenceSearch(promised, /* index= */ 1);
             return previousIndex;
         }
         writes++;
         return lastIndexOf(previousIndex, entries.subList(0, written));
     }
 
-    /** X5: index at which entries end; a run takes several. */
+    /** Returns the last index that the entries cover; a run covers several (rule X5). */
     private static long lastIndexOf(long previousIndex, List<ReplicaLog.Entry> entries) {
         long index = previousIndex;
         for (ReplicaLog.Entry entry : entries) {
@@ -833,31 +820,32 @@ public final class PartitionReplica {
         return index;
     }
 
-    /** H3: takes over at the leader's request, but only if a majority hears it. */
+    /** Starts a pre-vote when the leader asks this replica to take over (rule H3). */
     private void onCampaign(Message.Campaign campaign) {
-        boolean isFree = role instanceof Role.Follower || role instanceof Role.Probing;
+        boolean isFree =
+                role instanceof ReplicaRole.Follower || role instanceof ReplicaRole.Probing;
         if (campaign.term() == promised && isFree && !isAskedToLead()) {
-            lookForLeader(/* handOver= */ true);
+            startPreVote(/* handOver= */ true);
         }
     }
 
     private boolean isAskedToLead() {
-        return role instanceof Role.Probing probing && now < probing.askedUntil;
+        return role instanceof ReplicaRole.Probing probing && now < probing.askedUntil;
     }
 
     // ---- Leading
 
-    /** E8. */
+    /** Becomes leader and appends the START entry of the new term (rule E8). */
     private void lead() {
-        assert role instanceof Role.Candidate candidate && candidate.isOwnLogDurable
+        assert role instanceof ReplicaRole.Candidate candidate && candidate.isOwnLogDurable
                 : "E6: " + role;
         assert log.configuration().voters().contains(self) : "E6: only a voter leads";
         assert log.end().term() < promised : "T2: the log has entries of term " + promised;
         if (!log.writeStart(promised)) {
-            follow(null, times.election()); // S3: the disk is full
+            follow(null, times.election()); // the disk is full (S3)
             return;
         }
-        Leadership leading = new Leadership(log.end().index(), now);
+        LeaderState leading = new LeaderState(log.end().index(), now);
         role = leading;
         leader = self;
         leading.nextHandOver = now + handOverWait;
@@ -866,12 +854,12 @@ public final class PartitionReplica {
         leading.isRoundWanted = true;
     }
 
-    private void setMembers(Leadership leading) {
+    private void setMembers(LeaderState leading) {
         List<Member> members = new ArrayList<>(log.configuration().voters());
         List<Member> joining = target.stream().filter(member -> !members.contains(member)).toList();
         if (joining.isEmpty()) {
-            copyTurn.end();
-        } else if (copyTurn.take(now, isShort(), copiedBy(joining, leading))) {
+            copyPermit.end();
+        } else if (copyPermit.take(now, isShort(), copiedBy(joining, leading))) {
             members.addAll(joining);
         }
         members.remove(self);
@@ -882,69 +870,70 @@ public final class PartitionReplica {
         return log.end().index() < NEARLY_COMPLETE;
     }
 
-    private static long copiedBy(List<Member> joining, Leadership leading) {
+    private static long copiedBy(List<Member> joining, LeaderState leading) {
         long copied = 0;
         for (Member member : joining) {
-            Leadership.Progress progress = leading.of(member);
+            LeaderState.MemberProgress progress = leading.of(member);
             copied += progress == null ? 0 : progress.match;
         }
         return copied;
     }
 
-    /** D3: its own copy counts like any other, once it is durable. */
-    private void countOwnCopy(Leadership leading) {
+    /** Counts the leader's own log towards the quorum once it is durable (rule D3). */
+    private void countOwnCopy(LeaderState leading) {
         writes++;
         long index = log.end().index();
         whenDurable(() -> {
             if (role == leading) {
                 leading.ownMatch = index;
-                confirmByMajority(leading);
+                commitByQuorum(leading);
             }
         });
     }
 
-    /** Sends new entries, watermarks and heartbeats to the members. */
+    /** Sends pending entries, commit indexes and heartbeats to the members. */
     public void flush(long nowMillis) {
         now = nowMillis;
         if (waitingFetch instanceof WaitingFetch(Member from, Message.Fetch fetch)) {
             waitingFetch = null;
             onFetch(from, fetch);
         }
-        if (!(role instanceof Leadership leading)) {
+        if (!(role instanceof LeaderState leading)) {
             return;
         }
-        boolean isBeat =
-                leading.isRoundWanted || now >= nextBeat(leading.round.sentAtMillis(), leading);
-        List<Leadership.Progress> members = leading.members();
-        if (isBeat || members.stream().anyMatch(this::mayTakeEntries)) {
-            leading.beginRound(now); // which wants answers; the watermark alone needs none
+        boolean isHeartbeat =
+                leading.isRoundWanted
+                        || now >= nextHeartbeat(leading.round.sentAtMillis(), leading);
+        List<LeaderState.MemberProgress> members = leading.members();
+        if (isHeartbeat || members.stream().anyMatch(this::mayTakeEntries)) {
+            leading.beginRound(now); // a round requires ACKs; a commit update alone does not
         }
-        for (Leadership.Progress progress : members) {
-            if (isBeat || progress.toldWatermark < watermark || mayTakeEntries(progress)) {
+        for (LeaderState.MemberProgress progress : members) {
+            if (isHeartbeat || progress.sentCommitIndex < commitIndex || mayTakeEntries(progress)) {
                 send(leading, progress);
             }
         }
     }
 
-    /** Whether entries may be sent: a silent member gets heartbeats, others what they can store. */
-    private boolean mayTakeEntries(Leadership.Progress progress) {
+    /** Returns true if the member can be sent entries now, and not only heartbeats. */
+    private boolean mayTakeEntries(LeaderState.MemberProgress progress) {
         return progress.next <= log.end().index()
                 && !progress.isWindowFull()
-                && now >= progress.restsUntil
+                && now >= progress.throttledUntil
                 && isHeard(progress)
-                && isAtHandBehind(progress.next - 1);
+                && isReadableAfter(progress.next - 1);
     }
 
-    /** Whether a message with the entries after this one can be made without a long search. */
-    private boolean isAtHandBehind(long previous) {
+    /** Returns true if the entries after {@code previous} can be read without a long search. */
+    private boolean isReadableAfter(long previous) {
         return log.isTermAtHand(previous) && log.isAtHand(previous + 1);
     }
 
-    private boolean isHeard(Leadership.Progress progress) {
+    private boolean isHeard(LeaderState.MemberProgress progress) {
         return !progress.isSilentSince(now - 2 * times.heartbeat());
     }
 
-    private void send(Leadership leading, Leadership.Progress progress) {
+    private void send(LeaderState leading, LeaderState.MemberProgress progress) {
         sendOnce(leading, progress);
         long next = 0;
         for (int more = 1; more < MESSAGES_AT_ONCE && next < progress.next; more++) {
@@ -956,21 +945,23 @@ public final class PartitionReplica {
         }
     }
 
-    private void sendOnce(Leadership leading, Leadership.Progress progress) {
+    private void sendOnce(LeaderState leading, LeaderState.MemberProgress progress) {
         List<ReplicaLog.Entry> entries =
                 mayTakeEntries(progress) ? log.entriesFrom(progress.next) : List.of();
-        // A10: the beginning fits every log, and neither confirms nor acknowledges anything.
+        // Index 0 matches every log, and neither commits nor acknowledges anything (A10).
         long previous =
                 !entries.isEmpty() || log.isTermAtHand(progress.next - 1) ? progress.next - 1 : 0;
-        progress.ask(leading.round.number(), now);
+        progress.onRoundSent(leading.round.number(), now);
         progress.sent(entries);
         if (!entries.isEmpty() && isJoining(leading, progress.member)) {
             long bytes = entries.stream().mapToLong(ReplicaLog.Entry::lengthBytes).sum();
-            progress.restsUntil = copyLimits.sent(now, bytes);
+            progress.throttledUntil = copyLimits.sent(now, bytes);
             copiesAt =
-                    progress.restsUntil > now ? Math.min(copiesAt, progress.restsUntil) : copiesAt;
+                    progress.throttledUntil > now
+                            ? Math.min(copiesAt, progress.throttledUntil)
+                            : copiesAt;
         }
-        progress.toldWatermark = watermark;
+        progress.sentCommitIndex = commitIndex;
         actions.send(
                 progress.member,
                 new Message.Append(
@@ -978,30 +969,30 @@ public final class PartitionReplica {
                         leading.round,
                         new LogPoint(log.termAt(previous), previous),
                         entries,
-                        isReplaced(progress) ? Message.Append.FORGOTTEN : watermark));
+                        isReplaced(progress) ? Message.Append.FORGOTTEN : commitIndex));
     }
 
-    /** Whether a member is no voter. The number of members tells first whether any joins. */
-    private boolean isJoining(Leadership leading, Member member) {
+    /** Returns true if the member is not yet a voter. The size check is a fast path. */
+    private boolean isJoining(LeaderState leading, Member member) {
         List<Member> voters = log.configuration().voters();
         return leading.members().size() >= voters.size() && !voters.contains(member);
     }
 
-    /** A7, A8. */
+    /** Updates a member's progress from its ACK, and detects data loss (rules A7, A8). */
     private void onAck(Member from, Message.Ack ack) {
-        highest = Math.max(highest, ack.promised());
-        if (!(role instanceof Leadership leading) || ack.term() != promised) {
+        highestTerm = Math.max(highestTerm, ack.promised());
+        if (!(role instanceof LeaderState leading) || ack.term() != promised) {
             return;
         }
-        if (ack.promised() > promised) { // S1
+        if (ack.promised() > promised) { // a higher term exists, so step down (S1)
             follow(null, times.roundTrip() + random.nextInt(RETRY_JITTER_MILLIS));
             return;
         }
-        Leadership.Progress progress = leading.of(from);
+        LeaderState.MemberProgress progress = leading.of(from);
         if (progress == null || progress.hasLostData) {
             return;
         }
-        // An earlier message may have overtaken the entries: its answer does not count them.
+        // ACKs of earlier rounds are exempt, since they may predate the entries.
         if (ack.round().number() > progress.matchRound && ack.last() < progress.match) {
             leading.onLostData(progress);
             return;
@@ -1016,44 +1007,44 @@ public final class PartitionReplica {
                 progress.matchRound = leading.round.number();
             }
             progress.received(now - ack.round().sentAtMillis() < times.heartbeat() / 2);
-            confirmByMajority(leading);
+            commitByQuorum(leading);
             askSuccessor(leading);
-        } else if (ack.round().number() >= progress.steppedBackAt) {
+        } else if (ack.round().number() >= progress.rewindRound) {
             long next = Math.max(ack.match(), progress.match) + 1;
-            if (progress.steppedBackTo == next) {
-                progress.restsUntil = now + times.heartbeat(); // maybe it has no room
+            if (progress.rewindIndex == next) {
+                progress.throttledUntil = now + times.heartbeat(); // its disk may be full
             }
-            progress.steppedBackTo = next;
-            progress.stepBackTo(next);
+            progress.rewindIndex = next;
+            progress.rewindTo(next);
             leading.beginRound(now);
-            progress.steppedBackAt = leading.round.number();
-            send(leading, progress); // at once: Y5
+            progress.rewindRound = leading.round.number();
+            send(leading, progress); // resend immediately, not at the next heartbeat (Y5)
         }
     }
 
     /**
-     * K1: an entry of an earlier term is confirmed only by a later one of this term. Entries wait
-     * until this disk has them, too: no reader sees more than that.
+     * Advances the commit index (rule K1). Entries of earlier terms commit only through an entry of
+     * this term. The index never passes the leader's own durable end, which bounds its readers.
      */
-    private void confirmByMajority(Leadership leading) {
+    private void commitByQuorum(LeaderState leading) {
         assert role == leading : "K1: only the leader counts copies";
         long index = leading.majorityIndex(log.configuration(), self);
         assert index <= log.end().index() : "K1: copies of what is not in the log";
         if (index >= leading.startIndex) {
-            confirm(Math.min(index, leading.ownMatch));
+            commit(Math.min(index, leading.ownMatch));
         }
     }
 
-    private void confirm(long index) {
-        if (index > watermark) {
-            watermark = index;
+    private void commit(long index) {
+        if (index > commitIndex) {
+            commitIndex = index;
             log.confirm(index);
         }
     }
 
-    /** S2, A7, H1, H2, M4: the regular checks of a leader. */
-    private void watchFollowers(Leadership leading) {
-        leading.watchedAtMillis = now;
+    /** Runs a leader's periodic checks of its quorum, leadership transfer and membership. */
+    private void checkFollowers(LeaderState leading) {
+        leading.checkedAtMillis = now;
         copiesAt = Long.MAX_VALUE;
         Configuration configuration = log.configuration();
         if (!leading.hearsMajority(now - times.election(), configuration, self)) {
@@ -1066,9 +1057,9 @@ public final class PartitionReplica {
         }
     }
 
-    // ---- Handing over
+    // ---- Leadership transfer
 
-    private void handOverIfDue(Leadership leading, Configuration configuration) {
+    private void handOverIfDue(LeaderState leading, Configuration configuration) {
         handOverIfFull(leading);
         Member preferred = configuration.voters().getFirst();
         if (leading.successor == null
@@ -1081,24 +1072,26 @@ public final class PartitionReplica {
             holdBackFor(leading, preferred);
         }
         if (leading.successor != null && now >= leading.heldUntil) {
-            leading.successor = null; // as if nothing had happened
+            leading.successor = null; // the transfer timed out, so resume appends
             return;
         }
         askSuccessor(leading);
     }
 
-    /** S3: hands over if this disk is full. The leadership goes on between the attempts. */
-    private void handOverIfFull(Leadership leading) {
+    /** Transfers leadership if the local disk is full, and keeps leading between attempts (S3). */
+    private void handOverIfFull(LeaderState leading) {
         if (hasRoom(self)
-                || isMajorityFull() // a full majority may lack room for a promise, too
+                || isMajorityFull() // a full quorum may be unable to store promises
                 || leading.successor != null
                 || now < nextLeave) {
             return;
         }
-        Member heir = heirOf(leading);
-        if (heir != null && hasRoom(heir) && isReady(leading, heir, NEARLY_COMPLETE)) {
+        Member candidateLeader = bestSuccessor(leading);
+        if (candidateLeader != null
+                && hasRoom(candidateLeader)
+                && isReady(leading, candidateLeader, NEARLY_COMPLETE)) {
             nextLeave = now + LEAVE_WAIT_MILLIS;
-            handOverTo(leading, heir);
+            handOverTo(leading, candidateLeader);
         }
     }
 
@@ -1106,75 +1099,72 @@ public final class PartitionReplica {
         return !fullNodes.contains(member.node());
     }
 
-    /**
-     * Best successor among the voters that are heard: one with room, and then the one with most of
-     * the log. Null if none is heard.
-     */
-    private @Nullable Member heirOf(Leadership leading) {
+    /** Returns the best responsive voter, or null: prefers free space, then the longest log. */
+    private @Nullable Member bestSuccessor(LeaderState leading) {
         List<Member> voters = log.configuration().voters();
         return leading.members().stream()
                 .filter(progress -> isHeard(progress) && voters.contains(progress.member))
                 .max(
-                        Comparator.<Leadership.Progress, Boolean>comparing(
+                        Comparator.<LeaderState.MemberProgress, Boolean>comparing(
                                         progress -> hasRoom(progress.member))
                                 .thenComparingLong(progress -> progress.match))
                 .map(progress -> progress.member)
                 .orElse(null);
     }
 
-    private void handOverTo(Leadership leading, @Nullable Member successor) {
+    private void handOverTo(LeaderState leading, @Nullable Member successor) {
         if (successor != null) {
             holdBackFor(leading, successor);
         }
         askSuccessor(leading);
     }
 
-    /** Doubles the wait for the next one, so that nodes do not hand over to and fro for ever. */
-    private void postponeHandOver(Leadership leading) {
+    /** Doubles the delay before the next transfer, so that leadership does not oscillate. */
+    private void postponeHandOver(LeaderState leading) {
         handOverWait = Math.min(2 * handOverWait, MAX_HAND_OVER_WAITS * times.handOverWait());
         leading.nextHandOver = now + handOverWait;
     }
 
-    /** H3: asks the successor to lead as soon as it has everything. */
-    private void askSuccessor(Leadership leading) {
-        Leadership.Progress progress =
+    /** Asks the successor to campaign once it has the whole log (rule H3). */
+    private void askSuccessor(LeaderState leading) {
+        LeaderState.MemberProgress progress =
                 leading.successor == null ? null : leading.of(leading.successor);
         if (progress != null && progress.match == log.end().index()) {
             actions.send(progress.member, new Message.Campaign(promised));
         }
     }
 
-    /** H2: holds new appends back, so that the successor can have everything. */
-    private void holdBackFor(Leadership leading, Member successor) {
+    /** Holds back new appends so that the successor can catch up (rule H2). */
+    private void holdBackFor(LeaderState leading, Member successor) {
         assert !successor.equals(self) : "H2: it would hand over to itself";
         leading.successor = successor;
         leading.heldUntil = now + times.roundTrip();
     }
 
-    /** Whether a member is heard and lacks fewer entries than this. */
-    private boolean isReady(Leadership leading, Member member, long mayLack) {
-        Leadership.Progress progress = leading.of(member);
+    /** Returns true if the member is responsive and lags by fewer than {@code maxLag} entries. */
+    private boolean isReady(LeaderState leading, Member member, long maxLag) {
+        LeaderState.MemberProgress progress = leading.of(member);
         return progress != null
                 && !progress.hasLostData
                 && isHeard(progress)
-                && progress.match + mayLack > log.end().index();
+                && progress.match + maxLag > log.end().index();
     }
 
-    // ---- Members
+    // ---- Membership changes
 
-    /** M2, M4, M5: takes one step towards the desired members. */
-    private void changeMembers(Leadership leading, Configuration configuration) {
+    /** Makes one configuration change towards the target voters (rules M2, M4, M5). */
+    private void changeMembers(LeaderState leading, Configuration configuration) {
         boolean isReached =
                 configuration.voters().equals(target)
                         && configuration.serveFrom() <= target.size()
                         && !leading.hasAnyLostData();
         if (isReached
                 || target.isEmpty()
-                || watermark < leading.startIndex
-                || watermark < log.configurationIndex()) {
+                || commitIndex < leading.startIndex
+                || commitIndex < log.configurationIndex()) {
             return;
         }
-        setMembers(leading); // it may be its turn to copy now
+        setMembers(leading); // a copy permit may be available by now
         List<Member> voters = nextVoters(leading, configuration.voters());
         Configuration next = configuration.next(voters, target.size());
         if (next.equals(configuration)) {
@@ -1197,25 +1187,25 @@ public final class PartitionReplica {
         return some.size() + others.size() - 2 * some.stream().filter(others::contains).count();
     }
 
-    /** M2d: lets a successor go on. Attempts are spaced out, because each holds appends back. */
-    private void leave(Leadership leading) {
+    /** Transfers leadership before leaving (M2d). Attempts are spaced, as each stalls appends. */
+    private void leave(LeaderState leading) {
         if (leading.successor != null || now < nextLeave) {
             return;
         }
         nextLeave = now + LEAVE_WAIT_MILLIS;
-        Member heir = target.getFirst();
-        if (hasRoom(heir) && isReady(leading, heir, READY_TO_LEAD)) {
-            handOverTo(leading, heir);
+        Member candidateLeader = target.getFirst();
+        if (hasRoom(candidateLeader) && isReady(leading, candidateLeader, READY_TO_LEAD)) {
+            handOverTo(leading, candidateLeader);
         } else {
             handOver(now);
         }
     }
 
-    /** Next list of voters: differs by one member at most, or in the order alone (M2c). */
-    private List<Member> nextVoters(Leadership leading, List<Member> voters) {
+    /** Returns the next voter list, which differs by one member or only in order (rule M2c). */
+    private List<Member> nextVoters(LeaderState leading, List<Member> voters) {
         List<Member> next = new ArrayList<>(voters);
         for (Member voter : voters) {
-            if (isGone(leading, voter)) {
+            if (isObsolete(leading, voter)) {
                 next.remove(voter);
                 return next;
             }
@@ -1225,7 +1215,7 @@ public final class PartitionReplica {
             if (!voters.contains(wanted)) {
                 if (isReady(leading, wanted, NEARLY_COMPLETE)) {
                     next.add(wanted);
-                    return next; // one after the other
+                    return next; // add one member at a time
                 }
                 isComplete = false;
             }
@@ -1239,12 +1229,12 @@ public final class PartitionReplica {
                 return next;
             }
         }
-        return target; // or without this replica, which leaves last
+        return target; // may exclude this replica, which leaves last
     }
 
-    /** M5: whether its node has a new incarnation by now, or it has lost data. */
-    private boolean isGone(Leadership leading, Member voter) {
-        Leadership.Progress progress = leading.of(voter);
+    /** Returns true if the voter has lost data or its node has a new incarnation (rule M5). */
+    private boolean isObsolete(LeaderState leading, Member voter) {
+        LeaderState.MemberProgress progress = leading.of(voter);
         return (progress != null && isToBeReplaced(leading, progress))
                 || target.stream()
                         .anyMatch(wanted ->
@@ -1253,10 +1243,11 @@ public final class PartitionReplica {
     }
 
     /**
-     * A8: whether a member has lost data, and the others can decide without it. Otherwise its votes
-     * are still needed, and the next leadership takes it as it is.
+     * Returns true if a member has lost data and the other voters can form a quorum without it
+     * (rule A8). Otherwise its vote is still needed, and the next leader accepts the member as it
+     * is.
      */
-    private boolean isToBeReplaced(Leadership leading, Leadership.Progress progress) {
+    private boolean isToBeReplaced(LeaderState leading, LeaderState.MemberProgress progress) {
         if (!progress.hasLostData) {
             return false;
         }
@@ -1270,25 +1261,25 @@ public final class PartitionReplica {
         return ready > others.size() / 2;
     }
 
-    /** Whether it is certain that a member which has lost data votes no more. */
-    private boolean isReplaced(Leadership.Progress progress) {
+    /** Returns true if the removal of a member that lost data has been committed. */
+    private boolean isReplaced(LeaderState.MemberProgress progress) {
         return progress.hasLostData
                 && !log.configuration().voters().contains(progress.member)
-                && watermark >= log.configurationIndex();
+                && commitIndex >= log.configurationIndex();
     }
 
-    // ---- Helpers of all roles
+    // ---- Shared by all roles
 
-    /** Stops leading, if it did, and waits for a leader. */
-    private void follow(@Nullable Member newLeader, long patienceMillis) {
-        boolean hasLed = role instanceof Leadership;
-        if (!(role instanceof Role.Follower) && !(newLeader != null && isAskedToLead())) {
-            role = new Role.Follower();
+    /** Becomes a follower, stepping down if necessary, and resets the election deadline. */
+    private void follow(@Nullable Member newLeader, long timeoutMillis) {
+        boolean hasLed = role instanceof LeaderState;
+        if (!(role instanceof ReplicaRole.Follower) && !(newLeader != null && isAskedToLead())) {
+            role = new ReplicaRole.Follower();
         }
         leader = newLeader;
-        deadline = now + patienceMillis;
+        deadline = now + timeoutMillis;
         if (hasLed) {
-            copyTurn.end();
+            copyPermit.end();
             actions.onStoppedLeading();
         }
     }
@@ -1300,7 +1291,7 @@ public final class PartitionReplica {
         writes++;
     }
 
-    /** D1: runs an action as soon as all writes so far are durable. */
+    /** Runs an action as soon as all writes so far are durable (rule D1). */
     private void whenDurable(Runnable action) {
         if (isDiskFailed) {
             return;
@@ -1308,17 +1299,17 @@ public final class PartitionReplica {
         if (durableWrites >= writes && waiting.isEmpty()) {
             action.run();
         } else {
-            waiting.addLast(new Waiting(writes, action));
+            waiting.addLast(new AfterSyncAction(writes, action));
         }
     }
 
-    private long patience() {
+    private long electionTimeout() {
         return times.election()
                 + position() * ELECTION_STEP_MILLIS
                 + random.nextInt(ELECTION_JITTER_MILLIS);
     }
 
-    /** Position among the voters; a replica that is none comes last. */
+    /** Returns this replica's position in the voter list; a non-voter comes last. */
     private int position() {
         int index = log.configuration().voters().indexOf(self);
         return index < 0 ? log.configuration().voters().size() : index;
@@ -1337,7 +1328,7 @@ public final class PartitionReplica {
      */
     @Deprecated
     public void onDiskFull(long nowMillis) {
-        if (role instanceof Leadership leading && nowMillis >= leading.nextHandOver) {
+        if (role instanceof LeaderState leading && nowMillis >= leading.nextHandOver) {
             now = nowMillis;
             postponeHandOver(leading);
             handOver(nowMillis);

@@ -1,22 +1,16 @@
 package io.sierra.cluster.partition;
 
-/** Actions that a replica asks of its owner. */
+/** The side effects that a {@link PartitionReplica} requests from its owner. */
 public interface ReplicaActions {
-    /** Sends a message at once. It may get lost. */
+    /** Sends a message immediately. Delivery is not guaranteed. */
     void send(Member to, Message message);
 
-    /** Writes the promised term to disk. It never falls. */
+    /** Persists the promised term, which never decreases. */
     void writePromise(long promised);
 
-    /**
-     * Handles the leader's word that this disk has lost data (A8): all replicas on it have to go on
-     * as new members, with what they have.
-     */
+    /** Handles a report that this disk lost data: its replicas must rejoin as new members (A8). */
     default void onForgotten() {}
 
-    /**
-     * Handles the end of this replica's leadership. Clients that wait for an entry to be confirmed
-     * are told that the outcome is unknown.
-     */
+    /** Called on stepping down. Appends that await their commit end with an unknown outcome. */
     void onStoppedLeading();
 }

@@ -4,44 +4,44 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The log of a partition on this node, as its protocol sees it. Writes need not be durable before
- * {@link PartitionReplica#onSynced} says so.
+ * The local log of a partition, as the replication protocol sees it. Writes need not be durable
+ * until {@link PartitionReplica#onSynced} reports them.
  *
- * <p>A <i>run</i> is one entry that stands for several of one term whose events have expired (rule
- * X5). They keep their indexes, so any index given here may lie within a run, except that of {@link
- * #write}.
+ * <p>A <i>run</i> is a single entry that replaces consecutive expired entries of one term (rule
+ * X5). The replaced entries keep their indexes, so any index argument may lie inside a run, except
+ * in {@link #write}.
  */
 public interface ReplicaLog {
-    /** Fields of an entry that the protocol reads. */
+    /** The fields of a log entry that the replication protocol needs. */
     interface Entry {
-        /** Term of the leader that wrote it. */
+        /** Returns the term of the leader that wrote this entry. */
         long term();
 
-        /** Content of a CONFIG entry; null in others. */
+        /** Returns the voters if this is a CONFIG entry; otherwise null. */
         @Nullable Configuration configuration();
 
-        /** Length of the entry in a message. */
+        /** Returns the encoded size of this entry in a message. */
         int lengthBytes();
 
-        /** Number of indexes that it takes: one, unless it is a run. */
+        /** Returns the number of log indexes that this entry covers: 1, unless it is a run. */
         default long span() {
             return 1;
         }
 
         /**
-         * The rest of a run. The log that writes it chains it to its own last entry.
+         * Returns this run without its first indexes. The log that writes the result re-chains it.
          *
-         * @param indexes to leave out: at least one, and fewer than {@link #span}
+         * @param indexes how many to drop: at least one, and fewer than {@link #span}
          */
         default Entry withoutFirst(long indexes) {
             throw new IllegalStateException("only a run can be cut");
         }
     }
 
-    /** Position of the last entry. */
+    /** Returns the term and index of the last entry. */
     LogPoint end();
 
-    /** Last index of the last run, even of one that stands for a single entry; 0 without runs. */
+    /** Returns the last index covered by any run, even a run of length 1; 0 if there is none. */
     default long lastGoneIndex() {
         return 0;
     }
@@ -55,49 +55,48 @@ public interface ReplicaLog {
     }
 
     /**
-     * Whether {@link #entriesFrom} this index needs no long search. If it does, the log searches
-     * meanwhile, and the replica is flushed afterwards.
+     * Returns true if {@link #entriesFrom} needs no long search for this index. Otherwise the log
+     * searches in the background, and the replica is flushed afterwards.
      */
     default boolean isAtHand(long index) {
         return true;
     }
 
-    /** The same for {@link #termAt}. */
+    /** Like {@link #isAtHand}, but for {@link #termAt}. */
     default boolean isTermAtHand(long index) {
         return true;
     }
 
     /**
-     * Some entries from this index on, as many as fit into a message. None if they cannot be read.
-     * Of a run that begins before the index, the first one is the rest.
+     * Returns as many entries from this index as fit in one message; empty if they are unreadable.
+     * If the index lies inside a run, the first entry is the remainder of that run.
      */
     List<Entry> entriesFrom(long index);
 
     /**
-     * Writes entries at this index. They replace what is there and all after it (rule D4).
+     * Writes entries at this index, replacing the existing entry and all later entries (rule D4).
      *
-     * @return number of entries written, a run counting as one; fewer if there is no room for more,
-     *     negative if they do not fit although the entry before them has the right term
+     * @return the number of entries written, counting a run as one; fewer than given if the disk is
+     *     full; negative if they do not chain to the preceding entry although its term matches
      */
     int write(long index, List<Entry> entries);
 
-    /** Whether there is room for the entry that begins a leadership. */
+    /** Returns true if there is disk space for the START entry of a new term. */
     default boolean hasRoomToLead() {
         return true;
     }
 
-    /** Appends the entry that begins a leadership; false if there is no room for it. */
+    /** Appends the START entry of a new term; returns false if the disk is full. */
     boolean writeStart(long term);
 
-    /** Appends a list of members; false if there is no room for it. */
+    /** Appends a CONFIG entry; returns false if the disk is full. */
     boolean writeConfiguration(long term, Configuration configuration);
 
-    /** Content of the last CONFIG entry, confirmed or not (rule M1). */
+    /** Returns the contents of the last CONFIG entry, committed or not (rule M1). */
     Configuration configuration();
 
-    /** Index of the last CONFIG entry. */
     long configurationIndex();
 
-    /** Marks everything up to this index as confirmed, so that readers see it. */
+    /** Commits all entries up to this index, which makes them visible to readers. */
     void confirm(long index);
 }

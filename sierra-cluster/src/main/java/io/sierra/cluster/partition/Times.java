@@ -1,13 +1,13 @@
 package io.sierra.cluster.partition;
 
 /**
- * Timeouts of replicas, in milliseconds. Only progress depends on them, never safety.
+ * Replication timeouts, in milliseconds. They affect only liveness, never safety.
  *
- * @param heartbeat longest interval between two messages to a member, while members lack something
- * @param idleHeartbeat the same while they lack nothing; followers wait longer by this time
- * @param election silence of the leader after which a voter looks for a new one
- * @param roundTrip one sync and one round trip under load
- * @param handOverWait shortest time for which a leader that is not the preferred one leads
+ * @param heartbeat maximum interval between messages while any member is not up to date
+ * @param idleHeartbeat the interval when all are up to date; followers add it to their timeout
+ * @param election leader silence after which a voter starts an election
+ * @param roundTrip allowance for one sync and one round trip under load
+ * @param handOverWait minimum time before a leader transfers leadership to the preferred leader
  */
 public record Times(
         long heartbeat, long idleHeartbeat, long election, long roundTrip, long handOverWait) {

@@ -1,4 +1,4 @@
-/** The protocol of one partition: no clock, no I/O, no thread. */
+/** The Raft-like replication protocol, free of I/O and threads. See {@link PartitionReplica}. */
 @NullMarked
 package io.sierra.cluster.partition;
 

@@ -29,70 +29,66 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Reads all partitions, on any node. Confirmed events never change, so this node's store answers a
- * read if it reaches up to the end that the read may see, and another node does otherwise; it does
- * not matter whether this node should have the partition.
+ * Reads any partition from any node. Committed events never change, so the local store serves a
+ * read whenever it reaches the read's watermark, even for a partition that is no longer assigned to
+ * this node. Otherwise another node serves the read.
  */
 final class ClusterReader implements EventReader {
     private final Partitioning partitioning;
     private final EventReader store;
     private final KnownPartitions known;
-    private final @Nullable OtherNodes others;
-    private final Duration patience;
+    private final @Nullable RemoteReadClient others;
+    private final Duration timeout;
     private final EventReader nearby;
     private final EventReader withoutRetries;
 
-    /**
-     * Creates a reader that asks other nodes, too.
-     *
-     * @param patience longest wait of a read for them
-     */
+    /** Creates a reader that waits up to {@code timeout} for other nodes. */
     ClusterReader(
             Partitioning partitioning,
             EventReader store,
             KnownPartitions known,
-            OtherNodes others,
-            Duration patience) {
+            RemoteReadClient others,
+            Duration timeout) {
         this.partitioning = partitioning;
         this.store = store;
         this.known = known;
         this.others = others;
-        this.patience = patience;
+        this.timeout = timeout;
         this.nearby = new ClusterReader(this, /* others= */ null);
         this.withoutRetries = new ClusterReader(this, others);
     }
 
-    /** Creates a copy without patience. */
-    private ClusterReader(ClusterReader patient, @Nullable OtherNodes others) {
-        this.partitioning = patient.partitioning;
-        this.store = patient.store;
-        this.known = patient.known;
+    /** Creates a variant that does not retry; with null {@code others}, it reads only locally. */
+    private ClusterReader(ClusterReader parent, @Nullable RemoteReadClient others) {
+        this.partitioning = parent.partitioning;
+        this.store = parent.store;
+        this.known = parent.known;
         this.others = others;
-        this.patience = Duration.ZERO;
-        this.nearby = others == null ? this : patient.nearby;
+        this.timeout = Duration.ZERO;
+        this.nearby = others == null ? this : parent.nearby;
         this.withoutRetries = this;
     }
 
-    private OtherNodes others() throws ElsewhereException {
-        OtherNodes reachable = others;
+    private RemoteReadClient others() throws ElsewhereException {
+        RemoteReadClient reachable = others;
         if (reachable == null) {
             throw new ElsewhereException();
         }
         return reachable;
     }
 
-    private long endHere(int partitionId) {
+    private long localEnd(int partitionId) {
         return known.commonEnd(partitionId, store.watermark(partitionId));
     }
 
     @Override
     public long watermark(int partitionId) {
-        return Math.max(endHere(partitionId), known.endOf(partitionId));
+        return Math.max(localEnd(partitionId), known.endOf(partitionId));
     }
 
     @Override
     public boolean isNear(int partitionId) {
-        return endHere(partitionId) >= known.endOf(partitionId);
+        return localEnd(partitionId) >= known.endOf(partitionId);
     }
 
     @Override
@@ -112,13 +108,13 @@ final class ClusterReader implements EventReader {
     }
 
     private boolean isHere(int partitionId, long watermark) {
-        return watermark <= endHere(partitionId);
+        return watermark <= localEnd(partitionId);
     }
 
-    // ---- Pages
+    // ---- Scans
 
-    /** Position of an event in a scan. */
-    private interface Position {
+    /** Extracts an event's scan position: its stream version or partition sequence. */
+    private interface PositionExtractor {
         long of(EventPage event);
     }
 
@@ -135,12 +131,13 @@ final class ClusterReader implements EventReader {
         if (isHere(partitionId, watermark)) {
             return store.scanStream(streamId, partitionKey, range, count, watermark, visitor);
         }
-        Question.Part part = new Question.Part(partitionId, watermark);
+        ReadRequest.PartitionBound part = new ReadRequest.PartitionBound(partitionId, watermark);
         return scan(
                 range,
                 count,
                 visitor,
-                (rest, left) -> new Question.StreamEvents(part, streamId, partitionKey, rest, left),
+                (rest, left) ->
+                        new ReadRequest.StreamEvents(part, streamId, partitionKey, rest, left),
                 EventPage::streamVersion);
     }
 
@@ -154,45 +151,52 @@ final class ClusterReader implements EventReader {
         if (range.first() >= watermark) {
             return ScanRange.NO_MORE;
         }
-        Question.Part part = new Question.Part(partitionId, watermark);
+        ReadRequest.PartitionBound part = new ReadRequest.PartitionBound(partitionId, watermark);
         return scan(
                 range,
                 count,
                 visitor,
-                (rest, left) -> new Question.PartitionEvents(part, rest, left),
+                (rest, left) -> new ReadRequest.PartitionEvents(part, rest, left),
                 EventPage::partitionSequence);
     }
 
     @Override
     public ExpiredRange expiredRange(int partitionId, long firstSequence, long endSequence)
             throws IOException {
-        // As for a scan: a copy that lags may not have the orders.
+        // As in a scan, use the latest watermark: a lagging replica may lack the tombstones.
         long watermark = Math.max(endSequence, watermark(partitionId));
         if (isHere(partitionId, watermark)) {
             return store.expiredRange(partitionId, firstSequence, endSequence);
         }
-        Question question =
-                new Question.Gone(
-                        new Question.Part(partitionId, watermark), firstSequence, endSequence);
-        return ExpiredRangeCodec.read(new MessageReader(others().ask(question, patience).events()));
+        ReadRequest request =
+                new ReadRequest.ExpiredEvents(
+                        new ReadRequest.PartitionBound(partitionId, watermark),
+                        firstSequence,
+                        endSequence);
+        return ExpiredRangeCodec.read(new MessageReader(others().ask(request, timeout).events()));
     }
 
-    /** Makes the question for the rest of a range. */
-    private interface RestOfRange {
-        Question of(ScanRange rest, long count);
+    /** Builds the request for the remainder of a range. */
+    private interface ScanRequestFactory {
+        ReadRequest of(ScanRange rest, long count);
     }
 
     /**
-     * Scans a range; returns where it goes on, or {@link ScanRange#NO_MORE}. If not all events are
-     * wanted, one node is asked once: it has read as many as a page may cost.
+     * Scans a range remotely; returns the position at which to continue, or {@link
+     * ScanRange#NO_MORE}. A filtered scan sends only one request, which uses up the read budget of
+     * a page.
      */
     private long scan(
-            ScanRange range, long count, EventVisitor visitor, RestOfRange rest, Position position)
+            ScanRange range,
+            long count,
+            EventVisitor visitor,
+            ScanRequestFactory rest,
+            PositionExtractor position)
             throws IOException {
         ScanRange wanted = range;
         long left = count;
         while (true) {
-            Answer.Found answer = others().ask(rest.of(wanted, left), patience);
+            ReadResponse.Found answer = others().ask(rest.of(wanted, left), timeout);
             EventPage page = new EventPage(answer.events());
             while (page.next()) {
                 left = visitor.onEvent(page) ? left - 1 : 0;
@@ -225,8 +229,8 @@ final class ClusterReader implements EventReader {
         if (isHere(partitionId, watermark)) {
             return store.streamVersion(streamId, partitionKey, watermark, hint);
         }
-        Question.Part part = new Question.Part(partitionId, watermark);
-        return others().ask(new Question.LastVersion(part, streamId, partitionKey), patience)
+        ReadRequest.PartitionBound part = new ReadRequest.PartitionBound(partitionId, watermark);
+        return others().ask(new ReadRequest.LastVersion(part, streamId, partitionKey), timeout)
                 .value();
     }
 
@@ -243,9 +247,12 @@ final class ClusterReader implements EventReader {
             return store.trimHistory(streamId, partitionKey, watermark);
         }
         try {
-            Question.Part part = new Question.Part(partitionId, watermark);
-            Answer.Found answer =
-                    others().ask(new Question.TrimHistory(part, streamId, partitionKey), patience);
+            ReadRequest.PartitionBound part =
+                    new ReadRequest.PartitionBound(partitionId, watermark);
+            ReadResponse.Found answer =
+                    others().ask(
+                                    new ReadRequest.TrimHistory(part, streamId, partitionKey),
+                                    timeout);
             return new TrimDetails(
                     answer.value(),
                     new MessageReader(answer.events()).int64(),
@@ -263,12 +270,14 @@ final class ClusterReader implements EventReader {
             return store.lifeStart(streamId, partitionKey, watermark);
         }
         try {
-            Question question =
-                    new Question.LifeStart(
-                            new Question.Part(partitionId, watermark), streamId, partitionKey);
-            return others().ask(question, patience).value();
+            ReadRequest request =
+                    new ReadRequest.GenerationStart(
+                            new ReadRequest.PartitionBound(partitionId, watermark),
+                            streamId,
+                            partitionKey);
+            return others().ask(request, timeout).value();
         } catch (OlderReleaseException _) {
-            return 0; // nothing is trimmed while such a node takes part
+            return 0; // nothing can be trimmed while such an old node is a member
         }
     }
 
@@ -285,7 +294,7 @@ final class ClusterReader implements EventReader {
         }
         IOException notServed = null;
         try {
-            // A copy that lags may not know that the event is erased, and its id need not name it.
+            // A lagging replica may miss an erasure, and the event id need not name the partition.
             int[] lagging = {-1};
             boolean isHere =
                     store.get(
@@ -299,15 +308,15 @@ final class ClusterReader implements EventReader {
                 return lagging[0] < 0 || find(id, List.of(wholeOf(lagging[0])), visitor);
             }
         } catch (PartitionLoadingException | PartitionFailedException e) {
-            notServed = e; // it may be elsewhere
+            notServed = e; // another node may have the event
         }
-        List<Question.Part> elsewhere = new ArrayList<>();
+        List<ReadRequest.PartitionBound> remoteParts = new ArrayList<>();
         for (int partitionId = 0; partitionId < partitioning.partitionCount(); partitionId++) {
             if (partitionId != named && !isNear(partitionId)) {
-                elsewhere.add(wholeOf(partitionId));
+                remoteParts.add(wholeOf(partitionId));
             }
         }
-        if (find(id, elsewhere, visitor)) {
+        if (find(id, remoteParts, visitor)) {
             return true;
         }
         if (notServed != null) {
@@ -316,22 +325,22 @@ final class ClusterReader implements EventReader {
         return false;
     }
 
-    private Question.Part wholeOf(int partitionId) {
-        return new Question.Part(partitionId, watermark(partitionId));
+    private ReadRequest.PartitionBound wholeOf(int partitionId) {
+        return new ReadRequest.PartitionBound(partitionId, watermark(partitionId));
     }
 
-    private boolean find(EventId id, List<Question.Part> parts, EventVisitor visitor)
+    private boolean find(EventId id, List<ReadRequest.PartitionBound> parts, EventVisitor visitor)
             throws IOException {
         if (parts.isEmpty()) {
             return false;
         }
-        Answer.Found answer =
-                others().search(parts, asked -> new Question.FindEvent(asked, id), patience);
+        ReadResponse.Found answer =
+                others().search(parts, asked -> new ReadRequest.FindEvent(asked, id), timeout);
         EventPage page = new EventPage(answer.events());
         if (!page.next()) {
             return false;
         }
-        // A client that has seen an event must see it in its partition, too.
+        // A client that has seen an event must also see it when scanning the partition.
         var _ = known.raiseEnd(page.partitionId(), page.partitionSequence() + 1);
         var _ = visitor.onEvent(page);
         return true;
@@ -340,17 +349,18 @@ final class ClusterReader implements EventReader {
     @Override
     public boolean hasStream(StreamId streamId, long[] watermarks) throws IOException {
         long[] here = watermarks.clone();
-        List<Question.Part> elsewhere = takeElsewhere(here);
+        List<ReadRequest.PartitionBound> remoteParts = extractRemote(here);
         IOException notServed = null;
         try {
             if (store.hasStream(streamId, here)) {
                 return true;
             }
         } catch (PartitionLoadingException | PartitionFailedException e) {
-            notServed = e; // it may be elsewhere
+            notServed = e; // another node may have the stream
         }
-        OtherNodes.Search question = asked -> new Question.FindStream(asked, streamId);
-        if (!elsewhere.isEmpty() && others().search(elsewhere, question, patience).value() > 0) {
+        RemoteReadClient.RequestFactory request =
+                asked -> new ReadRequest.FindStream(asked, streamId);
+        if (!remoteParts.isEmpty() && others().search(remoteParts, request, timeout).value() > 0) {
             return true;
         }
         if (notServed != null) {
@@ -365,45 +375,51 @@ final class ClusterReader implements EventReader {
     public StreamPage listStreams(StreamRange range, int count, long[] watermarks)
             throws IOException {
         long[] here = watermarks.clone();
-        List<Question.Part> elsewhere = takeElsewhere(here);
-        if (elsewhere.isEmpty()) {
+        List<ReadRequest.PartitionBound> remoteParts = extractRemote(here);
+        if (remoteParts.isEmpty()) {
             return store.listStreams(range, count, here);
         }
         List<StreamPage> pages = new ArrayList<>();
         for (MessageReader page :
-                listElsewhere(elsewhere, asked -> new Question.ListStreams(asked, range, count))) {
+                listRemotely(
+                        remoteParts, asked -> new ReadRequest.ListStreams(asked, range, count))) {
             pages.add(StreamPageCodec.read(page));
         }
         pages.add(store.listStreams(range, count, here));
         return StreamPage.merge(pages, count);
     }
 
-    /** Goes through the streams with a prefix only where the stores cannot tell their sums. */
+    /** Falls back to iterating over the streams only if the stores cannot supply totals. */
     @Override
     public EventCounts countEvents(byte[] prefix, EventGrouping by, long[] watermarks)
             throws IOException {
         if (prefix.length == 0) {
-            return addUp(prefix, by, watermarks, asked -> new Question.CountEvents(asked, by));
+            return sumCounts(
+                    prefix, by, watermarks, asked -> new ReadRequest.CountEvents(asked, by));
         }
         if (by != EventGrouping.NONE) {
             return EventReader.super.countEvents(prefix, by, watermarks);
         }
         try {
-            return addUp(prefix, by, watermarks, asked -> new Question.CountPrefix(asked, prefix));
+            return sumCounts(
+                    prefix, by, watermarks, asked -> new ReadRequest.CountPrefix(asked, prefix));
         } catch (OlderReleaseException _) {
             return EventReader.super.countEvents(prefix, by, watermarks);
         }
     }
 
-    /** Counts each partition on one node, even if others have a copy of it. */
-    private EventCounts addUp(
-            byte[] prefix, EventGrouping by, long[] watermarks, OtherNodes.Search question)
+    /** Sums the counts, taking each partition from exactly one replica. */
+    private EventCounts sumCounts(
+            byte[] prefix,
+            EventGrouping by,
+            long[] watermarks,
+            RemoteReadClient.RequestFactory request)
             throws IOException {
         long[] here = watermarks.clone();
-        List<Question.Part> elsewhere = takeElsewhere(here);
+        List<ReadRequest.PartitionBound> remoteParts = extractRemote(here);
         EventTally tally = new EventTally();
-        if (!elsewhere.isEmpty()) {
-            listElsewhere(elsewhere, question)
+        if (!remoteParts.isEmpty()) {
+            listRemotely(remoteParts, request)
                     .forEach(counts -> tally.add(EventCountsCodec.read(counts)));
         }
         tally.add(store.countEvents(prefix, by, here));
@@ -411,25 +427,27 @@ final class ClusterReader implements EventReader {
     }
 
     /**
-     * Takes out partitions that are not here, or have more here than others know: lists have all of
-     * a store. Their watermarks become 0.
+     * Returns the partitions to list remotely, and zeroes their watermarks. Includes diverged
+     * partitions, because a local listing would also return their divergent events.
      */
-    private List<Question.Part> takeElsewhere(long[] watermarks) {
-        List<Question.Part> elsewhere = new ArrayList<>();
+    private List<ReadRequest.PartitionBound> extractRemote(long[] watermarks) {
+        List<ReadRequest.PartitionBound> remoteParts = new ArrayList<>();
         for (int partitionId = 0; partitionId < watermarks.length; partitionId++) {
             if (!isHere(partitionId, watermarks[partitionId]) || known.isInConflict(partitionId)) {
-                elsewhere.add(new Question.Part(partitionId, watermarks[partitionId]));
+                remoteParts.add(
+                        new ReadRequest.PartitionBound(partitionId, watermarks[partitionId]));
                 watermarks[partitionId] = 0;
             }
         }
-        return elsewhere;
+        return remoteParts;
     }
 
-    /** Lists of other nodes, from their catalogues. */
-    private List<MessageReader> listElsewhere(List<Question.Part> parts, OtherNodes.Search question)
+    /** Fetches listings from the stream catalogues of other nodes. */
+    private List<MessageReader> listRemotely(
+            List<ReadRequest.PartitionBound> parts, RemoteReadClient.RequestFactory request)
             throws IOException {
         List<MessageReader> lists = new ArrayList<>();
-        for (Answer.Found answer : askForLists(parts, question)) {
+        for (ReadResponse.Found answer : askForLists(parts, request)) {
             if (answer.value() < 0) {
                 int bucketId = partitioning.bucketOf(parts.getFirst().partitionId());
                 throw new ListIncompleteException(bucketId, (int) -answer.value());
@@ -439,12 +457,13 @@ final class ClusterReader implements EventReader {
         return lists;
     }
 
-    private List<Answer.Found> askForLists(List<Question.Part> parts, OtherNodes.Search question)
+    private List<ReadResponse.Found> askForLists(
+            List<ReadRequest.PartitionBound> parts, RemoteReadClient.RequestFactory request)
             throws IOException {
         try {
-            return others().askAll(parts, question, patience);
+            return others().askAll(parts, request, timeout);
         } catch (PartitionUnreachableException e) {
-            // Nodes of older versions say in words that they do not know the question.
+            // Older releases report an unsupported request only in the error text.
             if (String.valueOf(e.getMessage()).contains(MessageReader.UNKNOWN_QUESTION)) {
                 throw new IOException(
                         "cannot list streams: another node runs an older version that does not"

@@ -4,7 +4,7 @@ import io.sierra.cluster.routing.MessageReader;
 import io.sierra.cluster.routing.MessageWriter;
 import io.sierra.storage.bucket.EraseStatus;
 
-/** How far a node has carried out erasures, in a message. */
+/** Encodes a node's erasure progress for another node. */
 final class EraseStatusCodec {
     private EraseStatusCodec() {}
 

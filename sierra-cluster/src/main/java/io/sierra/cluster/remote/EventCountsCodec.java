@@ -14,11 +14,6 @@ final class EventCountsCodec {
         counts.groups().forEach((group, count) -> out.text(group).number(count));
     }
 
-    /**
-     * Reads what {@link #write} has written.
-     *
-     * @throws RuntimeException if it is something else
-     */
     static EventCounts read(MessageReader in) {
         long streams = in.number();
         long events = in.number();

@@ -8,7 +8,7 @@ import java.nio.ByteOrder;
 import java.nio.charset.StandardCharsets;
 
 /**
- * Events in a message between nodes, one after the other, little-endian.
+ * A cursor over consecutive events in a message between nodes. Each event is little-endian:
  *
  * <pre>
  * offset size field
@@ -20,13 +20,12 @@ import java.nio.charset.StandardCharsets;
  *     64    8 timestamp, nanoseconds since the Unix epoch
  *     72    4 partition id
  *     76   16 lengths of stream id, name, metadata and payload, 4 bytes each
- *     92      these four
+ *     92      stream id, name, metadata and payload
  * </pre>
  *
- * <p>The length of an erased event's name has all bits inverted. The name is that with which it was
- * stored.
+ * <p>An erased event has the bits of its name length inverted, and carries its stored name.
  *
- * <p>The page shows its current event; there is none before the first {@link #next}.
+ * <p>The accessors return the current event; call {@link #next} before using them.
  */
 final class EventPage implements EventView {
     private static final int EVENT_ID = 0;
@@ -48,7 +47,7 @@ final class EventPage implements EventView {
     private int start;
     private int end;
 
-    /** Reads the events in the rest of these bytes. */
+    /** Creates a cursor over the events in the remaining bytes of {@code source}. */
     EventPage(ByteBuffer source) {
         bytes = source.slice().order(ByteOrder.LITTLE_ENDIAN);
     }
@@ -76,7 +75,7 @@ final class EventPage implements EventView {
         event.copyPayload(out.room(event.payloadLengthBytes()));
     }
 
-    /** Goes to the next event; false if there is none. */
+    /** Advances to the next event; returns false if there is none. */
     boolean next() {
         start = end;
         if (start == bytes.limit()) {

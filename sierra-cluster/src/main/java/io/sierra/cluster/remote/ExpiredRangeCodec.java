@@ -11,9 +11,11 @@ import java.util.List;
 final class ExpiredRangeCodec {
     private ExpiredRangeCodec() {}
 
-    static void write(ExpiredRange gone, MessageWriter out) {
-        out.int64(gone.endSequence()).int64(gone.lostSequence()).number(gone.lastVersions().size());
-        for (ExpiredRange.LastVersion last : gone.lastVersions()) {
+    static void write(ExpiredRange expired, MessageWriter out) {
+        out.int64(expired.endSequence())
+                .int64(expired.lostSequence())
+                .number(expired.lastVersions().size());
+        for (ExpiredRange.LastVersion last : expired.lastVersions()) {
             out.number(last.sequence())
                     .int64(last.stream().high())
                     .int64(last.stream().low())
@@ -21,11 +23,6 @@ final class ExpiredRangeCodec {
         }
     }
 
-    /**
-     * Reads what {@link #write} has written.
-     *
-     * @throws RuntimeException if it is something else
-     */
     static ExpiredRange read(MessageReader in) {
         long end = in.int64();
         long lost = in.int64();

@@ -17,9 +17,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Copies of partitions that other nodes keep now. They stay on the disk, and their logs hear of
- * nothing any more, so their erasures are read from the others. The same is done for a replica that
- * cannot catch up because its disk is full.
+ * Applies erasures to local data of partitions that have moved to other nodes. Such logs receive no
+ * more entries, so their tombstones are fetched from the current replicas. The same is done for a
+ * replica that cannot catch up because its disk is full.
  */
 public final class FormerReplicas {
     private static final Logger LOG = LoggerFactory.getLogger(FormerReplicas.class);
@@ -28,13 +28,12 @@ public final class FormerReplicas {
     private final KnownPartitions known;
     private final EventReader reader;
 
-    /** Number of the first order that this process has not followed, by partition id. */
+    /** By partition id: version of the first tombstone that this process has not yet applied. */
     private final AtomicLongArray followed;
 
-    /** The same for tombstones that were applied ahead of the log. */
+    /** By partition id: version of the next tombstone to apply ahead of the local log. */
     private final AtomicLongArray appliedAhead;
 
-    /** Copies in this store, of partitions that others are asked about. */
     public FormerReplicas(EventStore store, RemotePartitions remote) {
         this.store = store;
         this.known = remote.known();
@@ -43,7 +42,7 @@ public final class FormerReplicas {
         this.followed = new AtomicLongArray(store.partitioning().partitionCount());
     }
 
-    /** Whether the store has events of a partition, confirmed or not. */
+    /** Returns true if the store has any events of a partition, committed or not. */
     public boolean has(int partitionId) {
         return bucketOf(partitionId).state() instanceof Bucket.Open(BucketStore open)
                 && open.hasEvents(partitionId);
@@ -53,7 +52,7 @@ public final class FormerReplicas {
         return store.buckets().get(store.partitioning().bucketOf(partitionId));
     }
 
-    /** Has erasures carried out that are new. Waits for other nodes. */
+    /** Fetches and applies new tombstones for all affected partitions. Blocks on other nodes. */
     public void followErasures() {
         for (int id = 0; id < store.partitioning().partitionCount(); id++) {
             try {
@@ -70,10 +69,7 @@ public final class FormerReplicas {
         }
     }
 
-    /**
-     * Applies the committed tombstones that follow the end of the local log, which may free the
-     * disk.
-     */
+    /** Applies the committed tombstones beyond the local log, which may free disk space. */
     private void applyAhead(int partitionId) throws IOException {
         BucketStore bucket = bucketOf(partitionId).store();
         PartitionKey key = Erasure.keyOf(partitionId);
@@ -104,15 +100,15 @@ public final class FormerReplicas {
     }
 
     /**
-     * The same for one partition that the store {@link #has}.
+     * Fetches and applies new tombstones for one partition that the store {@link #has}.
      *
-     * @param end exclusive, of the confirmed sequences among which orders are looked for
-     * @throws IOException if there may be orders before that which are not followed
+     * @param end exclusive end of the committed sequences to search for tombstones
+     * @throws IOException if tombstones before {@code end} may remain unapplied
      */
     public void followErasures(int partitionId, long end) throws IOException {
         BucketStore bucket = bucketOf(partitionId).store();
         long first = Math.max(followed.get(partitionId), bucket.nextErasure(partitionId));
-        // Files must not change before the store lists the feature, of which other nodes tell.
+        // Files must not change until the store has adopted the feature from the other nodes.
         boolean mayFollow = Features.hasOrders(store.features());
         List<Long> skipped = new ArrayList<>();
         var _ =
@@ -135,16 +131,16 @@ public final class FormerReplicas {
         }
     }
 
-    private void follow(EventView order, BucketStore bucket) {
-        int partitionId = order.partitionId();
-        byte[] payload = new byte[order.payloadLengthBytes()];
-        order.copyPayload(payload, 0);
+    private void follow(EventView tombstone, BucketStore bucket) {
+        int partitionId = tombstone.partitionId();
+        byte[] payload = new byte[tombstone.payloadLengthBytes()];
+        tombstone.copyPayload(payload, 0);
         bucket.follow(
                 partitionId,
-                order.streamVersion(),
-                order.timestampNanos(),
+                tombstone.streamVersion(),
+                tombstone.timestampNanos(),
                 payload,
                 known.commonEnd(partitionId, Long.MAX_VALUE));
-        followed.accumulateAndGet(partitionId, order.streamVersion() + 1, Math::max);
+        followed.accumulateAndGet(partitionId, tombstone.streamVersion() + 1, Math::max);
     }
 }

@@ -14,135 +14,122 @@ import java.util.concurrent.atomic.AtomicLongArray;
 import java.util.concurrent.atomic.AtomicReferenceArray;
 import org.jspecify.annotations.Nullable;
 
-/**
- * State of all partitions, as far as known here: from this node's own replicas, and for other
- * partitions from their leaders. Any thread.
- */
+/** This node's view of all partitions, from local replicas and leaders' metadata. Thread-safe. */
 public final class KnownPartitions {
-    /**
-     * Silence after which a leader is not heard any more: it repeats its metadata every two
-     * seconds.
-     */
-    private static final long NEWS_NANOS = TimeUnit.SECONDS.toNanos(5);
+    /** Silence after which a remote leader, which broadcasts every two seconds, counts as lost. */
+    private static final long METADATA_TIMEOUT_NANOS = TimeUnit.SECONDS.toNanos(5);
 
     @Published private volatile Member self;
     private final PartitionTable table;
-    private final AtomicReferenceArray<@Nullable Heard> heard;
+    private final AtomicReferenceArray<@Nullable ReceivedMetadata> received;
 
-    /** Exclusive ends of what is confirmed, as other nodes have told; they never fall. */
+    /** By partition id: the highest committed end (exclusive) that another node has reported. */
     private final AtomicLongArray ends;
 
-    /** Nodes that have gone, as 1 by node index: their partitions have no leader. */
-    private final AtomicIntegerArray gone;
+    /** By node index: 1 if the node is down, in which case its partitions have no leader. */
+    private final AtomicIntegerArray downNodes;
 
-    /** Newest metadata of a partition, and the time at which its leader was last heard. */
-    private record Heard(PartitionMetadata metadata, long nanos) {
-        Heard with(PartitionMetadata told, long nowNanos) {
-            if (told.term() < metadata.term()) {
+    /** The newest metadata of a partition, and when its leader was last heard from. */
+    private record ReceivedMetadata(PartitionMetadata metadata, long nanos) {
+        ReceivedMetadata with(PartitionMetadata reported, long nowNanos) {
+            if (reported.term() < metadata.term()) {
                 return this;
             }
             boolean isNewer =
-                    told.term() > metadata.term()
-                            || told.confirmedIndex() >= metadata.confirmedIndex();
-            return new Heard(isNewer ? told : metadata, nowNanos);
+                    reported.term() > metadata.term()
+                            || reported.confirmedIndex() >= metadata.confirmedIndex();
+            return new ReceivedMetadata(isNewer ? reported : metadata, nowNanos);
         }
     }
 
-    /** Begins with what the table says. */
     public KnownPartitions(Member self, PartitionTable table, int partitionCount) {
         this.self = self;
         this.table = table;
-        this.heard = new AtomicReferenceArray<>(partitionCount);
+        this.received = new AtomicReferenceArray<>(partitionCount);
         this.ends = new AtomicLongArray(partitionCount);
-        this.gone = new AtomicIntegerArray(Terms.MAX_NODES);
+        this.downNodes = new AtomicIntegerArray(Terms.MAX_NODES);
     }
 
-    /** Changes the incarnation of this node. */
     void beginIncarnation(Member member) {
         self = member;
     }
 
-    /**
-     * Whether this node is a voter of a partition, and so has all of it, except for entries that
-     * are on their way.
-     */
+    /** Returns true if this node is a voter of the partition, and so has a current replica. */
     public boolean isHere(int partitionId) {
         PartitionView view = table.viewOf(partitionId);
-        PartitionMetadata told = metadataOf(partitionId);
-        long toldIndex = told == null ? 0 : told.configurationIndex();
+        PartitionMetadata reported = metadataOf(partitionId);
+        long reportedIndex = reported == null ? 0 : reported.configurationIndex();
         if (view.conflict() != null) {
             return false;
         }
         if (view.voters().contains(self)) {
-            // A node that was left out of the voters has no entry in its log that says so.
-            return toldIndex <= view.configurationIndex();
+            // A removed voter never receives the CONFIG entry that removes it.
+            return reportedIndex <= view.configurationIndex();
         }
-        // A list that is not confirmed yet leaves no node out.
+        // An uncommitted configuration does not remove any node yet.
         return view.confirmedIndex() < view.configurationIndex()
-                && toldIndex < view.configurationIndex();
+                && reportedIndex < view.configurationIndex();
     }
 
     public boolean isKnown(int partitionId) {
         return metadataOf(partitionId) != null || isHere(partitionId) || isInConflict(partitionId);
     }
 
-    /** Whether this node has confirmed events that the others have gone on without. */
+    /** Returns true if the local log has committed events that the other replicas lack. */
     public boolean isInConflict(int partitionId) {
         return table.viewOf(partitionId).conflict() != null;
     }
 
     /** Index of the node that leads a partition, or {@link PartitionTable#NOBODY}. */
     public int leaderOf(int partitionId) {
-        PartitionMetadata told = metadataOf(partitionId);
+        PartitionMetadata reported = metadataOf(partitionId);
         int leader = table.leaderOf(partitionId);
-        if (told == null
+        if (reported == null
                 || leader == self.node()
                 || (leader != PartitionTable.NOBODY && isHere(partitionId))) {
             return leader;
         }
-        return gone.get(told.leader()) == 0 ? told.leader() : PartitionTable.NOBODY;
+        return downNodes.get(reported.leader()) == 0 ? reported.leader() : PartitionTable.NOBODY;
     }
 
-    /**
-     * Index of the node that leads a partition, or {@link PartitionTable#NOBODY} if this node has
-     * not heard its metadata lately.
-     */
+    /** Like {@link #leaderOf}, but returns NOBODY if the leader was not heard from recently. */
     public int heardLeaderOf(int partitionId) {
         PartitionView view = table.viewOf(partitionId);
         if (isHere(partitionId) || view.conflict() != null) {
             Member leader = view.leader();
             return leader == null ? PartitionTable.NOBODY : leader.node();
         }
-        Heard last = heard.get(partitionId);
-        boolean isTold = last != null && System.nanoTime() - last.nanos < NEWS_NANOS;
-        return isTold ? leaderOf(partitionId) : PartitionTable.NOBODY;
+        ReceivedMetadata last = received.get(partitionId);
+        boolean isRecent = last != null && System.nanoTime() - last.nanos < METADATA_TIMEOUT_NANOS;
+        return isRecent ? leaderOf(partitionId) : PartitionTable.NOBODY;
     }
 
-    /** State of a partition as seen here, or by its leader if this node has no part in it. */
+    /** Returns the local replica's view of a partition, or the leader's if there is no replica. */
     public PartitionView viewOf(int partitionId) {
         PartitionView view = table.viewOf(partitionId);
-        PartitionMetadata told = metadataOf(partitionId);
-        if (told == null || isHere(partitionId)) {
+        PartitionMetadata reported = metadataOf(partitionId);
+        if (reported == null || isHere(partitionId)) {
             return view;
         }
         return new PartitionView(
                 /* leader= */ null,
-                told.term(),
-                told.configurationIndex(),
-                told.confirmedIndex(),
+                reported.term(),
+                reported.configurationIndex(),
+                reported.confirmedIndex(),
                 view.lastIndex(),
-                told.voters().stream().map(node -> new Member(node, /* incarnation= */ 0)).toList(),
+                reported.voters().stream()
+                        .map(node -> new Member(node, /* incarnation= */ 0))
+                        .toList(),
                 view.leaderChanges(),
                 view.lag(),
                 view.conflict());
     }
 
-    /** Whether a node decides about a partition, and so has a copy that is up to date. */
     boolean isVoter(int node, int partitionId) {
         return viewOf(partitionId).voters().stream().anyMatch(voter -> voter.node() == node);
     }
 
-    /** Indexes of the other nodes that have a partition, the leader first. */
+    /** Returns the indexes of the other nodes that replicate a partition, the leader first. */
     List<Integer> holdersOf(int partitionId) {
         List<Integer> holders = new ArrayList<>();
         int leader = leaderOf(partitionId);
@@ -158,51 +145,51 @@ public final class KnownPartitions {
         return holders;
     }
 
-    /**
-     * Exclusive end up to which this node has the same events of a partition as the others.
-     *
-     * @param end exclusive end of the sequences that it has
-     */
+    /** Caps a local end sequence at the point where the local log diverges from other replicas. */
     long commonEnd(int partitionId, long end) {
         Conflict conflict = table.viewOf(partitionId).conflict();
         return conflict == null ? end : Math.min(end, conflict.firstSequence());
     }
 
-    /** Exclusive end of the sequences that other nodes have said to be confirmed. */
+    /** Returns the highest committed end (exclusive) that another node has reported. */
     long endOf(int partitionId) {
         return ends.get(partitionId);
     }
 
-    /** Takes an end that another node reports as confirmed; true if it is new. */
+    /** Records a committed end reported by another node; returns true if the end advanced. */
     boolean raiseEnd(int partitionId, long end) {
         return ends.getAndAccumulate(partitionId, end, Math::max) < end;
     }
 
-    /** Takes the metadata of a leader's partition; true if that has another leader now. */
-    boolean onMetadata(PartitionMetadata told) {
-        int partitionId = told.partitionId();
+    /** Records metadata from a leader; returns true if the partition's leader changed. */
+    boolean onMetadata(PartitionMetadata reported) {
+        int partitionId = reported.partitionId();
         int before = leaderOf(partitionId);
         long now = System.nanoTime();
-        heard.updateAndGet(
-                partitionId, last -> last == null ? new Heard(told, now) : last.with(told, now));
+        received.updateAndGet(
+                partitionId,
+                last ->
+                        last == null
+                                ? new ReceivedMetadata(reported, now)
+                                : last.with(reported, now));
         return leaderOf(partitionId) != before;
     }
 
     private @Nullable PartitionMetadata metadataOf(int partitionId) {
-        Heard last = heard.get(partitionId);
+        ReceivedMetadata last = received.get(partitionId);
         return last == null ? null : last.metadata;
     }
 
-    /** Whether the replica here takes itself for a voter, and is none. */
+    /** Returns true if the local replica has been removed but still believes that it is a voter. */
     boolean isLeftOut(int partitionId) {
         return !isHere(partitionId) && table.viewOf(partitionId).voters().contains(self);
     }
 
     boolean isGone(int node) {
-        return gone.get(node) != 0;
+        return downNodes.get(node) != 0;
     }
 
     void onNode(int node, boolean isUp) {
-        gone.set(node, isUp ? 0 : 1);
+        downNodes.set(node, isUp ? 0 : 1);
     }
 }

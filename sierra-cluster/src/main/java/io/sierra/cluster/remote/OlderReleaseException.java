@@ -2,7 +2,7 @@ package io.sierra.cluster.remote;
 
 import java.io.IOException;
 
-/** Refusal of a read that only nodes could answer whose release does not know the question. */
+/** Thrown if the only nodes that could serve a read run a release that does not support it. */
 public final class OlderReleaseException extends IOException {
     private static final long serialVersionUID = 1;
 

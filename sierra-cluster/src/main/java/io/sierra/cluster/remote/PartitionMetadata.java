@@ -6,14 +6,13 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * Metadata of a partition that its leader sends to nodes that are not voters.
+ * The state of a partition that its leader sends to nodes that are not voters.
  *
- * @param leader index of the node that sends it
- * @param term of the leader
- * @param configurationIndex of the entry that names the voters; it is confirmed
- * @param confirmedIndex of the last entry that is confirmed
- * @param end exclusive end of the sequences that are confirmed
- * @param voters indexes of the nodes that have the partition, the preferred leader first
+ * @param leader node index of the sender
+ * @param configurationIndex index of the committed CONFIG entry that lists the voters
+ * @param confirmedIndex the commit index
+ * @param end exclusive end of the committed sequences
+ * @param voters node indexes of the voters, the preferred leader first
  */
 record PartitionMetadata(
         int partitionId,

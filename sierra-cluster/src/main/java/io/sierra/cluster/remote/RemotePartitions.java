@@ -26,76 +26,69 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/**
- * Access to partitions of which some node has no copy: reads them, answers reads of other nodes,
- * and exchanges metadata of partitions.
- */
+/** Reads partitions from other nodes, serves their reads, and exchanges partition metadata. */
 public final class RemotePartitions implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(RemotePartitions.class);
 
-    /** Longest wait for a copy that lags a little. */
+    /** Maximum wait for a slightly lagging replica to catch up. */
     private static final long LAG_NANOS = TimeUnit.SECONDS.toNanos(1);
 
     private final int ownNode;
     private final Partitioning partitioning;
     private final KnownPartitions known;
     private final Releases releases = new Releases();
-    private final MetadataBroadcast metadata;
-    private final OtherNodes others;
-    private final ReadService service;
+    private final MetadataBroadcaster metadata;
+    private final RemoteReadClient others;
+    private final RemoteReadService service;
     private final ClusterReader reader;
     @Published private volatile Listener listener = new Listener() {};
 
-    /** Listener for metadata of other nodes. Called by threads that must not wait. */
+    /** Listener for partition metadata from other nodes. Its methods must not block. */
     public interface Listener {
-        /** Called when more of a partition is confirmed. */
+        /** Called when the committed end of a partition advances. */
         default void onEnd(int partitionId) {}
 
-        /** Called when a partition has another leader, or one at last. */
+        /** Called when a partition's leader changes or first becomes known. */
         default void onLeaderChanged(int partitionId) {}
 
-        /**
-         * Called when this node is no longer a voter of a partition and its log does not say so.
-         *
-         * @param configurationIndex of the entry that says so
-         */
+        /** Called when a CONFIG entry that the local log lacks has removed this node. */
         default void onLeftOut(int partitionId, long configurationIndex) {}
     }
 
-    /** Tells how far this node has carried out erasures. May wait for other nodes. */
+    /** Supplies this node's erasure progress. May block on other nodes. */
     @FunctionalInterface
     public interface ErasuresHere {
         /**
-         * Status of the erasures of a stream, or of all.
+         * Returns the erasure progress of a stream, or of all streams if the id is null.
          *
-         * @param ends exclusive, by id of the partitions whose voter this node is said to be
-         * @throws IOException if it may not have heard of all orders; the message says why
+         * @param ends exclusive ends of the partitions in which this node is believed to vote
+         * @throws IOException if this node may have missed tombstones; the message says why
          */
         EraseStatus status(Map<Integer, Long> ends, @Nullable StreamId streamId) throws IOException;
     }
 
-    /** Tells how old the events of this node are. */
+    /** Supplies the ages of the events on this node. */
     @FunctionalInterface
     public interface AgesHere {
-        /** Exclusive end of the sequences that it has had for so long. */
+        /** Returns the exclusive end of the sequences stored locally for at least {@code age}. */
         long agedEnd(int partitionId, Duration age) throws IOException;
     }
 
-    /** Lets readers of this node see more, for another node. */
+    /** Handles another node's read barrier on this node. */
     @FunctionalInterface
     public interface ShowHere {
-        /** Blocks until they see a partition up to this exclusive end, which is confirmed. */
+        /** Blocks until local readers see a partition up to this committed, exclusive end. */
         void upTo(int partitionId, long end);
     }
 
     /**
-     * Creates the access of a node.
+     * Creates the remote-read components of a node.
      *
-     * @param self this node
-     * @param table state of its replicas
-     * @param store its own, with {@code failures} that say why a partition is not served there
-     * @param erasures status of those of a stream, or of all, until {@link #answerErasuresBy}
-     * @param patience longest wait of a read for other nodes
+     * @param table state of the local replicas
+     * @param store reader of the local store
+     * @param failures returns why a partition is unavailable locally, or null
+     * @param erasures supplies erasure progress until {@link #answerErasuresBy} replaces it
+     * @param timeout how long a read waits for other nodes
      */
     public RemotePartitions(
             Member self,
@@ -105,15 +98,15 @@ public final class RemotePartitions implements AutoCloseable {
             IntFunction<@Nullable Failure> failures,
             Function<@Nullable StreamId, EraseStatus> erasures,
             Sender sender,
-            Duration patience) {
+            Duration timeout) {
         int partitionCount = partitioning.partitionCount();
         this.ownNode = self.node();
         this.partitioning = partitioning;
         this.known = new KnownPartitions(self, table, partitionCount);
-        this.metadata = new MetadataBroadcast(self.node(), partitionCount, table, store, sender);
-        this.others = new OtherNodes(known, releases, sender);
+        this.metadata = new MetadataBroadcaster(self.node(), partitionCount, table, store, sender);
+        this.others = new RemoteReadClient(known, releases, sender);
         this.service =
-                new ReadService(
+                new RemoteReadService(
                         store,
                         id ->
                                 known.isInConflict(id)
@@ -122,10 +115,9 @@ public final class RemotePartitions implements AutoCloseable {
                         erasures,
                         partitionCount,
                         sender);
-        this.reader = new ClusterReader(partitioning, store, known, others, patience);
+        this.reader = new ClusterReader(partitioning, store, known, others, timeout);
     }
 
-    /** Changes the incarnation of this node. */
     public void beginIncarnation(Member member) {
         known.beginIncarnation(member);
     }
@@ -134,24 +126,25 @@ public final class RemotePartitions implements AutoCloseable {
         listener = newListener;
     }
 
-    /** Sets who answers questions about erasures. To be called before messages come. */
+    /** Sets the handler for erasure progress requests. Call before messages arrive. */
     public void answerErasuresBy(ErasuresHere erasures) {
         service.answerErasuresBy(erasures);
     }
 
-    /** Sets who answers {@link #showOn} of other nodes. To be called before messages come. */
+    /** Sets the handler for other nodes' {@link #showOn} requests. Call before messages arrive. */
     public void showBy(ShowHere show) {
         service.showBy(show);
     }
 
     /**
-     * Has another node show a partition up to an exclusive end that is confirmed, and waits for
-     * that. Gives up if the node is silent or of an older release: it catches up by itself.
+     * Waits until another node's readers see a partition up to a committed, exclusive end. Gives up
+     * if that node is silent or runs an older release; it then catches up on its own.
      */
     public void showOn(int node, int partitionId, long end) {
         try {
-            Question question = new Question.Show(new Question.Part(partitionId, end));
-            if (others.ask(node, question) instanceof Answer.NotHere(String reason)) {
+            ReadRequest request =
+                    new ReadRequest.MakeVisible(new ReadRequest.PartitionBound(partitionId, end));
+            if (others.ask(node, request) instanceof ReadResponse.Unavailable(String reason)) {
                 LOG.debug("partition {} is shown later: {}", partitionId, reason);
             }
         } catch (IOException e) {
@@ -159,19 +152,17 @@ public final class RemotePartitions implements AutoCloseable {
         }
     }
 
-    /** Sets who answers {@link #agedEnd} for this node. To be called before messages come. */
+    /** Sets the handler for {@link #agedEnd} requests. Call before messages arrive. */
     public void answerAgesBy(AgesHere ages) {
         service.answerAgesBy(ages);
     }
 
-    /**
-     * Exclusive end of the sequences that a majority of a partition's voters have had for so long.
-     */
+    /** Returns the exclusive end of the sequences that a quorum has stored for {@code age}. */
     public long agedEnd(int partitionId, Duration age) {
-        Question question = new Question.AgedEnd(partitionId, age.toMillis());
+        ReadRequest request = new ReadRequest.AgedEnd(partitionId, age.toMillis());
         long[] ends =
                 known.viewOf(partitionId).voters().stream()
-                        .mapToLong(voter -> numberFrom(voter.node(), question))
+                        .mapToLong(voter -> numberFrom(voter.node(), request))
                         .sorted()
                         .toArray();
         return ends.length == 0 ? 0 : ends[(ends.length - 1) / 2];
@@ -184,20 +175,20 @@ public final class RemotePartitions implements AutoCloseable {
 
     /** The unconfirmed jump of a node's clock in milliseconds; 0 if it reports none. Blocks. */
     public long clockJumpOn(int node) {
-        return numberFrom(node, new Question.ClockJump());
+        return numberFrom(node, new ReadRequest.ClockJump());
     }
 
-    /** The answer of a node, which may be this one; 0 if it gives none. */
-    private long numberFrom(int node, Question question) {
+    /** Returns the numeric response of a node, which may be this node; 0 if it does not respond. */
+    private long numberFrom(int node, ReadRequest request) {
         try {
-            Answer answer =
-                    node == ownNode ? service.answerHere(question) : others.ask(node, question);
-            if (answer instanceof Answer.Found found) {
+            ReadResponse answer =
+                    node == ownNode ? service.serveLocally(request) : others.ask(node, request);
+            if (answer instanceof ReadResponse.Found found) {
                 return found.value();
             }
-            LOG.debug("node {} does not answer {}: {}", node, question, answer);
+            LOG.debug("node {} does not answer {}: {}", node, request, answer);
         } catch (IOException e) {
-            LOG.debug("node {} does not answer {}: {}", node, question, e.getMessage());
+            LOG.debug("node {} does not answer {}: {}", node, request, e.getMessage());
         }
         return 0;
     }
@@ -207,28 +198,27 @@ public final class RemotePartitions implements AutoCloseable {
     }
 
     /**
-     * Asks a node, which may be this one, how far it has carried out erasures. It does not tell
-     * before it has heard of all of them.
+     * Returns the erasure progress of any node, which responds only once it has all tombstones.
      *
-     * @param ends of all partitions, exclusive
-     * @param streamId whose erasures count; null for all
-     * @throws IOException if it does not answer; the message says why
+     * @param ends exclusive ends of all partitions
+     * @param streamId the stream whose erasures to report; null for all streams
+     * @throws IOException if the node does not respond; the message says why
      */
     public EraseStatus erasuresOn(int node, List<Long> ends, @Nullable StreamId streamId)
             throws IOException {
-        List<Question.Part> parts =
+        List<ReadRequest.PartitionBound> parts =
                 IntStream.range(0, ends.size())
                         .filter(id -> known.isVoter(node, id))
-                        .mapToObj(id -> new Question.Part(id, ends.get(id)))
+                        .mapToObj(id -> new ReadRequest.PartitionBound(id, ends.get(id)))
                         .toList();
-        Question.Erasures question = new Question.Erasures(parts, streamId);
+        ReadRequest.ErasureProgress request = new ReadRequest.ErasureProgress(parts, streamId);
         long since = System.nanoTime();
         while (true) {
-            switch (node == ownNode ? service.answerHere(question) : others.ask(node, question)) {
-                case Answer.Found found -> {
+            switch (node == ownNode ? service.serveLocally(request) : others.ask(node, request)) {
+                case ReadResponse.Found found -> {
                     return EraseStatusCodec.read(new MessageReader(found.events()));
                 }
-                case Answer.NotHere(String reason) -> {
+                case ReadResponse.Unavailable(String reason) -> {
                     if (System.nanoTime() - since > LAG_NANOS) {
                         throw new IOException(reason);
                     }
@@ -238,17 +228,16 @@ public final class RemotePartitions implements AutoCloseable {
         }
     }
 
-    /** State of all partitions, as far as known. */
     public KnownPartitions known() {
         return known;
     }
 
-    /** Releases of the other nodes, which decide what they are asked. */
+    /** Returns the releases of the other nodes, which limit the requests that they can be sent. */
     public Releases releases() {
         return releases;
     }
 
-    /** Takes a message of another node. Never blocks. */
+    /** Handles a metadata, read request or read response message. Never blocks. */
     public void onMessage(int node, byte[] message) {
         MessageReader in = new MessageReader(message);
         try {
@@ -258,37 +247,37 @@ public final class RemotePartitions implements AutoCloseable {
                         onMetadata(PartitionMetadata.read(in));
                     }
                 }
-                case MessageKinds.READ -> service.onQuestion(node, in);
-                default -> others.onAnswer(node, in);
+                case MessageKinds.READ -> service.onRequest(node, in);
+                default -> others.onResponse(node, in);
             }
         } catch (RuntimeException e) {
             LOG.warn("cannot decode a message from node {}: {}", node, e.toString());
         }
     }
 
-    private void onMetadata(PartitionMetadata told) {
-        int partitionId = told.partitionId();
+    private void onMetadata(PartitionMetadata reported) {
+        int partitionId = reported.partitionId();
         if (!partitioning.hasPartition(partitionId)) {
             return;
         }
-        if (known.onMetadata(told)) {
+        if (known.onMetadata(reported)) {
             listener.onLeaderChanged(partitionId);
         }
-        if (known.raiseEnd(partitionId, told.end())) {
+        if (known.raiseEnd(partitionId, reported.end())) {
             listener.onEnd(partitionId);
-        } else if (known.isLeftOut(partitionId)) { // once in a while is enough
-            listener.onLeftOut(partitionId, told.configurationIndex());
+        } else if (known.isLeftOut(partitionId)) { // need not be reported with every message
+            listener.onLeftOut(partitionId, reported.configurationIndex());
         }
     }
 
-    /** Takes the exclusive end up to which a leader says its partition to be confirmed. */
+    /** Records a partition's committed, exclusive end, as reported by its leader. */
     public void onEnd(int partitionId, long end) {
         if (known.raiseEnd(partitionId, end)) {
             listener.onEnd(partitionId);
         }
     }
 
-    /** Notes that a node has come, or seems to have gone. */
+    /** Records that a node has connected or appears to be down. */
     public void onNode(int node, boolean isUp) {
         known.onNode(node, isUp);
         metadata.onNode(node, isUp);
@@ -297,21 +286,17 @@ public final class RemotePartitions implements AutoCloseable {
         }
     }
 
-    /** Whether there are nodes to {@link #tell}. */
+    /** Returns true if some node needs the metadata that {@link #tell} broadcasts. */
     public boolean hasListeners() {
         return metadata.hasListeners();
     }
 
-    /**
-     * Sends metadata of partitions that this node leads to nodes without a copy. For one thread.
-     *
-     * @param everything whether to repeat what has not changed
-     */
+    /** Broadcasts changed (or all) partition metadata to nodes without a replica. One thread. */
     public void tell(boolean everything) {
         metadata.tell(everything);
     }
 
-    /** Ends all reads of and for other nodes. */
+    /** Stops all outgoing and incoming remote reads. */
     @Override
     public void close() {
         others.close();
@@ -329,16 +314,8 @@ public final class RemotePartitions implements AutoCloseable {
             EventReader store,
             IntFunction<@Nullable Failure> failures,
             Sender sender,
-            Duration patience) {
-        this(
-                self,
-                partitioning,
-                table,
-                store,
-                failures,
-                _ -> EraseStatus.NOTHING,
-                sender,
-                patience);
+            Duration timeout) {
+        this(self, partitioning, table, store, failures, _ -> EraseStatus.NOTHING, sender, timeout);
     }
 
     /**

@@ -21,16 +21,13 @@ final class StreamPageCodec {
         }
         out.code(page.hasMore() ? 1 : 0);
         page.goesOnAfter().ifPresent(out::streamId);
-        if (page.streams().stream().anyMatch(one -> one.events() != one.lastVersion() + 1)) {
-            page.streams().forEach(one -> out.number(one.events())); // older releases stop before
+        if (page.streams().stream()
+                .anyMatch(stream -> stream.events() != stream.lastVersion() + 1)) {
+            page.streams()
+                    .forEach(stream -> out.number(stream.events())); // older releases ignore this
         }
     }
 
-    /**
-     * Reads what {@link #write} has written.
-     *
-     * @throws RuntimeException if it is something else
-     */
     static StreamPage read(MessageReader in) {
         int count = in.count();
         List<ListedStream> streams = new ArrayList<>(count);

@@ -1,7 +1,4 @@
-/**
- * Partitions of which this node has no copy: their leaders and ends, and reads of them at the nodes
- * that have one.
- */
+/** Reads of partitions without a local replica. Start with {@link RemotePartitions}. */
 @NullMarked
 package io.sierra.cluster.remote;
 

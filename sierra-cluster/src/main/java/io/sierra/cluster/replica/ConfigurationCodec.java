@@ -7,9 +7,9 @@ import java.nio.ByteOrder;
 import java.util.ArrayList;
 import java.util.List;
 
-/** Encodes a configuration for its log entry. The format is on disk and never changes. */
+/** Encodes the body of a CONFIG log entry. This is an on-disk format and must never change. */
 final class ConfigurationCodec {
-    private static final Configuration NOBODY = new Configuration(List.of(), 0);
+    private static final Configuration EMPTY = new Configuration(List.of(), 0);
     private static final int MEMBER_LENGTH = Integer.BYTES + Long.BYTES;
 
     private ConfigurationCodec() {}
@@ -25,10 +25,10 @@ final class ConfigurationCodec {
         return bytes.array();
     }
 
-    /** Decodes a configuration; it is without voters if there are no bytes. */
+    /** Decodes a configuration; an empty buffer yields one without voters. */
     static Configuration decode(ByteBuffer bytes) {
         if (!bytes.hasRemaining()) {
-            return NOBODY;
+            return EMPTY;
         }
         ByteBuffer source = bytes.duplicate().order(ByteOrder.LITTLE_ENDIAN);
         int serveFrom = source.getInt();

@@ -13,16 +13,16 @@ public final class Halt {
     /** See {@link WriterPause.Led}. */
     public record Led(int partitionId, long end) {}
 
-    public Halt(long deadlineNanos, Consumer<List<Led>> onStanding, Runnable onSure) {
+    public Halt(long deadlineNanos, Consumer<List<Led>> onPaused, Runnable onVerified) {
         pause =
                 new WriterPause(
                         deadlineNanos,
                         led ->
-                                onStanding.accept(
+                                onPaused.accept(
                                         led.stream()
                                                 .map(it -> new Led(it.partitionId(), it.end()))
                                                 .toList()),
-                        onSure);
+                        onVerified);
     }
 
     public void end() {

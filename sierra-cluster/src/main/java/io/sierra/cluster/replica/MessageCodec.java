@@ -25,30 +25,24 @@ final class MessageCodec {
     private static final int POINT_LENGTH = 2 * Long.BYTES;
     private static final int ROUND_LENGTH = 2 * Long.BYTES;
 
-    /** Length of kind, partition, incarnations of sender and receiver, and term. */
+    /** Length of the header: type, partition id, sender and receiver incarnations, and term. */
     private static final int HEAD_LENGTH = 1 + Integer.BYTES + 3 * Long.BYTES;
 
     private MessageCodec() {}
 
-    /**
-     * A message with its addresses. The node that it comes from is known from the connection.
-     *
-     * @param fromIncarnation of the sender
-     * @param toIncarnation of the receiver
-     */
+    /** A message with its addressing. The sending node is known from the connection. */
     record Envelope(int partitionId, long fromIncarnation, long toIncarnation, Message message) {}
 
-    /** Creates a buffer that messages can be written to. */
     static ByteBuffer buffer(int capacity) {
         return ByteBuffer.allocate(capacity).order(ByteOrder.LITTLE_ENDIAN);
     }
 
-    /** Bytes that {@link #write} needs. */
+    /** Returns the number of bytes that {@link #write} needs for a message. */
     static int lengthOf(Envelope envelope) {
         return HEAD_LENGTH + lengthOf(envelope.message);
     }
 
-    /** Appends a message to those in a {@link #buffer}. */
+    /** Appends a message to a buffer that {@link #buffer} created. */
     static void write(Envelope envelope, ByteBuffer bytes) {
         Message message = envelope.message;
         bytes.put(kindOf(message))
@@ -139,11 +133,7 @@ final class MessageCodec {
         }
     }
 
-    /**
-     * Takes the next message out of these bytes.
-     *
-     * @throws RuntimeException if there is none
-     */
+    /** Decodes the next message; throws a {@link RuntimeException} if it is malformed. */
     static Envelope read(ByteBuffer source) {
         ByteBuffer bytes = source.order(ByteOrder.LITTLE_ENDIAN);
         byte kind = bytes.get();

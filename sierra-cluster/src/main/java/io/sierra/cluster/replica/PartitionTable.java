@@ -7,16 +7,15 @@ import java.util.concurrent.atomic.AtomicReferenceArray;
 import java.util.function.IntConsumer;
 import org.jspecify.annotations.Nullable;
 
-/** State of all partitions, as far as known here, for threads that do not own them. Any thread. */
+/** Publishes the state of the local replicas to threads that do not own them. Thread-safe. */
 public final class PartitionTable {
-    /** Index instead of a node's: no leader is known. */
+    /** Sentinel node index: no leader is known. */
     public static final int NOBODY = -1;
 
     private final AtomicIntegerArray leaders;
     private final AtomicReferenceArray<PartitionView> views;
     @Published private volatile IntConsumer onLeaderChanged = _ -> {};
 
-    /** Creates a table of so many partitions, of which nothing is known. */
     public PartitionTable(int partitionCount) {
         leaders = new AtomicIntegerArray(partitionCount);
         views = new AtomicReferenceArray<>(partitionCount);
@@ -26,7 +25,7 @@ public final class PartitionTable {
         }
     }
 
-    /** Sets the listener for the ids of partitions that have another leader, or none. */
+    /** Sets the listener that receives a partition id whenever its leader changes or is lost. */
     public void onLeaderChanged(IntConsumer listener) {
         onLeaderChanged = listener;
     }
@@ -36,7 +35,7 @@ public final class PartitionTable {
         return leaders.get(partitionId);
     }
 
-    /** State of a partition a moment ago. */
+    /** Returns the most recently published state of a partition. */
     public PartitionView viewOf(int partitionId) {
         return views.get(partitionId);
     }

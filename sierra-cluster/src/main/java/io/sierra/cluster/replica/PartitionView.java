@@ -6,16 +6,16 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * State of a partition, as its replica on this node saw it a moment ago.
+ * An immutable snapshot of the state of a local replica.
  *
- * @param leader null if none is heard
- * @param term that it has promised
- * @param configurationIndex of the entry that names the voters
- * @param confirmedIndex of the last entry that is known to be confirmed
- * @param lastIndex of the last entry
- * @param leaderChanges seen since the start
- * @param lag confirmed entries that this node lacks
- * @param conflict confirmed events that the leader lacks; null if there are none
+ * @param leader null if no leader is being heard
+ * @param term the highest promised term
+ * @param configurationIndex index of the CONFIG entry that lists the voters
+ * @param confirmedIndex the commit index
+ * @param lastIndex index of the last log entry
+ * @param leaderChanges leader changes seen since startup
+ * @param lag number of committed entries that this replica lacks
+ * @param conflict locally committed events that the leader lacks; null if there are none
  */
 public record PartitionView(
         @Nullable Member leader,
@@ -27,10 +27,10 @@ public record PartitionView(
         long leaderChanges,
         long lag,
         ClusterStatus.@Nullable Conflict conflict) {
-    /** State before anything is known. */
+    /** Placeholder for a replica that has not published its state yet. */
     public static final PartitionView UNKNOWN = new PartitionView(null, 0, 0, 0, 0, List.of(), 0);
 
-    /** State without a lag or a conflict. */
+    /** Creates a view with no lag and no conflict. */
     public PartitionView(
             @Nullable Member leader,
             long term,
@@ -52,8 +52,8 @@ public record PartitionView(
     }
 
     /**
-     * Whether this member has begun the partition in its cluster. The log of a node that goes on
-     * alone names voters of its former cluster.
+     * Returns true if a committed configuration lists the member, so it has bootstrapped the
+     * partition. The log of a recovered node still lists the voters of its former cluster.
      */
     public boolean isBegunBy(Member member) {
         return voters.contains(member) && confirmedIndex >= configurationIndex;

@@ -3,6 +3,6 @@ package io.sierra.cluster.replica;
 /** Sends messages to other nodes. Never blocks; messages may get lost. */
 @FunctionalInterface
 public interface PeerLinks {
-    /** Queues messages for the replicas of a node; the array belongs to the link from now on. */
+    /** Queues encoded replication messages for a node, and takes ownership of the array. */
     void send(int node, byte[] messages);
 }

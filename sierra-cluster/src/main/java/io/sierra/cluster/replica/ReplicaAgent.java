@@ -29,34 +29,30 @@ import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Thread that owns one or more buckets of a node in a cluster, and runs the replicas of their
- * partitions. Input from clients and other nodes is processed, written and synced as one batch;
- * meanwhile the next batch gathers.
+ * The event loop of a bucket thread in a cluster, which runs the replicas of its buckets. Input
+ * from clients and other nodes is processed, written and synced in batches (group commit).
  */
 @OwnedBy(OwnedBy.Role.BUCKET)
 public final class ReplicaAgent implements Runnable {
-    /** Appends that may wait: some tens of milliseconds of work. */
+    /** Maximum number of queued appends: some tens of milliseconds of work. */
     private static final int MAILBOX_CAPACITY = 16_384;
 
-    /** Appends of one batch. */
+    /** Maximum number of appends per batch. */
     private static final int APPEND_LIMIT = 4_096;
 
-    /**
-     * Tasks of one batch. One may bring 40 KB of entries, and a leader sends them again if a node
-     * that lags does not answer soon.
-     */
+    /** Maximum tasks per batch. Each may carry 40 KB, which a leader resends if the ACK is late. */
     private static final int TASK_LIMIT = 16;
 
-    /** Shortest time between two ticks, for replicas that are due and for retries. */
+    /** Minimum interval between ticks, which run due timers and retries. */
     private static final long TICK_MILLIS = 20;
 
-    /** Interval at which replicas that are not due are checked: most are idle for long. */
-    private static final long LOOK_MILLIS = 1_000;
+    /** Interval at which all replicas and files are checked, including idle replicas. */
+    private static final long CHECK_MILLIS = 1_000;
 
-    /** Time between two notes of what is confirmed, while a bucket is written all the time. */
-    private static final long NOTE_MILLIS = 10_000;
+    /** Interval at which the durable end is recorded while a bucket is written continuously. */
+    private static final long DURABLE_END_MILLIS = 10_000;
 
-    /** Time for which a stop waits for others to take over. */
+    /** How long shutdown waits for leadership transfers. */
     private static final long HAND_OVER_NANOS = TimeUnit.MILLISECONDS.toNanos(500);
 
     private final Partitioning partitioning;
@@ -68,54 +64,54 @@ public final class ReplicaAgent implements Runnable {
     private final Mailbox mailbox = new Mailbox(MAILBOX_CAPACITY);
     private final AtomicLong messageBytes = new AtomicLong();
 
-    /** Counted down when others lead, or have not taken over in time. */
+    /** Counted down when all leadership transfers have completed or timed out. */
     private final CountDownLatch handedOver = new CountDownLatch(1);
 
     private final Map<Integer, List<Member>> targets = new HashMap<>();
     private final AnsweredSinks sinks = new AnsweredSinks();
-    private final OutgoingMessages outgoing;
+    private final MessageBatcher outgoing;
 
-    /** Start of the last round of work: a disk that hangs keeps the next one from starting. */
+    /** Start time of the last loop iteration, used to detect a hung disk. */
     @Published private volatile long lastRoundNanos;
 
     private int serveFrom = -1;
-    private boolean isResting;
+    private boolean isQuiescent;
 
-    /** Whether this round has sent what it had for others while its disk wrote. */
+    /** Whether this iteration has synced, and so has already flushed its messages. */
     private boolean hasSynced;
 
     private Map<Integer, Long> fullNodes = Map.of();
 
-    /** Time by a clock that never goes back, and that of new events, both in milliseconds. */
+    /** Monotonic time in milliseconds; {@link #nowMillis} is the wall clock for new events. */
     private long time;
 
     private long nowMillis;
 
-    /** Last tick, by the clock of {@link #time}, as all times below. */
+    /** Time of the last tick, on the clock of {@link #time}. */
     private long lastTick;
 
     private long nextTick;
-    private long handsOverUntilNanos;
+    private long handOverDeadlineNanos;
     private boolean isHandingOver;
-    private long lastLook;
+    private long lastCheck;
 
-    /** A bucket with its replicas; there are none before its indexes are loaded. */
+    /** A bucket and its replicas, which are created once the bucket's indexes are loaded. */
     private static final class OwnedBucket {
         final Bucket bucket;
 
-        /** Replicas in the order of their partitions. */
-        final List<Replica> replicas = new ArrayList<>();
+        /** Ordered by partition id. */
+        final List<LocalReplica> replicas = new ArrayList<>();
 
-        /** {@link Replica#dueAt} by place in {@link #replicas}: a tick mostly reads only this. */
+        /** Each replica's next timer deadline, cached so that a tick need not visit them all. */
         long[] dueAt = {};
 
-        /** Replicas with new input in this round. */
-        final List<Replica> touched = new ArrayList<>();
+        /** Replicas that received input in this iteration. */
+        final List<LocalReplica> dirty = new ArrayList<>();
 
-        /** Whether something was written since the last check. */
+        /** Whether the bucket was written since the last periodic check. */
         boolean hasWritten;
 
-        /** Time of the last note of what is confirmed. */
+        /** When the durable end was last recorded. */
         long notedAt;
 
         OwnedBucket(Bucket bucket) {
@@ -126,8 +122,8 @@ public final class ReplicaAgent implements Runnable {
             return !replicas.isEmpty() && bucket.store().failure() != null;
         }
 
-        boolean isAnyTouched(Predicate<Replica> condition) {
-            for (Replica replica : touched) { // a stream costs more than what it looks at
+        boolean isAnyDirty(Predicate<LocalReplica> condition) {
+            for (LocalReplica replica : dirty) { // hot path: a stream would cost too much
                 if (condition.test(replica)) {
                     return true;
                 }
@@ -136,11 +132,7 @@ public final class ReplicaAgent implements Runnable {
         }
     }
 
-    /**
-     * Creates an agent of these buckets, of which some may still be loading.
-     *
-     * @param nanoTime a clock that never goes back
-     */
+    /** Creates an agent for buckets that may still be loading; {@code nanoTime} is monotonic. */
     ReplicaAgent(
             Partitioning partitioning,
             List<Bucket> buckets,
@@ -150,11 +142,11 @@ public final class ReplicaAgent implements Runnable {
         this.context = context;
         this.maxMessageBytes = context.limits().messageBytes();
         this.nanoTime = nanoTime;
-        this.outgoing = new OutgoingMessages(context.links());
+        this.outgoing = new MessageBatcher(context.links());
         this.lastRoundNanos = nanoTime.getAsLong();
         this.nextTick = clockMillis(nanoTime.getAsLong());
         this.lastTick = nextTick - TICK_MILLIS;
-        this.lastLook = nextTick - LOOK_MILLIS;
+        this.lastCheck = nextTick - CHECK_MILLIS;
         this.buckets = buckets.stream().map(OwnedBucket::new).toList();
         this.bucketsById = new OwnedBucket[partitioning.bucketCount()];
         for (OwnedBucket owned : this.buckets) {
@@ -162,9 +154,9 @@ public final class ReplicaAgent implements Runnable {
         }
     }
 
-    // ---- Calls of other threads
+    // ---- Callable from any thread
 
-    /** Hands an append to the agent; null if it was accepted. */
+    /** Queues an append; returns null if it was accepted, or else the rejection. */
     public @Nullable Failure offer(AppendRequest request) {
         if (mailbox.isClosed()) {
             return new Failure.ShuttingDown();
@@ -177,27 +169,26 @@ public final class ReplicaAgent implements Runnable {
         return new Failure.MailboxFull(bucketId);
     }
 
-    /** Number of appends that wait. */
+    /** Returns the number of queued appends. */
     public int queued() {
         return mailbox.size();
     }
 
-    /** See {@link Replicas#findEnd}. */
     void findEnd(int partitionId, LongConsumer receiver) {
         mailbox.execute(() -> findEndNow(partitionId, receiver));
     }
 
     private void findEndNow(int partitionId, LongConsumer receiver) {
-        Replica replica = replicaOf(partitionId);
+        LocalReplica replica = replicaOf(partitionId);
         if (replica == null) {
             receiver.accept(Replicas.NO_END);
         } else {
             replica.findEnd(receiver);
-            touch(replica);
+            markDirty(replica);
         }
     }
 
-    /** See {@link WriterPause}. The leader cannot change between the pause and the question. */
+    /** See {@link WriterPause}. One task both pauses and verifies, so the leader cannot change. */
     void pause(WriterPause pause) {
         mailbox.execute(() -> {
             List<WriterPause.Led> led = new ArrayList<>();
@@ -206,25 +197,25 @@ public final class ReplicaAgent implements Runnable {
                     led.add(new WriterPause.Led(replica.partitionId(), replica.confirmedEnd()));
                 }
             });
-            pause.stand(led);
+            pause.block(led);
             led.forEach(partition ->
                     findEndNow(
                             partition.partitionId(),
                             end -> {
                                 if (end != Replicas.NO_END) {
-                                    pause.onSure();
+                                    pause.onVerified();
                                 }
                             }));
-            pause.onSure();
+            pause.onVerified();
         });
     }
 
-    /** Takes messages for partitions of this agent, which have this length together. */
+    /** Queues messages with a total size of {@code lengthBytes}, or drops them if overloaded. */
     void receive(int node, List<MessageCodec.Envelope> envelopes, int lengthBytes) {
         long before = messageBytes.getAndAdd(lengthBytes);
         if (before > 0 && before + lengthBytes > maxMessageBytes) {
             messageBytes.addAndGet(-lengthBytes);
-            return; // they come again
+            return; // the sender will resend them
         }
         mailbox.execute(() -> {
             messageBytes.addAndGet(-lengthBytes);
@@ -233,66 +224,62 @@ public final class ReplicaAgent implements Runnable {
     }
 
     private void onMessage(int node, MessageCodec.Envelope envelope) {
-        Replica replica = replicaOf(envelope.partitionId());
+        LocalReplica replica = replicaOf(envelope.partitionId());
         if (replica != null && envelope.toIncarnation() == context.self().incarnation()) {
             replica.onMessage(
                     time, new Member(node, envelope.fromIncarnation()), envelope.message());
             if (!replica.isQuiet()) {
-                touch(replica);
+                markDirty(replica);
             }
         }
     }
 
-    /** Handles a node that seems to have gone. */
+    /** Handles a node that appears to be down. */
     public void onNodeGone(int node) {
         mailbox.execute(() -> forEachReplica(replica -> replica.onNodeGone(time, node)));
     }
 
-    /** See {@link Replicas#onLeftOut}. */
     void onLeftOut(int partitionId, long configurationIndex) {
         mailbox.execute(() -> {
-            Replica replica = replicaOf(partitionId);
+            LocalReplica replica = replicaOf(partitionId);
             if (replica != null) {
                 replica.onLeftOut(configurationIndex);
             }
         });
     }
 
-    /** See {@link Replicas#beginIncarnation}. */
     void beginIncarnation(Member self) {
         mailbox.execute(() -> {
-            context = context.as(self);
+            context = context.withSelf(self);
             for (OwnedBucket owned : buckets) {
                 if (!owned.replicas.isEmpty()) {
-                    openAgain(owned);
+                    reopen(owned);
                 }
             }
         });
     }
 
-    private void openAgain(OwnedBucket owned) {
-        for (Replica replica : owned.replicas) {
+    private void reopen(OwnedBucket owned) {
+        for (LocalReplica replica : owned.replicas) {
             replica.onStoppedLeading();
             context.table().setLeader(replica.partitionId(), null);
         }
-        owned.touched.clear();
+        owned.dirty.clear();
         owned.replicas.clear();
         open(owned, owned.bucket.store());
-        for (Replica replica : owned.replicas) {
+        for (LocalReplica replica : owned.replicas) {
             replica.takeOver(time);
-            touch(replica);
+            markDirty(replica);
         }
     }
 
-    /** See {@link Replicas#setResting}. */
     void setResting(boolean allowed) {
         mailbox.execute(() -> {
-            isResting = allowed;
+            isQuiescent = allowed;
             forEachReplica(replica -> replica.setResting(allowed));
         });
     }
 
-    /** See {@link Replicas#setFullNodes}. */
     void setFullNodes(Map<Integer, Long> usableBytes) {
         mailbox.execute(() -> {
             fullNodes = usableBytes;
@@ -300,7 +287,7 @@ public final class ReplicaAgent implements Runnable {
         });
     }
 
-    /** Whether a bucket takes no appends for now. Any thread. */
+    /** Returns true if any bucket of this agent is read-only. Thread-safe. */
     boolean lacksRoom() {
         return buckets.stream()
                 .anyMatch(owned ->
@@ -308,10 +295,9 @@ public final class ReplicaAgent implements Runnable {
                                 && store.readOnlyReason() != null);
     }
 
-    /** See {@link Replicas#stallOf}. */
-    @Nullable String stallOf(Bucket bucket, long patienceNanos) {
+    @Nullable String stallOf(Bucket bucket, long timeoutNanos) {
         long silentNanos = nanoTime.getAsLong() - lastRoundNanos;
-        if (silentNanos > patienceNanos) {
+        if (silentNanos > timeoutNanos) {
             return "the disk has not responded for %d s"
                     .formatted(TimeUnit.NANOSECONDS.toSeconds(silentNanos));
         }
@@ -330,11 +316,7 @@ public final class ReplicaAgent implements Runnable {
         });
     }
 
-    /**
-     * Begins the partitions that have not begun.
-     *
-     * @param votersNeeded by each before it serves clients
-     */
+    /** Bootstraps new partitions, which serve clients once they have enough voters. */
     public void bootstrap(int votersNeeded) {
         mailbox.execute(() -> {
             serveFrom = votersNeeded;
@@ -342,30 +324,26 @@ public final class ReplicaAgent implements Runnable {
         });
     }
 
-    /**
-     * Hands all leaderships over, and goes on as a follower.
-     *
-     * @return counted down when others lead, or have not taken over in time
-     */
+    /** Transfers all leaderships; the returned latch opens on completion or timeout. */
     public CountDownLatch letOthersLead() {
-        mailbox.execute(this::beginToHandOver);
+        mailbox.execute(this::beginHandOver);
         return handedOver;
     }
 
-    /** Ends {@link #run} once others lead, or after a short wait. */
+    /** Makes {@link #run} return once the leadership transfers have completed or timed out. */
     public void close() {
         mailbox.close();
     }
 
-    // ---- The duty cycle
+    // ---- Event loop
 
     @Override
     public void run() {
         var _ = SendRound.begin();
-        for (long now = nanoTime.getAsLong(); goesOn(now); now = nanoTime.getAsLong()) {
+        for (long now = nanoTime.getAsLong(); shouldContinue(now); now = nanoTime.getAsLong()) {
             hasSynced = false;
             int work = doWork(now);
-            // The next round sends soon if it has something to write, and takes the answers along.
+            // Under load, leave the ACKs buffered: the next iteration sends them with its entries.
             if (!hasSynced || mailbox.isEmpty()) {
                 SendRound.flush();
             }
@@ -373,57 +351,53 @@ public final class ReplicaAgent implements Runnable {
                 mailbox.await(TimeUnit.MILLISECONDS.toNanos(nextTick) - now);
             }
         }
-        endAll();
+        failAllPending();
         SendRound.end();
     }
 
-    /** Whether there is something left to do: after {@link #close} only until others lead. */
-    boolean goesOn(long nowNanos) {
+    /** Returns false once the agent is closed and its leadership transfers have ended. */
+    boolean shouldContinue(long nowNanos) {
         if (mailbox.isClosed()) {
-            beginToHandOver();
+            beginHandOver();
         }
         if (!isHandingOver) {
             return true;
         }
-        if (handOver() && nowNanos - handsOverUntilNanos < 0) {
+        if (handOver() && nowNanos - handOverDeadlineNanos < 0) {
             return true;
         }
         handedOver.countDown();
         return !mailbox.isClosed();
     }
 
-    private void beginToHandOver() {
+    private void beginHandOver() {
         if (!isHandingOver) {
             isHandingOver = true;
-            handsOverUntilNanos = nanoTime.getAsLong() + HAND_OVER_NANOS;
+            handOverDeadlineNanos = nanoTime.getAsLong() + HAND_OVER_NANOS;
         }
     }
 
     private boolean handOver() {
         boolean isLeading = false;
         for (OwnedBucket owned : buckets) {
-            for (Replica replica : owned.replicas) {
+            for (LocalReplica replica : owned.replicas) {
                 if (replica.handOver(time)) {
                     isLeading = true;
-                    touch(replica);
+                    markDirty(replica);
                 }
             }
         }
         return isLeading;
     }
 
-    /** Answers all requests that still wait. */
-    void endAll() {
-        mailbox.drain(request -> refuse(request, new Failure.ShuttingDown()), MAILBOX_CAPACITY);
-        forEachReplica(Replica::onStoppedLeading);
+    /** Fails all pending requests at shutdown. */
+    void failAllPending() {
+        mailbox.drain(request -> reject(request, new Failure.ShuttingDown()), MAILBOX_CAPACITY);
+        forEachReplica(LocalReplica::onStoppedLeading);
         sinks.flush();
     }
 
-    /**
-     * Processes new input, and everything that is due.
-     *
-     * @return 0 if there is no more work before new input or the next tick
-     */
+    /** Runs one iteration; returns 0 if there is no work until new input or the next tick. */
     int doWork(long nowNanos) {
         lastRoundNanos = nowNanos;
         time = clockMillis(nowNanos);
@@ -435,8 +409,8 @@ public final class ReplicaAgent implements Runnable {
         }
         for (OwnedBucket owned : buckets) {
             search(owned);
-            if (!owned.touched.isEmpty()) {
-                work += settle(owned);
+            if (!owned.dirty.isEmpty()) {
+                work += processBatch(owned);
             }
             work += isSearching(owned) ? 1 : 0;
         }
@@ -449,22 +423,22 @@ public final class ReplicaAgent implements Runnable {
         return !owned.replicas.isEmpty() && owned.bucket.store().replicatedLogs().isSearching();
     }
 
-    /** Goes on with the search for entries that others lack; at its end the replicas send them. */
+    /** Continues locating entries that followers need, and wakes the replicas when done. */
     private void search(OwnedBucket owned) {
         if (isSearching(owned)) {
             owned.bucket.store().replicatedLogs().search();
             if (!isSearching(owned)) {
-                owned.replicas.forEach(this::touch);
+                owned.replicas.forEach(this::markDirty);
             }
         }
     }
 
     private void tick() {
         lastTick = time;
-        nextTick = time + LOOK_MILLIS;
-        boolean isLook = time - lastLook >= LOOK_MILLIS;
-        if (isLook) {
-            lastLook = time;
+        nextTick = time + CHECK_MILLIS;
+        boolean isCheckDue = time - lastCheck >= CHECK_MILLIS;
+        if (isCheckDue) {
+            lastCheck = time;
         }
         for (OwnedBucket owned : buckets) {
             if (owned.replicas.isEmpty()) {
@@ -473,46 +447,46 @@ public final class ReplicaAgent implements Runnable {
                     open(owned, store);
                 }
             }
-            if (isLook) {
-                lookAtFiles(owned);
+            if (isCheckDue) {
+                checkFiles(owned);
             }
-            tick(owned, isLook || owned.hasFailed());
+            tick(owned, isCheckDue || owned.hasFailed());
         }
     }
 
-    private void lookAtFiles(OwnedBucket owned) {
+    private void checkFiles(OwnedBucket owned) {
         if (!owned.replicas.isEmpty() && !owned.hasFailed()) {
             BucketStore store = owned.bucket.store();
             try {
                 store.runMaintenance();
-                if (!owned.hasWritten || time - owned.notedAt >= NOTE_MILLIS) {
+                if (!owned.hasWritten || time - owned.notedAt >= DURABLE_END_MILLIS) {
                     store.noteDurableEnd();
                     owned.notedAt = time;
                 }
                 if (store.readOnlyReason() != null) {
-                    // A full node gets no appends that would notice new room.
+                    // A full node receives no appends, so nothing else would notice freed space.
                     var _ = store.replicatedLogs().hasRoomForEvents();
                 }
                 owned.hasWritten = false;
             } catch (IOException e) {
-                assert store.failure() != null : e; // the replicas are told now
+                assert store.failure() != null : e; // the next tick informs the replicas
             }
         }
     }
 
-    private void tick(OwnedBucket owned, boolean isTold) {
-        for (int place = 0; place < owned.dueAt.length; place++) {
-            if (!isTold && owned.dueAt[place] > time) {
-                tickNotLaterThan(owned.dueAt[place]);
+    private void tick(OwnedBucket owned, boolean isForced) {
+        for (int position = 0; position < owned.dueAt.length; position++) {
+            if (!isForced && owned.dueAt[position] > time) {
+                tickNotLaterThan(owned.dueAt[position]);
                 continue;
             }
-            Replica replica = owned.replicas.get(place);
-            if (isTold) {
-                replica.lookAtDisk(time);
+            LocalReplica replica = owned.replicas.get(position);
+            if (isForced) {
+                replica.checkDisk(time);
             }
             replica.onTick(time);
             context.table().setView(replica.partitionId(), replica.view());
-            touch(replica);
+            markDirty(replica);
         }
     }
 
@@ -524,9 +498,9 @@ public final class ReplicaAgent implements Runnable {
         for (int id = owned.bucket.bucketId();
                 id < partitioning.partitionCount();
                 id += partitioning.bucketCount()) {
-            Replica replica = context.open(id, store, outgoing, sinks::answer, time);
+            LocalReplica replica = context.open(id, store, outgoing, sinks::answer, time);
             replica.setTarget(targets.getOrDefault(id, List.of()));
-            replica.setResting(isResting);
+            replica.setResting(isQuiescent);
             replica.setFullNodes(time, fullNodes);
             if (serveFrom >= 0) {
                 replica.bootstrap(serveFrom);
@@ -537,7 +511,7 @@ public final class ReplicaAgent implements Runnable {
         owned.dueAt = new long[owned.replicas.size()];
         Arrays.fill(owned.dueAt, time);
         store.onAppended(entry -> {
-            Replica replica = replicaOf(entry.partitionId());
+            LocalReplica replica = replicaOf(entry.partitionId());
             if (replica != null) {
                 replica.log().noteAdded(entry);
             }
@@ -546,61 +520,56 @@ public final class ReplicaAgent implements Runnable {
 
     private void onRequest(AppendRequest request) {
         int partitionId = partitionOf(request);
-        Replica replica = replicaOf(partitionId);
+        LocalReplica replica = replicaOf(partitionId);
         if (replica == null) {
-            refuse(request, new Failure.NoLeader(partitionId));
+            reject(request, new Failure.NoLeader(partitionId));
         } else {
             replica.append(request, nowMillis);
-            touch(replica);
+            markDirty(replica);
         }
     }
 
-    /**
-     * Processes all changes of a bucket: sends entries to others while this disk writes them, and
-     * publishes what is confirmed by that.
-     *
-     * @return 0 if there is no more work before new input
-     */
-    private int settle(OwnedBucket owned) {
+    /** Replicates, writes, syncs and publishes a bucket's changes; returns 1 if work remains. */
+    private int processBatch(OwnedBucket owned) {
         BucketStore store = owned.bucket.store();
         if (owned.hasFailed()) {
-            // Readers of this node see nothing new any more: it may not lead for another moment.
-            owned.replicas.forEach(replica -> replica.lookAtDisk(time));
+            // Step down immediately, because local readers can no longer see new events.
+            owned.replicas.forEach(replica -> replica.checkDisk(time));
         }
-        publish(owned, store); // confirmations by others need no disk
-        owned.touched.forEach(replica -> replica.flush(time));
-        boolean isUnsynced = owned.isAnyTouched(Replica::isUnsynced);
+        publish(owned, store); // entries committed by ACKs need no disk write
+        owned.dirty.forEach(replica -> replica.flush(time));
+        boolean isUnsynced = owned.isAnyDirty(LocalReplica::isUnsynced);
         if (isUnsynced && sync(owned, store)) {
             time = clockMillis(nanoTime.getAsLong());
-            owned.touched.forEach(replica -> replica.onSynced(time));
+            owned.dirty.forEach(replica -> replica.onSynced(time));
             publish(owned, store);
-            owned.touched.forEach(replica -> replica.flush(time));
+            owned.dirty.forEach(replica -> replica.flush(time));
         }
-        for (Replica replica : owned.touched) {
+        for (LocalReplica replica : owned.dirty) {
             long dueAt = replica.dueAt();
-            owned.dueAt[placeOf(replica.partitionId())] = dueAt;
+            owned.dueAt[positionOf(replica.partitionId())] = dueAt;
             tickNotLaterThan(dueAt);
         }
-        boolean isSettled = !isUnsynced || !owned.isAnyTouched(Replica::isUnsynced);
+        boolean isSettled = !isUnsynced || !owned.isAnyDirty(LocalReplica::isUnsynced);
         if (!isSettled) {
             tickNotLaterThan(time);
         } else {
-            owned.touched.forEach(replica -> replica.isTouched = false);
-            owned.touched.clear();
+            owned.dirty.forEach(replica -> replica.isDirty = false);
+            owned.dirty.clear();
         }
         boolean isStuck =
                 store.waitsForRoom()
                         || store.failure() != null
-                        || owned.isAnyTouched(Replica::lacksRoom);
+                        || owned.isAnyDirty(LocalReplica::lacksRoom);
         return isSettled || isStuck ? 0 : 1;
     }
 
     private boolean sync(OwnedBucket owned, BucketStore store) {
-        owned.touched.forEach(Replica::beforeWrite);
+        owned.dirty.forEach(LocalReplica::beforeWrite);
         if (store.failure() != null) {
             return false;
         }
-        outgoing.flush(); // others write it at the same time
+        outgoing.flush(); // followers write in parallel
         SendRound.flush();
         hasSynced = true;
         owned.hasWritten = true;
@@ -608,65 +577,63 @@ public final class ReplicaAgent implements Runnable {
             store.write();
             store.sync();
         } catch (IOException e) {
-            assert store.failure() != null : e; // the replicas are told before the next answer
+            assert store.failure() != null : e; // replicas learn of it before the next reply
             return false;
         }
         store.drainStaged((_, _) -> {});
         return !store.waitsForRoom();
     }
 
-    /** Makes confirmed events visible, then answers the requests that waited for them. */
+    /** Makes committed events visible, then replies to the requests that waited for them. */
     private void publish(OwnedBucket owned, BucketStore store) {
-        boolean hasConfirmed = false;
-        for (Replica replica : owned.touched) {
-            hasConfirmed |= replica.log().takeConfirmed();
+        boolean hasCommitted = false;
+        for (LocalReplica replica : owned.dirty) {
+            hasCommitted |= replica.log().takeCommitted();
             if (replica.noteLeader()) {
                 context.table().setView(replica.partitionId(), replica.view());
                 context.table().setLeader(replica.partitionId(), replica.leader());
             }
         }
-        if (hasConfirmed) {
+        if (hasCommitted) {
             store.endBatch();
         }
-        owned.touched.forEach(replica -> replica.answer(nowMillis));
-        if (hasConfirmed) {
+        owned.dirty.forEach(replica -> replica.answer(nowMillis));
+        if (hasCommitted) {
             context.onBatch().accept(owned.bucket.bucketId());
         }
         sinks.flush();
     }
 
-    private void refuse(AppendRequest request, Failure failure) {
+    private void reject(AppendRequest request, Failure failure) {
         sinks.answer(request, new AppendResult.Refused(failure));
     }
 
-    // ---- Helpers
-
     private interface ReplicaTask {
-        void run(Replica replica);
+        void run(LocalReplica replica);
     }
 
     private void forEachReplica(ReplicaTask task) {
         for (OwnedBucket owned : buckets) {
-            for (Replica replica : owned.replicas) {
+            for (LocalReplica replica : owned.replicas) {
                 task.run(replica);
-                touch(replica);
+                markDirty(replica);
             }
         }
     }
 
-    private void touch(Replica replica) {
-        if (!replica.isTouched) {
-            replica.isTouched = true;
-            bucketOf(replica.partitionId()).touched.add(replica);
+    private void markDirty(LocalReplica replica) {
+        if (!replica.isDirty) {
+            replica.isDirty = true;
+            bucketOf(replica.partitionId()).dirty.add(replica);
         }
     }
 
-    private @Nullable Replica replicaOf(int partitionId) {
-        List<Replica> replicas = bucketOf(partitionId).replicas;
-        return replicas.isEmpty() ? null : replicas.get(placeOf(partitionId));
+    private @Nullable LocalReplica replicaOf(int partitionId) {
+        List<LocalReplica> replicas = bucketOf(partitionId).replicas;
+        return replicas.isEmpty() ? null : replicas.get(positionOf(partitionId));
     }
 
-    private int placeOf(int partitionId) {
+    private int positionOf(int partitionId) {
         return partitionId / partitioning.bucketCount();
     }
 

@@ -10,16 +10,15 @@ import java.util.function.LongConsumer;
 import java.util.random.RandomGenerator;
 
 /**
- * Environment of a node's replicas.
+ * The dependencies and settings that all replicas of a node share.
  *
  * @param self this node, with the incarnation of its disk
- * @param links to the other nodes
- * @param table receives the state of the partitions
- * @param onBatch receives the id of a bucket when more of it has become visible
- * @param onForgotten receives the incarnation of this disk once another node knows that it has lost
- *     data (A8), maybe often; {@link Replicas#beginIncarnation} has to follow
- * @param clock time of events that bring none
- * @param random source of jitter and of new terms; for several threads
+ * @param table receives the published state of the partitions
+ * @param onBatch receives a bucket id whenever new events in that bucket become visible
+ * @param onForgotten receives this disk's incarnation, possibly repeatedly, when another node
+ *     detects that it lost data (rule A8); must lead to {@link Replicas#beginIncarnation}
+ * @param clock timestamps events that have no timestamp
+ * @param random thread-safe source of jitter and of new terms
  */
 public record ReplicaContext(
         Member self,
@@ -33,8 +32,7 @@ public record ReplicaContext(
         CopyLimits copyLimits,
         Times times) {
 
-    /** Context with another incarnation. */
-    ReplicaContext as(Member member) {
+    ReplicaContext withSelf(Member member) {
         return new ReplicaContext(
                 member,
                 links,
@@ -48,13 +46,13 @@ public record ReplicaContext(
                 times);
     }
 
-    Replica open(
+    LocalReplica open(
             int partitionId,
             BucketStore store,
-            OutgoingMessages messages,
-            Answers answers,
+            MessageBatcher messages,
+            AppendResultHandler answers,
             long time) {
-        return new Replica(partitionId, store, this, messages, answers, time);
+        return new LocalReplica(partitionId, store, this, messages, answers, time);
     }
 
     /**

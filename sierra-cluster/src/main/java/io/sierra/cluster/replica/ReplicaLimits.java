@@ -1,30 +1,29 @@
 package io.sierra.cluster.replica;
 
 /**
- * Limits of the memory that replicas use.
+ * Memory limits of the replicas, in bytes.
  *
- * @param recentBytes of entries of a partition that other replicas may still need
- * @param pendingBytes of entries of a partition that wait for a quorum, before more appends are
- *     judged
- * @param messageBytes of messages that wait for the thread of a bucket
+ * @param recentBytes per partition, for cached entries that other replicas may still need
+ * @param pendingBytes per partition, for uncommitted entries; further appends are held back
+ * @param messageBytes per bucket thread, for queued messages
  */
 public record ReplicaLimits(long recentBytes, long pendingBytes, long messageBytes) {
     private static final long RECENT_BYTES = 64 << 20;
     private static final long PENDING_BYTES = 8 << 20;
     private static final long MESSAGE_BYTES = 64 << 20;
 
-    /** Share of the heap that each limit may reach, as a divisor. */
-    private static final int HEAP_PART = 16;
+    /** Each limit is at most the heap size divided by this number. */
+    private static final int HEAP_DIVISOR = 16;
 
-    /** The same for a segment: entries that wait for a quorum are carried to the next one. */
-    private static final int SEGMENT_PART = 16;
+    /** Limits pending entries to a fraction of a segment, as they are copied at rollover. */
+    private static final int SEGMENT_DIVISOR = 16;
 
-    /** Limits for so many partitions, which so many threads own. */
+    /** Derives the limits from the heap size and the numbers of partitions and bucket threads. */
     public static ReplicaLimits of(int partitions, int threads, long segmentSizeBytes) {
-        long part = Runtime.getRuntime().maxMemory() / HEAP_PART;
+        long part = Runtime.getRuntime().maxMemory() / HEAP_DIVISOR;
         return new ReplicaLimits(
                 Math.min(RECENT_BYTES, part) / partitions,
-                Math.min(Math.min(PENDING_BYTES, part), segmentSizeBytes / SEGMENT_PART),
+                Math.min(Math.min(PENDING_BYTES, part), segmentSizeBytes / SEGMENT_DIVISOR),
                 Math.min(MESSAGE_BYTES, part) / threads);
     }
 }

@@ -21,11 +21,11 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** All replicas of this node, with the threads that own them. Any thread. */
+/** All replicas of this node; routes each call to the bucket thread that owns it. Thread-safe. */
 public final class Replicas {
     private static final Logger LOG = LoggerFactory.getLogger(Replicas.class);
 
-    /** Value instead of an end: another node may know it. */
+    /** Result of {@link #findEnd} if this node is not the leader. */
     public static final long NO_END = -1;
 
     private final Partitioning partitioning;
@@ -34,17 +34,13 @@ public final class Replicas {
     private final List<ReplicaAgent> agents = new ArrayList<>();
     private final List<ReplicaAgent> agentsByBucket = new ArrayList<>();
 
-    /** Creates the replicas of these buckets for so many threads, which are not started yet. */
+    /** Creates the replicas and distributes them over agents, which the caller must run. */
     public Replicas(
             Partitioning partitioning, List<Bucket> buckets, int threads, ReplicaContext context) {
         this(partitioning, buckets, threads, context, System::nanoTime);
     }
 
-    /**
-     * Creates replicas that go by this clock.
-     *
-     * @param nanoTime a clock that never goes back
-     */
+    /** Creates replicas that use the given monotonic clock. */
     Replicas(
             Partitioning partitioning,
             List<Bucket> buckets,
@@ -66,39 +62,34 @@ public final class Replicas {
         }
     }
 
-    /** Tasks that the threads have to run. */
+    /** Returns the agents, each of which must run on its own thread. */
     public List<ReplicaAgent> agents() {
         return agents;
     }
 
-    /** Hands an append to its partition; null if it was accepted. */
+    /** Queues an append; returns null if it was accepted, or else the rejection. */
     public @Nullable Failure offer(AppendRequest request) {
         int partitionId = partitioning.partitionOf(request.partitionKey());
         return agentOf(partitionId).offer(request);
     }
 
-    /**
-     * Finds the confirmed end of a partition, once it is certain that this node still leads it.
-     *
-     * @param receiver receives the exclusive end of its sequences, or {@link #NO_END} if this node
-     *     does not lead
-     */
+    /** Reports the exclusive committed end once a quorum confirms leadership, or NO_END. */
     public void findEnd(int partitionId, LongConsumer receiver) {
         agentOf(partitionId).findEnd(partitionId, receiver);
     }
 
-    /** Pauses all threads that own buckets for a moment. */
+    /** Briefly pauses all bucket threads. */
     public void pause(WriterPause pause) {
         pause.begin(agents.size());
         agents.forEach(agent -> agent.pause(pause));
     }
 
-    /** Number of appends that wait for the thread of a bucket. */
+    /** Returns the number of appends queued for a bucket's thread. */
     public int queued(int bucketId) {
         return agentsByBucket.get(bucketId).queued();
     }
 
-    /** Takes messages of another node's replicas, one after the other. */
+    /** Decodes and dispatches a batch of replication messages from another node. */
     public void onMessages(int node, ByteBuffer messages) {
         int length = messages.remaining();
         Map<ReplicaAgent, List<MessageCodec.Envelope>> received = new HashMap<>();
@@ -118,54 +109,38 @@ public final class Replicas {
         received.forEach((agent, envelopes) -> agent.receive(node, envelopes, length));
     }
 
-    /**
-     * Turns all replicas into new members: earlier promises and answers of this node count no more
-     * (M5). They keep their logs.
-     */
+    /** Makes all replicas new members that keep their logs but void their votes and ACKs (M5). */
     public void beginIncarnation(Member member) {
         self = member;
         agents.forEach(agent -> agent.beginIncarnation(member));
     }
 
-    /** Handles a node that seems to have gone. */
+    /** Handles a node that appears to be down. */
     public void onNodeGone(int node) {
         agents.forEach(agent -> agent.onNodeGone(node));
     }
 
-    /**
-     * Notes that this node is no longer a voter of a partition, by a confirmed entry at this index
-     * that its log does not have.
-     */
+    /** Records that a committed CONFIG entry, absent from the local log, removed this node. */
     public void onLeftOut(int partitionId, long configurationIndex) {
         agentOf(partitionId).onLeftOut(partitionId, configurationIndex);
     }
 
-    /** See {@link PartitionReplica#setResting}. Replicas do not rest before this call. */
+    /** See {@link PartitionReplica#setResting}. Disabled by default. */
     public void setResting(boolean allowed) {
         agents.forEach(agent -> agent.setResting(allowed));
     }
 
-    /**
-     * Reason why a bucket gets no new entries for now, so that its copies lag: the disk is full,
-     * has failed, or hangs. Null if it gets them.
-     *
-     * @param patience with a disk that hangs
-     */
-    public @Nullable String stallOf(int bucketId, Duration patience) {
-        return agentsByBucket.get(bucketId).stallOf(buckets.get(bucketId), patience.toNanos());
+    /** Returns why a bucket cannot store entries (a full, failed or hung disk), or null. */
+    public @Nullable String stallOf(int bucketId, Duration timeout) {
+        return agentsByBucket.get(bucketId).stallOf(buckets.get(bucketId), timeout.toNanos());
     }
 
-    /** Whether a bucket takes no appends for now, mostly because the disk is full. */
+    /** Returns true if any bucket is read-only, usually because the disk is full. */
     public boolean lackRoom() {
         return agents.stream().anyMatch(ReplicaAgent::lacksRoom);
     }
 
-    /**
-     * Sets the nodes that take no appends for lack of room: others should lead, see {@link
-     * PartitionReplica#setFullNodes}.
-     *
-     * @param usableBytes left on their disks, by node
-     */
+    /** Sets the nodes with full disks, which should not lead: free bytes by node index. */
     public void setFullNodes(Map<Integer, Long> usableBytes) {
         agents.forEach(agent -> agent.setFullNodes(usableBytes));
     }
@@ -175,7 +150,7 @@ public final class Replicas {
         agents.forEach(agent -> agent.setTargets(targets));
     }
 
-    /** Begins all partitions with this node alone, see {@link ReplicaAgent#bootstrap}. */
+    /** Bootstraps all partitions with this node as the only voter. */
     public void bootstrap(int serveFrom) {
         agents.forEach(agent -> agent.bootstrap(serveFrom));
     }

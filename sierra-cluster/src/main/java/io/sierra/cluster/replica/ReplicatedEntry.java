@@ -6,7 +6,7 @@ import io.sierra.storage.segment.EncodedEntry;
 import io.sierra.storage.segment.FrameKind;
 import org.jspecify.annotations.Nullable;
 
-/** An entry of the log, as the protocol and as the store know it. */
+/** Adapts an encoded entry of the store to the replication protocol's entry interface. */
 record ReplicatedEntry(EncodedEntry encoded) implements ReplicaLog.Entry {
     @Override
     public long term() {

@@ -7,62 +7,54 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 
 /**
- * Pause of the threads that own this node's buckets, so that nothing is confirmed here. Each first
- * notes the ends of the partitions that this node leads. After the pause they find out whether it
- * did lead them, which a node that hears nothing cannot know.
+ * A pause of all bucket threads of a node, during which nothing commits, for a consistent snapshot.
+ * Each thread first records the ends of the partitions that it leads. Afterwards it verifies those
+ * leaderships with a quorum, because an isolated node cannot know that it was deposed.
  */
 public final class WriterPause {
     private final long deadlineNanos;
     private final Consumer<List<Led>> onPaused;
-    private final Runnable onSure;
+    private final Runnable onVerified;
     private final CountDownLatch end = new CountDownLatch(1);
     private final List<Led> led = new ArrayList<>();
-    private int moving;
-    private int unsure;
+    private int runningThreads;
+    private int unverified;
     private boolean isOver;
 
-    /**
-     * A partition that this node leads.
-     *
-     * @param end exclusive, of the sequences that are confirmed
-     */
+    /** A partition that this node leads, with the exclusive end of its committed sequences. */
     public record Led(int partitionId, long end) {}
 
     /**
-     * Creates a pause that ends by itself.
+     * Creates a pause that ends at the deadline at the latest.
      *
-     * @param deadlineNanos latest end of it, by {@link System#nanoTime}
-     * @param onPaused receives the partitions that this node leads, once all of its threads pause
-     * @param onSure called when it is certain that this node led all of them
+     * @param deadlineNanos on the clock of {@link System#nanoTime}
+     * @param onPaused receives the partitions that this node leads, once all threads have paused
+     * @param onVerified called once the leadership of all those partitions is verified
      */
-    public WriterPause(long deadlineNanos, Consumer<List<Led>> onPaused, Runnable onSure) {
+    public WriterPause(long deadlineNanos, Consumer<List<Led>> onPaused, Runnable onVerified) {
         this.deadlineNanos = deadlineNanos;
         this.onPaused = onPaused;
-        this.onSure = onSure;
+        this.onVerified = onVerified;
     }
 
-    /** Ends the pause. Any thread. */
+    /** Resumes the paused threads. Thread-safe. */
     public void end() {
         end.countDown();
     }
 
-    /** Sets the number of threads that have to pause, before any of them is handed the pause. */
+    /** Sets the number of threads to pause. Call before passing the pause to any thread. */
     void begin(int threads) {
-        moving = threads;
-        unsure = threads;
+        runningThreads = threads;
+        unverified = threads;
     }
 
-    /**
-     * Pauses the calling thread until the end.
-     *
-     * @param mine partitions of this thread that the node leads
-     */
-    void stand(List<Led> mine) {
+    /** Reports the partitions that the calling thread leads, and blocks until the pause ends. */
+    void block(List<Led> ledByThread) {
         synchronized (this) {
-            led.addAll(mine);
-            unsure += mine.size();
+            led.addAll(ledByThread);
+            unverified += ledByThread.size();
             isOver |= System.nanoTime() - deadlineNanos >= 0;
-            if (--moving == 0 && !isOver) {
+            if (--runningThreads == 0 && !isOver) {
                 onPaused.accept(List.copyOf(led));
             }
         }
@@ -73,10 +65,10 @@ public final class WriterPause {
         }
     }
 
-    /** Counts a partition that this node did lead, or a thread that has asked for all its own. */
-    synchronized void onSure() {
-        if (--unsure == 0) {
-            onSure.run();
+    /** Counts one verified leadership, or one thread that has requested all its verifications. */
+    synchronized void onVerified() {
+        if (--unverified == 0) {
+            onVerified.run();
         }
     }
 }

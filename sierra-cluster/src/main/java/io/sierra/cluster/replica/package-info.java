@@ -1,7 +1,4 @@
-/**
- * The replicas of this node at work: the protocol of each partition on top of the store, owned by
- * the threads that write.
- */
+/** Runs the replication protocol on the store's bucket threads. Start with {@link Replicas}. */
 @NullMarked
 package io.sierra.cluster.replica;
 

@@ -4,15 +4,15 @@ import io.sierra.protocol.reply.Failure;
 import io.sierra.storage.agent.AppendRequest;
 import org.jspecify.annotations.Nullable;
 
-/** Keeps appends from leaders and replicas whose release does not understand them. */
+/** Keeps an append from reaching nodes whose release does not support it. */
 @FunctionalInterface
 public interface AppendGate {
     /**
-     * Asked before each attempt, at the node of the client and at the leader: either may be of an
-     * older release. Any thread; never blocks.
+     * Checks an append before each attempt, on both the client's node and the leader, since either
+     * may run an older release. Thread-safe; never blocks.
      *
-     * @param leader index of the node that the append goes to
-     * @return null if it may go there, {@link Failure.NoLeader} if it has to wait, or the refusal
+     * @param leader index of the destination node
+     * @return null to proceed, {@link Failure.NoLeader} to retry later, or else the rejection
      */
     @Nullable Failure refusalOf(AppendRequest request, int partitionId, int leader);
 }

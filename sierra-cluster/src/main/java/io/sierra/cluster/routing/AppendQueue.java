@@ -10,59 +10,51 @@ import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Appends of one partition that clients of this node wait for, in order of arrival. The queue
- * decides when and where each is tried; callers make the attempts, without the lock.
+ * The pending appends of this node's clients for one partition, in arrival order. The queue decides
+ * when and where to send each append; callers do the sending outside the lock.
  *
- * <p>Attempts come in series, each at one node. They go there one by one until the node has judged
- * one, because a node that is about to lead may refuse the first and take the second. When an
- * append has to be tried again the series ends, and the next one begins with the oldest append
- * without an answer. This keeps their order; none is stored twice because each has its event ids.
+ * <p>Attempts form numbered series, each aimed at one node. A series sends one append at a time
+ * until that node has validated one, because a node that is about to lead could reject the first
+ * and accept the second. A retry starts a new series at the oldest unanswered append. This
+ * preserves the order, and event ids prevent duplicates.
  */
 final class AppendQueue {
-    /**
-     * Maximum number of waiting appends. It bounds the time that a new leader needs for them; the
-     * front end bounds their memory.
-     */
+    /** Maximum pending appends, which bounds failover time. The front end bounds their memory. */
     static final int CAPACITY = 65_536;
 
-    /** Time without an answer after which the leader is asked again, or its successor. */
-    static final long SILENCE_NANOS = TimeUnit.SECONDS.toNanos(1);
+    /** Time without a response after which appends are resent to the current leader. */
+    static final long RESPONSE_TIMEOUT_NANOS = TimeUnit.SECONDS.toNanos(1);
 
     private final int partitionId;
     private final int bucketId;
     private final int ownNode;
     private final Leaders leaders;
     private final LongSupplier nanoClock;
-    private final NumberedAppends appends = new NumberedAppends();
+    private final AppendRingBuffer appends = new AppendRingBuffer();
 
-    /** Node that this series goes to. */
+    /** Destination node of the current series. */
     private int leader = Leaders.NONE;
 
     private long series;
     private long nextStep;
 
-    /** Number from which on appends have not been tried in this series. */
+    /** Number of the first append not yet attempted in the current series. */
     private long nextNumber;
 
-    /** Whether the leader has judged an append of this series. */
-    private boolean leads;
+    /** Whether the leader has validated an append of this series, which allows pipelining. */
+    private boolean isLeaderProven;
 
-    /** Whether the leader is left alone until it is another one, or some time has passed. */
-    private boolean resting;
+    /** Whether attempts are suspended until the next tick or leader change. */
+    private boolean isBackingOff;
 
-    /** Whether a thread makes attempts; a second one might overtake it. */
+    /** Whether a thread is sending attempts; a second thread could reorder them. */
     private boolean busy;
 
     private boolean closed;
 
-    /** Whether {@link #onTick} has something to do. */
     @Published private volatile boolean needsTicks;
 
-    /**
-     * Creates an empty queue.
-     *
-     * @param firstSeries random, so that no answer to an earlier process of this node fits
-     */
+    /** Creates a queue; a random {@code firstSeries} keeps stale responses from matching. */
     AppendQueue(
             int partitionId,
             int bucketId,
@@ -96,44 +88,47 @@ final class AppendQueue {
         }
     }
 
-    /** Whether it needs {@link #onTick}; most queues are empty. Any thread. */
+    /** Returns true if {@link #onTick} has work to do; most queues are empty. Thread-safe. */
     boolean needsTicks() {
         return needsTicks;
     }
 
     /**
-     * Next attempt to make now, if any. The caller makes it and then calls {@link #nextAfterLast};
-     * until then no other thread gets one.
+     * Returns the next attempt to send, or null. The caller then has exclusive use of the queue's
+     * attempts, and must call {@link #nextAfterLast} until that returns null.
      */
-    synchronized @Nullable Attempt next() {
+    synchronized @Nullable AppendAttempt next() {
         return busy ? null : nextAfterLast();
     }
 
-    /** Next attempt for the thread that has made the last one. */
-    synchronized @Nullable Attempt nextAfterLast() {
+    /** Returns the next attempt, or null, to the thread that sent the previous attempt. */
+    synchronized @Nullable AppendAttempt nextAfterLast() {
         int newLeader = leaders.leaderOf(partitionId);
         if (newLeader != leader) {
             leader = newLeader;
-            resting = false;
+            isBackingOff = false;
             beginSeries();
         }
-        boolean mayGo = leads || appends.first() >= nextNumber;
+        boolean maySend = isLeaderProven || appends.first() >= nextNumber;
         ClientAppend append =
-                leader == Leaders.NONE || resting || !mayGo ? null : appends.from(nextNumber);
+                leader == Leaders.NONE || isBackingOff || !maySend
+                        ? null
+                        : appends.from(nextNumber);
         busy = append != null;
         return append == null ? null : attempt(append);
     }
 
-    private Attempt attempt(ClientAppend append) {
-        Attempt attempt = new Attempt(append, leader, series, nextStep, nanoClock.getAsLong());
+    private AppendAttempt attempt(ClientAppend append) {
+        AppendAttempt attempt =
+                new AppendAttempt(append, leader, series, nextStep, nanoClock.getAsLong());
         nextStep++;
         nextNumber = append.number() + 1;
         append.onAttempt(attempt);
         return attempt;
     }
 
-    private void rest() {
-        resting = true;
+    private void backOff() {
+        isBackingOff = true;
         needTicks();
         beginSeries();
     }
@@ -142,76 +137,71 @@ final class AppendQueue {
         series++;
         nextStep = 0;
         nextNumber = appends.first();
-        leads = false;
+        isLeaderProven = false;
     }
 
-    /** Notes that the thread of the last attempt has failed to make it. */
-    synchronized void onBroken() {
+    /** Lets other threads send attempts again after the sending thread has thrown. */
+    synchronized void onSendFailed() {
         busy = false;
     }
 
-    /**
-     * Takes the result of an attempt.
-     *
-     * @return the append if its client has to be told; null if it was told before, or if there will
-     *     be another attempt
-     */
+    /** Records an attempt's result. Returns the append if its reply is now due; otherwise null. */
     synchronized @Nullable ClientAppend onResult(
-            long seriesOfAttempt, long number, Verdict verdict) {
+            long seriesOfAttempt, long number, RetryDecision decision) {
         ClientAppend append = appends.get(number);
-        Attempt last = append == null ? null : append.lastAttempt();
+        AppendAttempt last = append == null ? null : append.lastAttempt();
         if (append == null || last == null || last.series() != seriesOfAttempt) {
-            return null; // too late, or for the second time
+            return null; // stale or duplicate response
         }
         boolean isCurrent = seriesOfAttempt == series;
-        if (append.isSettledBy(verdict)) {
+        if (append.isSettledBy(decision)) {
             appends.remove(append);
-            leads |= isCurrent && verdict == Verdict.JUDGED;
+            isLeaderProven |= isCurrent && decision == RetryDecision.DECIDED;
             return append;
         }
         if (isCurrent) {
-            rest();
+            backOff();
         }
         return null;
     }
 
-    /** Allows attempts again; the same leader has to judge one append first. */
+    /** Resumes attempts, one at a time until the leader has validated an append. */
     synchronized void onLeaderChanged() {
-        resting = false;
-        leads = false;
+        isBackingOff = false;
+        isLeaderProven = false;
     }
 
-    /** Notes that a node answers no more. */
+    /** Backs off and starts a new series if the disconnected node is the leader. */
     synchronized void onGone(int node) {
         if (node == leader) {
-            rest();
+            backOff();
         }
     }
 
-    /** Handles the passing of time; returns the appends whose clients wait no longer. */
+    /** Schedules retries, and removes and returns the appends that have timed out. */
     synchronized List<ClientAppend> onTick(long nowNanos) {
-        resting = false;
+        isBackingOff = false;
         ClientAppend oldest = appends.oldest();
         if (oldest == null) {
             needsTicks = false;
             return List.of();
         }
-        if (isSilent(oldest, nowNanos)) {
+        if (isOverdue(oldest, nowNanos)) {
             beginSeries();
         }
         return removeWhile(append -> append.isExpired(nowNanos));
     }
 
-    /** Whether an answer is overdue. This node itself never forgets an attempt. */
-    private boolean isSilent(ClientAppend append, long nowNanos) {
-        Attempt last = append.lastAttempt();
+    /** Returns true if a remote leader's response is overdue. Local attempts are never lost. */
+    private boolean isOverdue(ClientAppend append, long nowNanos) {
+        AppendAttempt last = append.lastAttempt();
         return leader != ownNode
                 && last != null
                 && last.series() == series
-                && nowNanos - last.startNanos() >= SILENCE_NANOS;
+                && nowNanos - last.startNanos() >= RESPONSE_TIMEOUT_NANOS;
     }
 
-    /** Takes no more appends, and returns those that have no answer. */
+    /** Rejects further appends, and returns the appends that are still unanswered. */
     synchronized List<ClientAppend> close() {
         closed = true;
         return removeWhile(_ -> true);

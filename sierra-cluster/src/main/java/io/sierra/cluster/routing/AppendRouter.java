@@ -23,14 +23,13 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Sends appends of this node's clients to the leaders of their partitions, on any node, and hands
- * appends that other nodes forward to the partitions here.
+ * Routes appends from local clients to their partition leaders, and passes appends that other nodes
+ * forward to the local replicas.
  *
- * <p>An append whose leader is lost on the way is tried again at the next one, which is safe
- * because the event ids are fixed before the first attempt. Its client waits meanwhile, but no
- * longer than the patience of the router.
+ * <p>After a failover an append is retried at the new leader until it times out. Retries are safe
+ * because event ids are assigned before the first attempt.
  *
- * <p>Any thread may call any method. None blocks, and sinks and senders are called without a lock.
+ * <p>Thread-safe and non-blocking. Sinks and senders are called without holding a lock.
  */
 public final class AppendRouter implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(AppendRouter.class);
@@ -41,19 +40,19 @@ public final class AppendRouter implements AutoCloseable {
     private final AppendGate gate;
     private final Sender sender;
     private final Visibility visibility;
-    private final long patienceNanos;
+    private final long timeoutNanos;
     private final LongSupplier nanoClock;
-    private final EventStamps stamps;
+    private final EventIdAssigner idAssigner;
 
-    /** Queues by partition id. */
+    /** Indexed by partition id. */
     private final List<AppendQueue> queues = new ArrayList<>();
 
-    private final Map<Integer, ForwardingNode> forwardingNodes = new ConcurrentHashMap<>();
+    private final Map<Integer, ForwardedAppendHandler> forwardingNodes = new ConcurrentHashMap<>();
 
-    /** Answers of other nodes about events that readers on this one do not see yet. */
-    private final Map<ClientAppend, AppendResult> unseen = new ConcurrentHashMap<>();
+    /** Results from remote leaders, held until local readers can see their events. */
+    private final Map<ClientAppend, AppendResult> awaitingVisibility = new ConcurrentHashMap<>();
 
-    /** Whether there may be a queue that needs ticks. */
+    /** Whether any queue may need {@link #onTick}. */
     @Published private volatile boolean needsTicks;
 
     @Published private volatile boolean closed;
@@ -61,11 +60,11 @@ public final class AppendRouter implements AutoCloseable {
     /**
      * Creates the router of a node.
      *
-     * @param ownNode index of the node
-     * @param patience longest wait of an append for an answer
+     * @param timeout how long an append waits for its result
      * @param nanoClock as {@link System#nanoTime}
-     * @param clock time of events that bring none
-     * @param random for ids; called by many threads, so {@code ThreadLocalRandom::current}
+     * @param clock timestamps events that have no timestamp
+     * @param random source of event ids for many threads, such as {@code
+     *     ThreadLocalRandom::current}
      */
     public AppendRouter(
             Partitioning partitioning,
@@ -75,7 +74,7 @@ public final class AppendRouter implements AutoCloseable {
             AppendGate gate,
             Sender sender,
             Visibility visibility,
-            Duration patience,
+            Duration timeout,
             LongSupplier nanoClock,
             InstantSource clock,
             Supplier<RandomGenerator> random) {
@@ -85,9 +84,9 @@ public final class AppendRouter implements AutoCloseable {
         this.gate = gate;
         this.sender = sender;
         this.visibility = visibility;
-        this.patienceNanos = patience.toNanos();
+        this.timeoutNanos = timeout.toNanos();
         this.nanoClock = nanoClock;
-        this.stamps = new EventStamps(clock, random);
+        this.idAssigner = new EventIdAssigner(clock, random);
         for (int id = 0; id < partitioning.partitionCount(); id++) {
             int bucketId = partitioning.bucketOf(id);
             long firstSeries = random.get().nextLong();
@@ -95,11 +94,11 @@ public final class AppendRouter implements AutoCloseable {
         }
     }
 
-    /** Takes the results of attempts on this node for clients with this sink. */
+    /** Receives the results of local attempts on behalf of a client's sink. */
     private record AttemptSink(AppendRouter router, AppendSink clients) implements AppendSink {
         @Override
         public void completed(AppendRequest request, AppendResult result) {
-            router.onLocalResult((Attempt) request, result, Verdict.of(result));
+            router.onLocalResult((AppendAttempt) request, result, RetryDecision.of(result));
         }
 
         @Override
@@ -108,31 +107,26 @@ public final class AppendRouter implements AutoCloseable {
         }
     }
 
-    /**
-     * Takes an append of a client.
-     *
-     * @return null if the request was accepted and its sink will be told; otherwise why it was
-     *     refused, and the sink will not be told
-     */
+    /** Submits an append. Returns the rejection, or null if the sink will receive the result. */
     public @Nullable Failure offer(AppendRequest request) {
-        Command.Write command = stamps.stamp(request);
+        Command.Write command = idAssigner.stamp(request);
         int partitionId = partitioning.partitionOf(command.partitionKey());
-        Failure stop = gate.refusalOf(request, partitionId, ownNode);
-        if (stop != null && !(stop instanceof Failure.NoLeader)) {
-            return stop; // in the queue it would hold up the appends behind it
+        Failure gateFailure = gate.refusalOf(request, partitionId, ownNode);
+        if (gateFailure != null && !(gateFailure instanceof Failure.NoLeader)) {
+            return gateFailure; // once queued, it would block later appends
         }
         AppendQueue queue = queues.get(partitionId);
         AppendSink attemptSink = new AttemptSink(this, request.sink());
-        long deadlineNanos = nanoClock.getAsLong() + patienceNanos;
-        Failure refusal =
+        long deadlineNanos = nanoClock.getAsLong() + timeoutNanos;
+        Failure rejection =
                 queue.add(
                         new ClientAppend(
                                 request, command, partitionId, attemptSink, deadlineNanos));
-        if (refusal == null) {
+        if (rejection == null) {
             needTicks();
-            makeAttempts(queue);
+            sendAttempts(queue);
         }
-        return refusal;
+        return rejection;
     }
 
     private void needTicks() {
@@ -141,38 +135,41 @@ public final class AppendRouter implements AutoCloseable {
         }
     }
 
-    private void makeAttempts(AppendQueue queue) {
-        Attempt attempt = queue.next();
+    private void sendAttempts(AppendQueue queue) {
+        AppendAttempt attempt = queue.next();
         try {
             while (attempt != null) {
-                make(attempt);
+                sendAttempt(attempt);
                 attempt = queue.nextAfterLast();
             }
         } finally {
             if (attempt != null) {
-                queue.onBroken(); // there was no memory for the message
+                queue.onSendFailed(); // for example, out of memory for the message
             }
         }
     }
 
-    private void make(Attempt attempt) {
-        Failure stop = gate.refusalOf(attempt, attempt.partitionId(), attempt.node());
-        if (stop != null) {
-            // No leader has judged it: an earlier attempt may have stored it all the same.
-            Verdict verdict = stop instanceof Failure.NoLeader ? Verdict.NOT_LED : Verdict.REFUSED;
-            onLocalResult(attempt, new Refused(stop), verdict);
+    private void sendAttempt(AppendAttempt attempt) {
+        Failure gateFailure = gate.refusalOf(attempt, attempt.partitionId(), attempt.node());
+        if (gateFailure != null) {
+            // Not a leader's decision: an earlier attempt may still have stored the events.
+            RetryDecision decision =
+                    gateFailure instanceof Failure.NoLeader
+                            ? RetryDecision.NOT_LEADER
+                            : RetryDecision.REJECTED;
+            onLocalResult(attempt, new Refused(gateFailure), decision);
             attempt.sink().flush();
             return;
         }
-        Failure refusal = refusalOf(attempt);
-        if (refusal != null) {
-            attempt.sink().completed(attempt, new Refused(refusal));
+        Failure rejection = trySend(attempt);
+        if (rejection != null) {
+            attempt.sink().completed(attempt, new Refused(rejection));
             attempt.sink().flush();
         }
     }
 
-    /** Sends an attempt; null if there will be an answer, or silence. */
-    private @Nullable Failure refusalOf(Attempt attempt) {
+    /** Sends an attempt; returns null if it is in flight, or else the immediate failure. */
+    private @Nullable Failure trySend(AppendAttempt attempt) {
         if (attempt.node() == ownNode) {
             return localAppends.offer(attempt);
         }
@@ -180,19 +177,16 @@ public final class AppendRouter implements AutoCloseable {
         return sent ? null : new Failure.NoLeader(attempt.partitionId());
     }
 
-    private void onLocalResult(Attempt attempt, AppendResult result, Verdict verdict) {
+    private void onLocalResult(AppendAttempt attempt, AppendResult result, RetryDecision decision) {
         AppendQueue queue = queues.get(attempt.partitionId());
-        ClientAppend append = queue.onResult(attempt.series(), attempt.number(), verdict);
+        ClientAppend append = queue.onResult(attempt.series(), attempt.number(), decision);
         if (append != null) {
             append.answer(result);
-            makeAttempts(queue); // others may have waited for this one
+            sendAttempts(queue); // later appends may have waited for this result
         }
     }
 
-    /**
-     * Takes a message of another node's router. Messages of one node have to be handed over one
-     * after the other: a wrong order costs another attempt.
-     */
+    /** Handles another router's message. Deliver them in order, as reordering causes a retry. */
     public void onMessage(int fromNode, byte[] message) {
         RouterMessage content;
         try {
@@ -206,64 +200,65 @@ public final class AppendRouter implements AutoCloseable {
                     forwardingNodes
                             .computeIfAbsent(fromNode, this::newForwardingNode)
                             .onAppend(append);
-            case RouterMessage.Answers(var answers) -> {
+            case RouterMessage.ResponseBatch(var answers) -> {
                 answers.forEach(this::onAnswer);
-                answers.forEach(answer -> makeAttempts(queues.get(answer.partitionId())));
+                answers.forEach(answer -> sendAttempts(queues.get(answer.partitionId())));
             }
         }
     }
 
-    private ForwardingNode newForwardingNode(int node) {
-        return new ForwardingNode(node, partitioning, this::offerForwarded, sender, visibility);
+    private ForwardedAppendHandler newForwardingNode(int node) {
+        return new ForwardedAppendHandler(
+                node, partitioning, this::offerForwarded, sender, visibility);
     }
 
     private @Nullable Failure offerForwarded(AppendRequest request) {
         int partitionId = partitioning.partitionOf(request.partitionKey());
-        Failure stop = gate.refusalOf(request, partitionId, ownNode);
-        return stop == null ? localAppends.offer(request) : stop;
+        Failure gateFailure = gate.refusalOf(request, partitionId, ownNode);
+        return gateFailure == null ? localAppends.offer(request) : gateFailure;
     }
 
-    private void onAnswer(RouterMessage.Answer answer) {
+    private void onAnswer(RouterMessage.Response answer) {
         int partitionId = answer.partitionId();
         AppendResult result = answer.result();
         ClientAppend append =
                 queues.get(partitionId)
-                        .onResult(answer.series(), answer.number(), Verdict.of(result));
+                        .onResult(answer.series(), answer.number(), RetryDecision.of(result));
         if (append == null) {
             return;
         }
-        if (answer.shownEnd() == 0) {
+        if (answer.revealedEnd() == 0) {
             append.answerNow(result);
             return;
         }
-        unseen.put(append, result);
-        visibility.whenVisible(partitionId, answer.shownEnd(), () -> onSeen(append));
+        awaitingVisibility.put(append, result);
+        visibility.whenVisible(partitionId, answer.revealedEnd(), () -> onVisible(append));
         if (closed) {
-            onSeen(append); // maybe there are no ticks any more
+            onVisible(append); // the waiter may never be released after close
         }
     }
 
-    private void onSeen(ClientAppend append) {
-        AppendResult result = unseen.remove(append);
+    private void onVisible(ClientAppend append) {
+        AppendResult result = awaitingVisibility.remove(append);
         if (result != null) {
             append.answerNow(result);
         }
     }
 
-    /** Handles another leader of a partition, or one at last. */
+    /** Resumes a partition's appends after its leader has changed or become known. */
     public void onLeaderChanged(int partitionId) {
         AppendQueue queue = queues.get(partitionId);
         queue.onLeaderChanged();
-        makeAttempts(queue);
+        sendAttempts(queue);
     }
 
-    /** Handles a node that seems to have gone. */
+    /** Handles a node that appears to be down. */
     public void onGone(int node) {
         queues.forEach(queue -> queue.onGone(node));
         needTicks();
     }
 
-    /** Tries again, and gives up appends that have waited too long; due about every 20 ms. */
+    /** Retries appends and fails the appends that timed out. Call about every 20 ms. */
     public void onTick(long nowNanos) {
         if (!needsTicks) {
             return;
@@ -276,15 +271,12 @@ public final class AppendRouter implements AutoCloseable {
                     Failure reason = new Failure.NoLeader(append.partitionId());
                     append.answerNow(new Refused(append.failureOr(reason)));
                 }
-                makeAttempts(queue);
+                sendAttempts(queue);
             }
         }
     }
 
-    /**
-     * Takes no more appends, and answers all that wait. If partitions of this node should finish
-     * accepted appends, they must have done so before.
-     */
+    /** Rejects new appends and fails pending ones. Let local replicas finish theirs first. */
     @Override
     public void close() {
         closed = true;
@@ -293,7 +285,7 @@ public final class AppendRouter implements AutoCloseable {
                 append.answerNow(new Refused(append.failureOr(new Failure.ShuttingDown())));
             }
         }
-        unseen.keySet().forEach(this::onSeen);
+        awaitingVisibility.keySet().forEach(this::onVisible);
     }
 
     /**
@@ -315,7 +307,7 @@ public final class AppendRouter implements AutoCloseable {
             LocalAppends localAppends,
             Sender sender,
             Visibility visibility,
-            Duration patience,
+            Duration timeout,
             LongSupplier nanoClock,
             InstantSource clock,
             Supplier<RandomGenerator> random) {
@@ -327,7 +319,7 @@ public final class AppendRouter implements AutoCloseable {
                 /* gate= */ (_, _, _) -> null,
                 sender,
                 visibility,
-                patience,
+                timeout,
                 nanoClock,
                 clock,
                 random);

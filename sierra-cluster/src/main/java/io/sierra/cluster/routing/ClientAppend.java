@@ -7,10 +7,7 @@ import io.sierra.storage.agent.AppendRequest;
 import io.sierra.storage.agent.AppendSink;
 import org.jspecify.annotations.Nullable;
 
-/**
- * An append that a client of this node waits for. Its mutable state belongs to its {@link
- * AppendQueue} and is guarded by the queue's lock.
- */
+/** A pending append of a local client. Guarded by the lock of its {@link AppendQueue}. */
 final class ClientAppend {
     private final AppendRequest request;
     private final Command.Write command;
@@ -18,19 +15,14 @@ final class ClientAppend {
     private final AppendSink attemptSink;
     private final long deadlineNanos;
     private long number;
-    private @Nullable Attempt lastAttempt;
+    private @Nullable AppendAttempt lastAttempt;
 
     /** Whether an attempt before the last one may have stored the events. */
     private boolean mayBeStoredBefore;
 
     private boolean mayBeStored;
 
-    /**
-     * Creates an append that waits for its first attempt.
-     *
-     * @param command the request's, with all event ids and times
-     * @param attemptSink takes the results of attempts on this node
-     */
+    /** Creates a pending append, whose {@code command} has all event ids and timestamps. */
     ClientAppend(
             AppendRequest request,
             Command.Write command,
@@ -60,7 +52,7 @@ final class ClientAppend {
         return attemptSink;
     }
 
-    /** Position in its queue. */
+    /** Returns this append's sequence number in its queue. */
     long number() {
         return number;
     }
@@ -73,36 +65,35 @@ final class ClientAppend {
         return nowNanos - deadlineNanos >= 0;
     }
 
-    /** Last attempt; null before the first one. */
-    @Nullable Attempt lastAttempt() {
+    @Nullable AppendAttempt lastAttempt() {
         return lastAttempt;
     }
 
-    void onAttempt(Attempt attempt) {
+    void onAttempt(AppendAttempt attempt) {
         lastAttempt = attempt;
         mayBeStoredBefore = mayBeStored;
         mayBeStored = true;
     }
 
-    /** Whether the client is told this result of the last attempt; else there is another one. */
-    boolean isSettledBy(Verdict verdict) {
-        return switch (verdict) {
-            case JUDGED -> true;
-            case REFUSED, NOT_LED -> {
-                // The attempt did nothing, but the effect of those before it is unknown.
+    /** Returns true if the last attempt's result is final, and false if a retry is needed. */
+    boolean isSettledBy(RetryDecision decision) {
+        return switch (decision) {
+            case DECIDED -> true;
+            case REJECTED, NOT_LEADER -> {
+                // This attempt had no effect, but an earlier attempt may have stored the events.
                 mayBeStored = mayBeStoredBefore;
-                yield verdict == Verdict.REFUSED && !mayBeStored;
+                yield decision == RetryDecision.REJECTED && !mayBeStored;
             }
             case UNKNOWN -> false;
         };
     }
 
-    /** Reason for no further attempt, or an unknown outcome if the events may be stored. */
+    /** Returns {@code reason}, or an unknown outcome if an attempt may have stored the events. */
     Failure failureOr(Failure reason) {
         return mayBeStored ? new Failure.OutcomeUnknown(partitionId) : reason;
     }
 
-    /** Gives the client its answer, which it finds after the next flush. To be called once. */
+    /** Passes the result to the client's sink without flushing. Call only once. */
     void answer(AppendResult result) {
         request.sink().completed(request, result);
     }

@@ -12,18 +12,18 @@ final class CommandCodec {
     private static final int APPEND = 1;
     private static final int APPEND_MANY = 2;
 
-    /** As {@link #APPEND_MANY}, with the conditions before the events. */
+    /** Like {@link #APPEND_MANY}, but with stream conditions before the events. */
     private static final int APPEND_CHECKED = 3;
 
     private static final int WITHOUT_ID = 0;
     private static final int WITH_ID = 1;
 
-    /** Upper limit of what an event takes besides its data. */
+    /** Upper bound on the encoded size of an event, excluding name, payload and metadata. */
     private static final int EVENT_BYTES = 160;
 
     private CommandCodec() {}
 
-    /** Estimate of the bytes that {@link #write} writes, rather too high. */
+    /** Returns a generous estimate of the number of bytes that {@link #write} produces. */
     static int lengthBytes(Command.Write command) {
         long length = EVENT_BYTES * (1L + command.checks().size());
         for (NewEvent event : command.events()) {

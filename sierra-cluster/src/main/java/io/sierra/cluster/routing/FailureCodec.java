@@ -27,8 +27,8 @@ import io.sierra.protocol.reply.Failure.WrongExpectedVersion;
 import io.sierra.protocol.version.CurrentVersion;
 
 /**
- * Encodes failures for other nodes, in full, so that a client reads the same text from any node. A
- * code is never reused for another failure: nodes of two versions may meet.
+ * Encodes failures with all their details, so that a client gets the same error from any node.
+ * Never reuse a code, because nodes of different releases communicate during an upgrade.
  */
 final class FailureCodec {
     private FailureCodec() {}

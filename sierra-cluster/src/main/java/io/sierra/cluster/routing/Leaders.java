@@ -1,11 +1,11 @@
 package io.sierra.cluster.routing;
 
-/** Leaders of the partitions, as far as this node knows. */
+/** Looks up the leader of a partition, as far as this node knows. */
 @FunctionalInterface
 public interface Leaders {
-    /** Index instead of a node's: no leader is known. */
+    /** Sentinel node index: no leader is known. */
     int NONE = -1;
 
-    /** Index of the node that leads the partition, or {@link #NONE}. Any thread; takes no lock. */
+    /** Returns the node index of the leader, or {@link #NONE}. Thread-safe and lock-free. */
     int leaderOf(int partitionId);
 }

@@ -5,15 +5,14 @@ import io.sierra.protocol.reply.Failure;
 import io.sierra.storage.agent.AppendRequest;
 import org.jspecify.annotations.Nullable;
 
-/** Takes appends for the partitions of this node itself. */
+/** Accepts appends for the local replicas. */
 @FunctionalInterface
 public interface LocalAppends {
     /**
-     * Hands an append to its partition, which refuses it with {@link Failure.NoLeader} if another
-     * node leads. Any thread; never blocks.
+     * Submits an append to the local replica, which fails it with {@link Failure.NoLeader} if
+     * another node leads. Thread-safe; never blocks.
      *
-     * @return null if it was accepted and its sink will be told, exactly once; otherwise why it was
-     *     refused, and the sink will not be told
+     * @return null if accepted, in which case the sink is called exactly once; else the rejection
      */
     @Nullable Failure offer(AppendRequest request);
 

@@ -9,11 +9,11 @@ import java.nio.ByteOrder;
 import java.nio.charset.StandardCharsets;
 
 /**
- * Reads what {@link MessageWriter} has written, in the same order. Throws {@link
- * IllegalArgumentException} or {@link java.nio.BufferUnderflowException} if it is something else.
+ * Decodes the fields that {@link MessageWriter} wrote, in the same order. Malformed input causes
+ * {@link IllegalArgumentException} or {@link java.nio.BufferUnderflowException}.
  */
 public final class MessageReader {
-    /** Text in the answer of a node whose version is too old to know a question. */
+    /** Part of the error text with which an older release rejects an unknown read request. */
     public static final String UNKNOWN_QUESTION = "there is no question of code ";
 
     private final ByteBuffer buffer;
@@ -22,7 +22,7 @@ public final class MessageReader {
         this(ByteBuffer.wrap(message));
     }
 
-    /** Reads from the position on. */
+    /** Creates a reader that starts at the buffer's position. */
     public MessageReader(ByteBuffer message) {
         buffer = message.slice().order(ByteOrder.LITTLE_ENDIAN);
     }
@@ -51,12 +51,12 @@ public final class MessageReader {
         throw new IllegalArgumentException("malformed message: a number has more than 64 bits");
     }
 
-    /** A number that was written from an int. */
+    /** Reads a variable-length number that was written from an {@code int}. */
     public int smallNumber() {
         return (int) number();
     }
 
-    /** Number of items that follow, each of which takes a byte or more. */
+    /** Reads an item count, validating that at least that many bytes remain. */
     public int count() {
         long count = number();
         if (count < 0 || count > buffer.remaining()) {
@@ -73,7 +73,7 @@ public final class MessageReader {
         return bytes;
     }
 
-    /** Everything that follows, in place. */
+    /** Returns the unread bytes without copying them. */
     public ByteBuffer rest() {
         return buffer.slice().order(ByteOrder.LITTLE_ENDIAN);
     }
@@ -105,7 +105,7 @@ public final class MessageReader {
         };
     }
 
-    /** Exception for a code that only a newer version may know. */
+    /** Returns the exception for an unknown type code, which may come from a newer release. */
     public static IllegalArgumentException unknown(String what, int code) {
         return new IllegalArgumentException("there is no " + what + " of code " + code);
     }

@@ -10,9 +10,8 @@ import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
 
 /**
- * Writes the fields of a message between nodes. Longs are little-endian; a <i>number</i> takes
- * seven bits a byte, the lowest first, with the eighth bit set in all but the last one; bytes and
- * texts come after their length, which is a number.
+ * Encodes the fields of a message between nodes. Longs are little-endian, a <i>number</i> is an
+ * unsigned LEB128 varint, and byte arrays and texts are prefixed with their length as a number.
  */
 public final class MessageWriter {
     static final int ANY = 0;
@@ -24,7 +23,7 @@ public final class MessageWriter {
 
     private ByteBuffer buffer;
 
-    /** Creates a writer that has room for a message of this length and gets more if it needs it. */
+    /** Creates a writer with the given initial capacity, which grows as needed. */
     public MessageWriter(int expectedBytes) {
         buffer = allocate(expectedBytes);
     }
@@ -37,12 +36,11 @@ public final class MessageWriter {
         return buffer.position();
     }
 
-    /** Copy of everything that was written. */
     public byte[] toBytes() {
         return Arrays.copyOf(buffer.array(), buffer.position());
     }
 
-    /** Writes a byte that says which of several things follows. */
+    /** Writes a one-byte type code. */
     public MessageWriter code(int code) {
         room(Byte.BYTES).put((byte) code);
         return this;
@@ -53,7 +51,7 @@ public final class MessageWriter {
         return this;
     }
 
-    /** Writes any value; those from 0 on are short. */
+    /** Writes a varint. Any value is allowed, but negative values take ten bytes. */
     public MessageWriter number(long value) {
         ByteBuffer out = room(MAX_NUMBER_BYTES);
         long rest = value;
@@ -96,7 +94,7 @@ public final class MessageWriter {
         };
     }
 
-    /** Makes room for so many bytes, which the caller puts there. */
+    /** Returns the buffer with at least {@code lengthBytes} free, for the caller to write to. */
     public ByteBuffer room(int lengthBytes) {
         if (buffer.remaining() < lengthBytes) {
             int needed = Math.addExact(buffer.position(), lengthBytes);

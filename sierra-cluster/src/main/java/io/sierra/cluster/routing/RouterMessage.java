@@ -10,13 +10,12 @@ import java.util.List;
 /** A message between the routers of two nodes. */
 sealed interface RouterMessage {
     /**
-     * An append that the receiver has to judge.
+     * An append forwarded to the leader.
      *
-     * @param series and {@code step} say which append went to the same partition of the same node
-     *     before, see {@link ArrivalOrder}
-     * @param number of the append in the sender's {@link AppendQueue}
-     * @param reportsIdConflictLast written after all else, and only if true: older nodes do not
-     *     know it
+     * @param series with {@code step}, orders the appends of a partition; see {@link
+     *     AppendOrderGuard}
+     * @param number sequence number of the append in the sender's {@link AppendQueue}
+     * @param reportsIdConflictLast encoded last, and only if true, as older releases do not know it
      */
     record Append(
             long series,
@@ -36,34 +35,34 @@ sealed interface RouterMessage {
         }
     }
 
-    /** Answers, one after the other up to the end of the message. */
-    record Answers(List<Answer> answers) implements RouterMessage {}
+    /** A batch of responses, which extends to the end of the message. */
+    record ResponseBatch(List<Response> answers) implements RouterMessage {}
 
     /**
-     * The answer to an {@link Append}.
+     * The response to the {@link Append} with the given series and number.
      *
-     * @param series and {@code number} of the append
-     * @param shownEnd exclusive end of the partition's sequences of which the result tells; 0 if it
-     *     tells of none
+     * @param revealedEnd exclusive end of the sequences that the result reveals; 0 if it reveals
+     *     none
      */
-    record Answer(int partitionId, long series, long number, long shownEnd, AppendResult result) {
-        /** Adds this to {@link Answers}, whose first byte is there. */
+    record Response(
+            int partitionId, long series, long number, long revealedEnd, AppendResult result) {
+        /** Appends this response to a {@link ResponseBatch} whose type byte is written. */
         void write(MessageWriter out) {
-            out.number(partitionId).int64(series).number(number).number(shownEnd);
-            ResultCodec.write(result, out);
+            out.number(partitionId).int64(series).number(number).number(revealedEnd);
+            AppendResultCodec.write(result, out);
         }
 
-        private static Answer read(MessageReader in) {
-            return new Answer(
-                    in.smallNumber(), in.int64(), in.number(), in.number(), ResultCodec.read(in));
+        private static Response read(MessageReader in) {
+            return new Response(
+                    in.smallNumber(),
+                    in.int64(),
+                    in.number(),
+                    in.number(),
+                    AppendResultCodec.read(in));
         }
     }
 
-    /**
-     * Decodes a message.
-     *
-     * @throws IllegalArgumentException if this version does not know it
-     */
+    /** Decodes a message; throws {@link IllegalArgumentException} if it is malformed or unknown. */
     static RouterMessage read(byte[] message) {
         MessageReader in = new MessageReader(message);
         try {
@@ -76,7 +75,7 @@ sealed interface RouterMessage {
                                 in.number(),
                                 CommandCodec.read(in),
                                 in.hasMore() && in.code() == 1);
-                case MessageKinds.APPEND_ANSWERS -> new Answers(readAnswers(in));
+                case MessageKinds.APPEND_ANSWERS -> new ResponseBatch(readAnswers(in));
                 default -> throw MessageReader.unknown("message", code);
             };
         } catch (BufferUnderflowException e) {
@@ -84,10 +83,10 @@ sealed interface RouterMessage {
         }
     }
 
-    private static List<Answer> readAnswers(MessageReader in) {
-        List<Answer> answers = new ArrayList<>();
+    private static List<Response> readAnswers(MessageReader in) {
+        List<Response> answers = new ArrayList<>();
         while (in.hasMore()) {
-            answers.add(Answer.read(in));
+            answers.add(Response.read(in));
         }
         return answers;
     }

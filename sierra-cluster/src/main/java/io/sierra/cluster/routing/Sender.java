@@ -1,14 +1,11 @@
 package io.sierra.cluster.routing;
 
-/** Sends messages to the routers of other nodes. */
+/** Sends messages to other nodes. */
 @FunctionalInterface
 public interface Sender {
     /**
-     * Sends a message, which may get lost, come twice or late all the same. Messages to one node
-     * should mostly keep their order: one that is overtaken costs another attempt. Any thread;
-     * never blocks.
-     *
-     * @return false if it was dropped
+     * Sends a message; returns false if it was dropped locally. A sent message may still be lost,
+     * duplicated or delayed, and reordering causes a retry. Thread-safe; never blocks.
      */
     boolean send(int node, byte[] message);
 }

@@ -1,15 +1,13 @@
 package io.sierra.cluster.routing;
 
-/** Ends of the partitions, as readers on this node see them. */
+/** Tracks how far readers on this node can see each partition. */
 public interface Visibility {
-    /** Exclusive end of the partition's sequences that this node knows to be confirmed. */
+    /** Returns the exclusive end of the sequences that this node knows to be committed. */
     long confirmedEnd(int partitionId);
 
     /**
-     * Runs {@code then} once: as soon as readers on this node see the partition up to here, at once
-     * if they do, and also when that takes too long. Any thread; never blocks.
-     *
-     * @param endSequence exclusive
+     * Runs {@code then} once, when local readers see the partition up to the exclusive {@code
+     * endSequence} (possibly immediately) or when the wait times out. Thread-safe; never blocks.
      */
     void whenVisible(int partitionId, long endSequence, Runnable then);
 }

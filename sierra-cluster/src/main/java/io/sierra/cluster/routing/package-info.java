@@ -1,7 +1,4 @@
-/**
- * Brings each append to the node that leads its partition, and the answer back to the node whose
- * client has asked.
- */
+/** Forwards appends to leaders and retries them on failover. Start with {@link AppendRouter}. */
 @NullMarked
 package io.sierra.cluster.routing;
 

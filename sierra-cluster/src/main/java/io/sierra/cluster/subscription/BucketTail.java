@@ -7,32 +7,24 @@ import java.util.concurrent.Executor;
 import java.util.function.IntFunction;
 import org.jspecify.annotations.Nullable;
 
-/**
- * Tails of the partitions of a bucket that have watchers. The bucket's thread pays one signal for a
- * batch, and nothing while there are no watchers.
- */
+/** Wakes a bucket's watched partitions, at one signal per batch and none without watchers. */
 final class BucketTail extends SerialTask {
-    private final IntFunction<@Nullable Failure> outOfService;
+    private final IntFunction<@Nullable Failure> offlineReason;
     private final Set<PartitionTail> watched = ConcurrentHashMap.newKeySet();
 
-    /**
-     * Creates a tail that watches no partition yet.
-     *
-     * @param outOfService failure that ends a partition's events, by id; null if it may get some
-     */
-    BucketTail(IntFunction<@Nullable Failure> outOfService, Executor executor) {
+    BucketTail(IntFunction<@Nullable Failure> offlineReason, Executor executor) {
         super(executor);
-        this.outOfService = outOfService;
+        this.offlineReason = offlineReason;
     }
 
-    /** Handles a confirmed batch, or the failure of the bucket. */
+    /** Handles a committed batch or the failure of the bucket. */
     void onBatch() {
         if (!watched.isEmpty()) {
             signal();
         }
     }
 
-    /** Changes the watchers of a partition of this bucket; {@code change} does it. */
+    /** Runs {@code change}, which adds or removes a watcher, and updates the watched partitions. */
     synchronized void change(PartitionTail partition, Runnable change) {
         boolean before = partition.isWatched();
         change.run();
@@ -49,7 +41,7 @@ final class BucketTail extends SerialTask {
         boolean more = false;
         for (PartitionTail partition : watched) {
             more |= partition.announce();
-            Failure failure = outOfService.apply(partition.partitionId());
+            Failure failure = offlineReason.apply(partition.partitionId());
             if (failure != null) {
                 partition.fail(failure);
             }

@@ -2,12 +2,12 @@ package io.sierra.cluster.subscription;
 
 import java.time.Duration;
 
-/** Tells whether a node hears the other nodes that new events come from. Any thread. */
+/** Reports whether this node is in contact with the leaders that send new events. Thread-safe. */
 public interface Connectivity {
-    /** Stands for no partition: the node hears of all new events. */
+    /** Result of {@link #firstUnheard} if the node receives all new events. */
     int COMPLETE = -1;
 
-    /** Connectivity of a node that is alone. */
+    /** The connectivity of a standalone node, which is always complete. */
     Connectivity ALONE =
             new Connectivity() {
                 @Override
@@ -21,14 +21,14 @@ public interface Connectivity {
                 }
             };
 
-    /** Finds one of these partitions whose new events the node may miss, or {@link #COMPLETE}. */
+    /** Returns the id of a partition whose new events this node may miss, or {@link #COMPLETE}. */
     int firstUnheard(int[] partitionIds);
 
-    /** Whether the node hears most nodes of its cluster, itself included. */
+    /** Returns true if this node is in contact with a majority of the cluster, itself included. */
     default boolean hearsMajority() {
         return true;
     }
 
-    /** Time after which a subscription that owes heartbeats ends because of that. */
+    /** Returns how long this node may be isolated before subscriptions with heartbeats fail. */
     Duration patience();
 }

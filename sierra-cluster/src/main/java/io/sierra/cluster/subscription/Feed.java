@@ -3,34 +3,26 @@ package io.sierra.cluster.subscription;
 import java.io.IOException;
 import java.util.UUID;
 
-/** Flow of events to a {@link Subscriber}: a {@link Subscription}, or something built on one. */
+/** A flow of events to a {@link Subscriber}: a {@link Subscription} or a wrapper around one. */
 public interface Feed {
-    /** Random id, by which clients acknowledge or end it. */
+    /** Returns the random id with which clients acknowledge events or unsubscribe. */
     UUID id();
 
-    /** Begins to deliver. Called once. */
+    /** Starts delivery. Call only once. */
     void start();
 
-    /** Goes on, as the subscriber is ready again. Any thread. */
+    /** Resumes delivery after the subscriber has become ready again. Thread-safe. */
     void resume();
 
-    /**
-     * Acknowledges everything up to this cursor. Smaller ones than before change nothing, larger
-     * ones than that of the last event count as that. Any thread.
-     */
+    /** Acknowledges the sent events up to this cursor; never moves backwards. Thread-safe. */
     void acknowledge(long cursor);
 
-    /** Ends silently; a call that is under way may still deliver. Any thread. */
+    /** Ends the feed without notification; a running delivery may still complete. Thread-safe. */
     void end();
 
-    /** Approximate memory that it takes. */
+    /** Returns the approximate memory use of this feed. */
     long heldBytes();
 
-    /**
-     * Progress so far. Any thread that may wait for a disk or, in a cluster, for another node; the
-     * flow itself does not notice.
-     *
-     * @throws IOException if the end of a stream cannot be found
-     */
+    /** Returns the feed's progress. Thread-safe; may block on the disk or on another node. */
     Progress progress() throws IOException;
 }

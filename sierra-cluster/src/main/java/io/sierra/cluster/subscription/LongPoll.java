@@ -24,87 +24,78 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Reads the next events of streams or partitions, once. It reads all of them; if there is nothing
- * it watches them and reads again, since something may have come before it watched; from then on it
- * reads only those with arrivals. While it waits it holds no thread and no event.
+ * A single blocking read of the next events of streams or partitions. It reads all sources and, if
+ * they are empty, registers watchers and reads them again to avoid a lost wake-up. After that it
+ * reads only sources with new events. While waiting it holds no thread and no events.
  *
- * <p>One thread at a time works on it, which also watches, unwatches and calls the listener. Other
- * threads only signal it.
+ * <p>All reading and all listener calls happen on one thread at a time; other threads only signal.
  */
 public final class LongPoll {
     private static final Logger LOG = LoggerFactory.getLogger(LongPoll.class);
 
-    /** Number of streams or partitions that are read before others get their turn. */
+    /** Number of sources to read before yielding the thread. */
     private static final int SLICE_SOURCES = 256;
 
-    /** Number of events that are left out before others get their turn. */
+    /** Number of filtered-out events to skip before yielding the thread. */
     private static final int SLICE_EVENTS = 10_000;
 
-    private final SubscriptionOwner owner;
+    private final SubscriptionContext owner;
     private final WatchedSources sources;
     private final Worker worker;
     private final AtomicReference<@Nullable Failure> failure = new AtomicReference<>();
 
-    /** Set by the first of two: the worker with its answer, or {@link #cancel}. */
+    /** Set by whichever happens first: the worker completing the poll, or {@link #cancel}. */
     private final AtomicBoolean ended = new AtomicBoolean();
 
     @Published private volatile boolean mayWait;
 
     LongPoll(
-            List<? extends Source> sources,
+            List<? extends EventSource> sources,
             EventFilter filter,
             PollSearch search,
             long count,
             boolean mayWait,
-            boolean tellsNext,
+            boolean reportsPositions,
             PollListener listener,
-            SubscriptionOwner owner,
+            SubscriptionContext owner,
             Function<int[], Executor> threads) {
         this.owner = owner;
         this.mayWait = mayWait;
-        this.sources = new WatchedSources(sources, owner.tails(), new Arrivals());
+        this.sources = new WatchedSources(sources, owner.tails(), new ArrivalListener());
         int[] partitionIds = this.sources.partitionIds();
         Executor executor = task -> threads.apply(partitionIds).execute(task);
-        this.worker = new Worker(executor, filter, search, count, tellsNext, listener);
+        this.worker = new Worker(executor, filter, search, count, reportsPositions, listener);
     }
 
-    /** Begins to read. Called once. */
+    /** Starts the poll. Call only once. */
     public void start() {
         worker.signal();
     }
 
-    /**
-     * Ends the wait, or prevents it: the listener gets the events that there are, maybe none. Any
-     * thread.
-     */
+    /** Stops waiting, so that the listener gets the available events, if any. Thread-safe. */
     public void endWait() {
         mayWait = false;
         worker.signal();
     }
 
-    /**
-     * Ends the poll without an answer. Any thread.
-     *
-     * @return false if it has ended already: the listener was told, or is being told now
-     */
+    /** Cancels the poll; returns false if it has completed or is completing. Thread-safe. */
     public boolean cancel() {
         boolean first = ended.compareAndSet(false, true);
         worker.signal();
         return first;
     }
 
-    /** Approximate memory that it takes. */
+    /** Returns the approximate memory use of this poll. */
     public long heldBytes() {
         return sources.heldBytes();
     }
 
-    /** Number of streams or partitions. */
     int sourceCount() {
         return sources.size();
     }
 
-    /** Wakes the worker. */
-    private final class Arrivals implements WatchedSources.Listener {
+    /** Signals the worker when a source has new events or fails. */
+    private final class ArrivalListener implements WatchedSources.Listener {
         @Override
         public void onQueued() {
             worker.signal();
@@ -118,58 +109,58 @@ public final class LongPoll {
         }
     }
 
-    /** The thread of the poll. */
+    /** Does the reading, on one thread at a time. */
     private final class Worker extends SerialTask {
         private final EventReader reader = owner.reader();
         private final EventFilter filter;
 
-        /** Events that the reader is asked for. */
+        /** The filter that is pushed down to the reader. */
         private final EventSelection selection;
 
-        /** Search in those that the filter lets through, if the reader must not do it. */
+        /** Text search to apply after {@link #filter}; null if absent or pushed down. */
         private final @Nullable TextSearch searchAfterFilter;
 
         private final long count;
-        private final boolean tellsNext;
+        private final boolean reportsPositions;
         private final PollListener listener;
 
-        /** Sources to read before the next decision, in the order of the command. */
+        /** Sources to read in the current round, in command order. */
         private List<Entry> round = sources.all();
 
         private boolean roundOfAll = true;
 
         /** Number of sources in {@link #round} that have been read. */
-        private int looked;
+        private int sourcesRead;
 
-        /** Sources of this round that have more events, none of which was found so far. */
+        /** Sources of this round that have unread events but no match so far. */
         private List<Entry> unfinished = new ArrayList<>();
 
         private boolean watching;
         private boolean found;
 
-        /** Whether the listener has turned an event away. */
+        /** Whether the listener has declined an event. */
         private boolean full;
 
-        /** Whether the listener has been told the end. */
-        private boolean told;
+        /** Whether the listener has received the result or failure. */
+        private boolean hasNotified;
 
         private boolean closed;
 
-        /** Source whose events are being visited, and the numbers of those taken and left out. */
+        /** The source being read; the next two fields count its delivered and skipped events. */
         private @Nullable Entry current;
 
         private long taken;
-        private int leftOut;
+        private int skipped;
 
-        /** Whether the read of that source has stopped before the archive. */
-        private boolean hasStopped;
+        /** Whether the read of {@link #current} was interrupted to switch to cold storage. */
+        private boolean isInterrupted;
 
         Worker(
                 Executor executor,
                 EventFilter filter,
                 PollSearch search,
                 long count,
-                boolean tellsNext,
+                boolean reportsPositions,
                 PollListener listener) {
             super(executor, owner.archiveThreads());
             this.filter = filter;
@@ -177,7 +168,7 @@ public final class LongPoll {
             this.selection = EventSelection.ALL.containing(isAfterFilter ? "" : search.text());
             this.searchAfterFilter = isAfterFilter ? new TextSearch(search.text()) : null;
             this.count = count;
-            this.tellsNext = tellsNext;
+            this.reportsPositions = reportsPositions;
             this.listener = listener;
         }
 
@@ -187,7 +178,7 @@ public final class LongPoll {
                 return;
             }
             try {
-                read(this::look);
+                read(this::readSlice);
             } catch (PartitionUnreachableException e) {
                 end(new Failure.PartitionUnreachable(e.partitionId()));
             } catch (OlderReleaseException e) {
@@ -201,32 +192,32 @@ public final class LongPoll {
             }
         }
 
-        private void look() throws IOException {
+        private void readSlice() throws IOException {
             for (int i = 0; i < SLICE_SOURCES; i++) {
                 if (ended.get()) {
                     return;
                 }
-                if (full || looked == round.size()) {
-                    if (!goOn()) {
+                if (full || sourcesRead == round.size()) {
+                    if (!nextRound()) {
                         return;
                     }
-                } else if (!read(round.get(looked++))) {
+                } else if (!read(round.get(sourcesRead++))) {
                     break;
                 }
             }
             signal();
         }
 
-        /** Reads a source; returns false if others should get their turn before it is read on. */
+        /** Reads a source; returns false if the thread should be yielded before continuing. */
         private boolean read(Entry watched) throws IOException {
             current = watched;
-            taken = hasStopped ? taken : 0;
-            hasStopped = false;
-            leftOut = 0;
+            taken = isInterrupted ? taken : 0;
+            isInterrupted = false;
+            skipped = 0;
             boolean hasMore;
             try {
                 if (!watched.source.begin(reader)) {
-                    looked--; // before the sources behind it, which might fill every reply
+                    sourcesRead--; // retry it first, or later sources could fill every reply
                     return false;
                 }
                 hasMore =
@@ -235,10 +226,10 @@ public final class LongPoll {
                                 : watched.source.readSelected(reader, selection, this::onEvent);
             } catch (SharedThreads.InArchiveException e) {
                 if (full || taken == count) {
-                    return true; // it has only looked whether there is more
+                    return true; // the read was only checking for more events
                 }
-                hasStopped = true;
-                looked--;
+                isInterrupted = true;
+                sourcesRead--;
                 throw e;
             }
             boolean isFinished = !hasMore || full || taken == count;
@@ -251,10 +242,10 @@ public final class LongPoll {
         private boolean onEvent(EventView event) {
             Entry watched = Objects.requireNonNull(current);
             if (watched.source.isBeforeStart(event) || !filter.matches(event)) {
-                return leaveOut(watched, event, 1);
+                return skip(watched, event, 1);
             }
             if (searchAfterFilter != null && !searchAfterFilter.isIn(event)) {
-                return leaveOut(watched, event, TextSearch.costOf(event));
+                return skip(watched, event, TextSearch.costOf(event));
             }
             if (!listener.onEvent(watched.index, event)) {
                 full = true;
@@ -266,16 +257,16 @@ public final class LongPoll {
             return taken < count;
         }
 
-        private boolean leaveOut(Entry watched, EventView event, int cost) {
+        private boolean skip(Entry watched, EventView event, int cost) {
             watched.source.advancePast(event);
-            leftOut += cost;
-            return leftOut < SLICE_EVENTS;
+            skipped += cost;
+            return skipped < SLICE_EVENTS;
         }
 
-        /** Decides after a round: ends, rests, or begins another one and returns true. */
-        private boolean goOn() throws IOException {
+        /** Ends a round. Returns true if another round starts, and false to finish or wait. */
+        private boolean nextRound() throws IOException {
             boolean isFinished = unfinished.isEmpty();
-            if (found || (!isFinished && tellsNext && !mayWait)) {
+            if (found || (!isFinished && reportsPositions && !mayWait)) {
                 finish();
                 return false;
             }
@@ -285,7 +276,7 @@ public final class LongPoll {
             }
             Failure reason = failure.get();
             if (reason == null && roundOfAll) {
-                reason = anyOutOfService();
+                reason = findOfflineReason();
             }
             if (reason != null) {
                 end(reason);
@@ -307,14 +298,14 @@ public final class LongPoll {
 
         private void begin(List<Entry> next) {
             round = next;
-            looked = 0;
+            sourcesRead = 0;
             unfinished = new ArrayList<>();
         }
 
-        /** Looks for earlier failures: watchers hear only of those after {@link #watch}. */
-        private @Nullable Failure anyOutOfService() {
+        /** Checks for existing failures, since watchers are told only of later failures. */
+        private @Nullable Failure findOfflineReason() {
             for (Entry watched : sources.all()) {
-                Failure reason = owner.outOfService(watched.source.partitionId());
+                Failure reason = owner.offlineReason(watched.source.partitionId());
                 if (reason != null) {
                     return reason;
                 }
@@ -323,14 +314,14 @@ public final class LongPoll {
         }
 
         private List<Entry> takeArrived() {
-            List<Entry> some = new ArrayList<>();
+            List<Entry> arrived = new ArrayList<>();
             Entry watched = sources.poll();
             while (watched != null) {
-                some.add(watched);
+                arrived.add(watched);
                 watched = sources.poll();
             }
-            some.sort(Comparator.comparingInt(f -> f.index));
-            return some;
+            arrived.sort(Comparator.comparingInt(f -> f.index));
+            return arrived;
         }
 
         private void watch() {
@@ -339,11 +330,11 @@ public final class LongPoll {
             sources.watch();
         }
 
-        /** Ends with the events so far. */
+        /** Completes the poll with the events found so far. */
         private void finish() throws IOException {
-            if (tellsNext) {
+            if (reportsPositions) {
                 for (Entry watched : sources.all()) {
-                    watched.source.begin(reader); // so that those not read have a position, too
+                    watched.source.begin(reader); // gives unread sources a position too
                 }
             }
             end(null);
@@ -351,7 +342,7 @@ public final class LongPoll {
 
         private void end(@Nullable Failure reason) {
             if (ended.compareAndSet(false, true)) {
-                told = true;
+                hasNotified = true;
                 if (reason == null) {
                     listener.onEnd(index -> sources.all().get(index).source.position());
                 } else {
@@ -362,7 +353,7 @@ public final class LongPoll {
 
         private void close() {
             closed = true;
-            if (!told) {
+            if (!hasNotified) {
                 listener.onCancelled();
             }
             if (watching) {

@@ -8,36 +8,32 @@ import io.sierra.storage.read.ScanRange;
 import java.io.IOException;
 import org.jspecify.annotations.Nullable;
 
-/** A partition that is read from a sequence on. */
-final class PartitionSource extends Source {
+/** A partition that a subscription or poll reads, with the next sequence to read. */
+final class PartitionSource extends EventSource {
     @Published private volatile long next;
 
-    /** Search for the first position; null if that is known. */
-    private @Nullable TimeSearch search;
+    /** Search for the start position; null once that position is known. */
+    private @Nullable TimestampSearch search;
 
     PartitionSource(int partitionId, long firstSequence) {
         super(partitionId);
         this.next = firstSequence;
     }
 
-    /**
-     * Creates a source that begins at the first event of a search.
-     *
-     * @param watermark end of the search, and the first position if nothing is found
-     */
-    PartitionSource(int partitionId, long watermark, TimeSearch search) {
+    /** Creates a source that starts at the search result, or else at {@code watermark}. */
+    PartitionSource(int partitionId, long watermark, TimestampSearch search) {
         this(partitionId, watermark);
         this.search = search;
     }
 
     @Override
     boolean begin(EventReader reader) throws IOException {
-        TimeSearch first = search;
+        TimestampSearch first = search;
         if (first == null) {
             return true;
         }
         long watermark = next;
-        if (!first.goOn(
+        if (!first.step(
                 (range, visitor) ->
                         reader.scanPartition(partitionId(), range, 1, watermark, visitor))) {
             return false;
@@ -82,12 +78,12 @@ final class PartitionSource extends Source {
     }
 
     @Override
-    void watch(Tails tails, Watcher watcher) {
+    void watch(WatcherRegistry tails, EventWatcher watcher) {
         tails.add(partitionId(), watcher);
     }
 
     @Override
-    void unwatch(Tails tails, Watcher watcher) {
+    void unwatch(WatcherRegistry tails, EventWatcher watcher) {
         tails.remove(partitionId(), watcher);
     }
 
@@ -98,7 +94,7 @@ final class PartitionSource extends Source {
 
     @Override
     Progress.Position progress(EventReader reader) {
-        long position = next; // before the end, which may move on meanwhile
+        long position = next; // read first, because the end may advance meanwhile
         return new Progress.Position(
                 partitionId(), /* stream= */ null, position, reader.watermark(partitionId()));
     }

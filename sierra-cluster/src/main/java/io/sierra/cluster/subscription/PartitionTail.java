@@ -14,50 +14,46 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Tells watchers of one partition that there are new events. For watchers of streams it reads each
- * new event once and looks its stream up, so the cost of an event does not depend on the number of
- * watchers of other streams.
+ * Notifies the watchers of one partition of new events. For stream watchers, it reads each event
+ * once and looks up the stream, so an event's cost is independent of other streams' watchers.
  *
- * <p>A watcher loses nothing if it reads the log after it has been added. It sees there what was
- * confirmed before the read; what is confirmed later is examined here, because {@link #position} is
- * not beyond the watermark of the moment at which it was added.
+ * <p>A watcher misses nothing if it reads the log after registering. That read covers earlier
+ * commits, and this class covers later commits, because {@link #position} is not beyond the
+ * watermark at the time of registration.
  */
 final class PartitionTail implements EventVisitor {
     private static final Logger LOG = LoggerFactory.getLogger(PartitionTail.class);
 
-    /** Number of events examined before the bucket's other partitions get their turn. */
+    /** Number of events to examine before yielding to the bucket's other partitions. */
     private static final int SLICE_EVENTS = 512;
 
     private final int partitionId;
     private final EventReader reader;
-    private final Set<Watcher> watchers = ConcurrentHashMap.newKeySet();
-    private final Map<StreamName, Set<Watcher>> streamWatchers = new ConcurrentHashMap<>();
+    private final Set<EventWatcher> watchers = ConcurrentHashMap.newKeySet();
+    private final Map<StreamLookupKey, Set<EventWatcher>> streamWatchers =
+            new ConcurrentHashMap<>();
 
-    /** First sequence to examine: streams had no watchers before it. */
+    /** First sequence to examine; there were no stream watchers before it. */
     @Published private volatile long examineFrom;
 
     /** First sequence that has not been examined. */
     private long position;
 
-    /** Watermark that {@link #watchers} have been told of. */
+    /** The last watermark of which {@link #watchers} were notified. */
     private long announced;
 
-    private final StreamName probe = StreamName.probe();
+    private final StreamLookupKey probe = StreamLookupKey.probe();
     private int examined;
 
-    /** Examines events that have to be read from another node. */
-    private final SerialTask distant;
+    /** Examines events when they must be read from another node. */
+    private final SerialTask remoteTask;
 
-    /**
-     * Creates a tail without watchers.
-     *
-     * @param patient runs tasks that may wait for another node
-     */
-    PartitionTail(int partitionId, EventReader reader, Executor patient) {
+    /** Creates a tail whose reads from other nodes run on {@code blockingExecutor}. */
+    PartitionTail(int partitionId, EventReader reader, Executor blockingExecutor) {
         this.partitionId = partitionId;
         this.reader = reader;
-        this.distant =
-                new SerialTask(patient) {
+        this.remoteTask =
+                new SerialTask(blockingExecutor) {
                     @Override
                     protected void work() {
                         if (announceNow()) {
@@ -75,23 +71,23 @@ final class PartitionTail implements EventVisitor {
         return !watchers.isEmpty() || !streamWatchers.isEmpty();
     }
 
-    void add(Watcher watcher) {
+    void add(EventWatcher watcher) {
         watchers.add(watcher);
     }
 
-    void remove(Watcher watcher) {
+    void remove(EventWatcher watcher) {
         watchers.remove(watcher);
     }
 
-    /** Calls for the same tail must not overlap, with {@link #remove(StreamName, Watcher)} too. */
-    void add(StreamName stream, Watcher watcher) {
+    /** Adds a stream watcher. Must not run concurrently with any other add or remove. */
+    void add(StreamLookupKey stream, EventWatcher watcher) {
         if (streamWatchers.isEmpty()) {
             examineFrom = reader.watermark(partitionId);
         }
         streamWatchers.computeIfAbsent(stream, _ -> ConcurrentHashMap.newKeySet(1)).add(watcher);
     }
 
-    void remove(StreamName stream, Watcher watcher) {
+    void remove(StreamLookupKey stream, EventWatcher watcher) {
         streamWatchers.computeIfPresent(
                 stream,
                 (_, set) -> {
@@ -100,24 +96,21 @@ final class PartitionTail implements EventVisitor {
                 });
     }
 
-    /**
-     * Tells watchers what has been confirmed; true if there is more to examine. Reads from other
-     * nodes hold up no other watchers.
-     */
+    /** Notifies watchers; returns true if events remain. Remote reads run on another thread. */
     boolean announce() {
         if (reader.isNear(partitionId)) {
             return announceNow();
         }
-        distant.signal();
+        remoteTask.signal();
         return false;
     }
 
-    /** Tells watchers now. Two calls at once are rare: while the partition comes here, or goes. */
+    /** Notifies watchers on this thread. Contended only while the partition moves between nodes. */
     private synchronized boolean announceNow() {
         long watermark = reader.watermark(partitionId);
         if (watermark > announced) {
             announced = watermark;
-            watchers.forEach(Watcher::onArrival);
+            watchers.forEach(EventWatcher::onArrival);
         }
         if (streamWatchers.isEmpty()) {
             return false;
@@ -133,21 +126,21 @@ final class PartitionTail implements EventVisitor {
             return reader.scanPartition(
                     partitionId, first, watermark - 1, SLICE_EVENTS, watermark, this);
         } catch (IOException | RuntimeException | Error e) {
-            // A watcher that reads damaged events finds that out; the others must not wait in vain.
+            // Wake all watchers: each detects corruption in its own stream, and the rest continue.
             LOG.warn(
                     "a subscription cannot read partition {} from sequence {}",
                     partitionId,
                     first,
                     e);
             position = watermark;
-            streamWatchers.values().forEach(set -> set.forEach(Watcher::onArrival));
+            streamWatchers.values().forEach(set -> set.forEach(EventWatcher::onArrival));
             return false;
         }
     }
 
     @Override
     public boolean onEvent(EventView event) {
-        Set<Watcher> waiting = streamWatchers.get(probe.set(event));
+        Set<EventWatcher> waiting = streamWatchers.get(probe.set(event));
         if (waiting != null) {
             waiting.forEach(watcher -> watcher.onArrival(event));
         }
@@ -155,7 +148,7 @@ final class PartitionTail implements EventVisitor {
         return ++examined < SLICE_EVENTS;
     }
 
-    /** Tells all watchers that the partition is out of service. */
+    /** Notifies all watchers that the partition is offline. */
     void fail(Failure failure) {
         watchers.forEach(watcher -> watcher.onFailure(failure));
         streamWatchers.values().forEach(set -> set.forEach(w -> w.onFailure(failure)));

@@ -10,20 +10,19 @@ import java.util.function.IntToLongFunction;
  */
 public interface PollListener {
     /**
-     * Takes an event, which is valid only during the call. Events of one stream or partition follow
-     * each other, in their order.
+     * Receives an event, which is valid only during the call. The events of a stream or partition
+     * arrive consecutively and in order.
      *
-     * @param index of the stream or partition in the command; does not fall from call to call
-     * @return whether it was taken; if not, the poll ends with the events before it, so the first
-     *     one has to be
+     * @param index position of the stream or partition in the command; never decreases
+     * @return true to accept the event; false to end the poll before it. The first must be accepted
      */
     boolean onEvent(int index, EventView event);
 
     /**
-     * Called when the events so far are all; there may be none.
+     * Called when the poll completes, possibly without events.
      *
-     * @param next for each stream or partition of the command, by its index, the version or
-     *     sequence to go on at; valid only during the call
+     * @param next maps the index of each stream or partition in the command to the version or
+     *     sequence at which to continue; valid only during the call
      */
     default void onEnd(IntToLongFunction next) {
         onEnd();
@@ -35,9 +34,9 @@ public interface PollListener {
     @Deprecated
     default void onEnd() {}
 
-    /** Called when the poll has failed; events that were taken before do not count. */
+    /** Called when the poll fails. Events received earlier must be discarded. */
     void onFailure(Failure failure);
 
-    /** Called when the poll was cancelled: events that were taken before are not wanted. */
+    /** Called when the poll is cancelled. Events received earlier must be discarded. */
     void onCancelled();
 }

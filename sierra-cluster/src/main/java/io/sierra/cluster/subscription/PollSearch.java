@@ -1,14 +1,12 @@
 package io.sierra.cluster.subscription;
 
 /**
- * The text that events of a poll have to contain.
+ * A text search that restricts the events of a poll.
  *
- * @param text empty: none
- * @param isAfterFilter whether only events that the poll's filter lets through may be searched, so
- *     that neither positions nor time tell what the others contain. Otherwise the node that has the
- *     events searches them
+ * @param text the text that events must contain; empty for no search
+ * @param isAfterFilter whether to search only events that pass the poll's filter, so that neither
+ *     positions nor timing reveal hidden contents. Otherwise the node with the events searches
  */
 public record PollSearch(String text, boolean isAfterFilter) {
-    /** No search. */
     public static final PollSearch NONE = new PollSearch("", /* isAfterFilter= */ false);
 }

@@ -1,9 +1,8 @@
 package io.sierra.cluster.subscription;
 
 /**
- * Positions of a subscription: for each of its partitions the sequence, or for each of its streams
- * the version, that it reads next. A subscription that starts from them misses nothing and gets
- * nothing twice. A subscription has partitions or streams, never both.
+ * The checkpoint of a subscription: the next sequence of each partition, or the next version of
+ * each stream (never both). Resuming from these positions neither skips nor repeats an event.
  */
 public interface Positions {
     /** Number of partitions or streams. */

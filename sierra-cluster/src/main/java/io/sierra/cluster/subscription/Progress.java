@@ -5,33 +5,32 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Progress of a subscription, as other threads see it while it goes on.
+ * A snapshot of a running subscription's progress, for monitoring.
  *
- * @param sentEvents so far
- * @param acknowledgedEvents number of these that have been processed
- * @param window number of events beyond those that may be sent
- * @param positions one for each stream or partition that it follows
+ * @param sentEvents number of events sent so far
+ * @param acknowledgedEvents number of sent events that the client has acknowledged
+ * @param window maximum number of unacknowledged events
+ * @param positions one for each subscribed stream or partition
  */
 public record Progress(
         long sentEvents, long acknowledgedEvents, long window, List<Position> positions) {
-    /** Number of events that it has not read yet, including those that it does not want. */
+    /** Returns the number of unread events, including events that the filter will drop. */
     public long lag() {
         return positions.stream().mapToLong(Position::lag).sum();
     }
 
     /**
-     * Position in a stream or partition.
+     * The read position in one stream or partition.
      *
-     * @param stream null if the whole partition is followed
-     * @param next version or sequence that is read next; {@link #UNKNOWN} while the first one is
-     *     looked up
-     * @param end of what is confirmed, exclusive
+     * @param stream null for a partition subscription
+     * @param next version or sequence to read next; {@link #UNKNOWN} until the start is resolved
+     * @param end exclusive end of the committed events
      */
     public record Position(int partitionId, @Nullable StreamId stream, long next, long end) {
-        /** Stands for a number that is not known yet. */
+        /** Value of {@code next} while the start position is being resolved. */
         public static final long UNKNOWN = -1;
 
-        /** Number of events from here to the end. */
+        /** Returns the number of events between this position and the end. */
         public long lag() {
             return next == UNKNOWN ? 0 : Math.max(0, end - next);
         }

@@ -7,11 +7,11 @@ import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.atomic.AtomicReference;
 
 /**
- * Task that any thread may request and one thread at a time runs. However often it is requested
- * while it waits or runs, it runs once more afterwards, not more often.
+ * A task that any thread may signal and that runs on one thread at a time. Signals coalesce: any
+ * number of them while the task is queued or running cause one further run.
  *
- * <p>A run sees what callers wrote before {@link #signal}, and what earlier runs wrote, so the
- * state of a subclass needs no lock.
+ * <p>A run sees all writes made before {@link #signal} and by earlier runs, so subclasses need no
+ * lock for their state.
  */
 abstract class SerialTask implements Runnable {
     private enum State {
@@ -25,36 +25,36 @@ abstract class SerialTask implements Runnable {
     private final Executor archiveThreads;
     private final AtomicReference<State> state = new AtomicReference<>(State.IDLE);
 
-    /** Whether the run that is under way or due is on one of {@link #archiveThreads}. */
+    /** Whether the current or queued run uses {@link #archiveThreads}. */
     private boolean isInArchive;
 
-    /** Whether the next run has to be. */
+    /** Whether the next run must use {@link #archiveThreads}. */
     private boolean needsArchive;
 
     SerialTask(Executor executor) {
         this(executor, executor);
     }
 
-    /** A task whose {@link #read} may go on in other threads. */
+    /** Creates a task whose {@link #read} moves to {@code archiveThreads} for cold storage. */
     SerialTask(Executor executor, Executor archiveThreads) {
         this.executor = executor;
         this.archiveThreads = archiveThreads;
     }
 
-    /** Reading of the log that can go on wherever it has stopped. */
-    protected interface Reading {
-        void goOn() throws IOException;
+    /** A read of the log that can resume where it was interrupted. */
+    protected interface ResumableRead {
+        void resume() throws IOException;
     }
 
-    /** Reads within {@link #work}. If it comes to the archive, another run follows there. */
-    protected final void read(Reading reading) throws IOException {
+    /** Reads within {@link #work}. On reaching cold storage, reschedules on a thread for that. */
+    protected final void read(ResumableRead reading) throws IOException {
         if (isInArchive) {
-            reading.goOn();
+            reading.resume();
             return;
         }
         try {
             SharedThreads.call(() -> {
-                reading.goOn();
+                reading.resume();
                 return null;
             });
         } catch (SharedThreads.InArchiveException _) {
@@ -63,10 +63,10 @@ abstract class SerialTask implements Runnable {
         }
     }
 
-    /** Does the work; bounded, so that others get their turn: it may signal itself to go on. */
+    /** Does a bounded amount of work, and calls {@link #signal} if more remains. */
     protected abstract void work();
 
-    /** Makes {@link #work} begin once more after this call. Never blocks. */
+    /** Ensures that {@link #work} starts at least once after this call. Never blocks. */
     final void signal() {
         while (true) {
             switch (state.get()) {
@@ -99,14 +99,14 @@ abstract class SerialTask implements Runnable {
     }
 
     /**
-     * Takes the place of the one thread, if no run is under way or due. A thread that was let in
-     * sees what earlier runs wrote, and calls {@link #leave} in the end.
+     * Claims the task for the calling thread if it is idle; returns true on success. The caller
+     * then sees the writes of earlier runs, and must call {@link #leave}.
      */
     protected final boolean tryEnter() {
         return state.compareAndSet(State.IDLE, State.RUNNING);
     }
 
-    /** Leaves work that was requested meanwhile to a thread of the executor. */
+    /** Releases the task, and schedules another run if it was signalled meanwhile. */
     protected final void leave() {
         if (!state.compareAndSet(State.RUNNING, State.IDLE)) {
             state.set(State.QUEUED);
@@ -120,7 +120,7 @@ abstract class SerialTask implements Runnable {
         try {
             (isInArchive ? archiveThreads : executor).execute(this);
         } catch (RejectedExecutionException _) {
-            // The threads have ended, and with them every subscription: no retry is needed.
+            // The executor has shut down, which ends all subscriptions, so do not retry.
             state.set(State.RUNNING_AND_SIGNALLED);
         }
     }

@@ -6,17 +6,17 @@ import java.util.List;
 import java.util.Map;
 import java.util.stream.Stream;
 
-/** The positions of a subscription's sources. Used by its thread. */
+/** A live view of the positions of a subscription's sources, confined to its thread. */
 final class SourcePositions implements Positions {
     private final List<PartitionSource> partitions;
 
     /**
-     * Sources by stream id. The same id under two partition keys is told as one, with the lower
-     * position: FROM MAP can say that, and it loses nothing.
+     * Sources by stream id. An id under two partition keys is reported once, with the lower
+     * position, because FROM MAP cannot express more and resuming from there loses no events.
      */
-    private final Map<StreamName, List<StreamSource>> streams = new LinkedHashMap<>();
+    private final Map<StreamLookupKey, List<StreamSource>> streams = new LinkedHashMap<>();
 
-    SourcePositions(List<? extends Source> sources) {
+    SourcePositions(List<? extends EventSource> sources) {
         partitions =
                 sources.stream()
                         .filter(PartitionSource.class::isInstance)
@@ -29,7 +29,7 @@ final class SourcePositions implements Positions {
     }
 
     private void addStream(StreamSource stream) {
-        StreamName name = StreamName.of(stream.streamId().utf8());
+        StreamLookupKey name = StreamLookupKey.of(stream.streamId().utf8());
         streams.merge(
                 name,
                 List.of(stream),

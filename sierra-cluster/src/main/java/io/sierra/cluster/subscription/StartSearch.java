@@ -7,22 +7,17 @@ import io.sierra.storage.read.EventView;
 import java.io.IOException;
 
 /**
- * Search for the version at which a {@link LongPoll} begins to read a stream, for a start that only
- * its caller understands. Called by one thread at a time, which may wait for the disk.
+ * A caller-defined search for the version at which a {@link LongPoll} starts to read a stream.
+ * Called by one thread at a time, which may block on the disk.
  */
 public interface StartSearch {
-    /** Result of a search that has to go on. */
+    /** Result of {@link #goOn} if the search needs another step. */
     long UNFINISHED = -1;
 
-    /**
-     * Does a short part of the search.
-     *
-     * @param watermark of the partition when the poll was made
-     * @return the first version to read, or {@link #UNFINISHED}
-     */
+    /** Searches one bounded step below the poll's watermark; returns a version or UNFINISHED. */
     long goOn(EventReader reader, StreamId streamId, PartitionKey key, long watermark)
             throws IOException;
 
-    /** Whether an event from that version on is left out: the start may be in the future. */
+    /** Returns true if an event must still be skipped, because the start lies in the future. */
     boolean isBeforeStart(EventView event);
 }

@@ -13,19 +13,16 @@ import io.sierra.storage.read.ScanRange;
 import java.io.IOException;
 import org.jspecify.annotations.Nullable;
 
-/** A stream that is read from a version on. */
-final class StreamSource extends Source {
-    /** Value of {@link #next} until {@link #begin} has looked it up. */
+/** A stream that a subscription or poll reads, with the next version to read. */
+final class StreamSource extends EventSource {
+    /** Value of {@link #next} until {@link #begin} has resolved the start. */
     private static final long UNKNOWN = Progress.Position.UNKNOWN;
 
     private final StreamId streamId;
     private final PartitionKey partitionKey;
-    private final StreamName name;
+    private final StreamLookupKey name;
 
-    /**
-     * Watermark of the partition when the source was made. It fixes where LATEST begins, although
-     * the version there is looked up later, by a thread that may wait for the disk.
-     */
+    /** The watermark at creation, which pins LATEST until its stream version is looked up. */
     private final long pinnedWatermark;
 
     @Published private volatile long next;
@@ -33,25 +30,25 @@ final class StreamSource extends Source {
     /** Watermark at which {@link #next} was last known to be the end of the stream. */
     private long endWatermark = UNKNOWN;
 
-    /** Search for the version that it begins at, if a time was given. */
-    private final @Nullable TimeSearch search;
+    /** Search for the start version if a start time was given; otherwise null. */
+    private final @Nullable TimestampSearch search;
 
-    /** Search that takes the place of the start, if the caller has one. */
-    private final @Nullable StartSearch ownSearch;
+    /** Caller-defined search that overrides the start position, or null. */
+    private final @Nullable StartSearch customSearch;
 
     private StreamSource(
             StreamStart stream,
             int partitionId,
             long pinnedWatermark,
-            @Nullable StartSearch ownSearch) {
+            @Nullable StartSearch customSearch) {
         super(partitionId);
         this.streamId = stream.streamId();
         this.partitionKey = stream.partitionKey();
-        this.name = StreamName.of(streamId.utf8());
+        this.name = StreamLookupKey.of(streamId.utf8());
         this.pinnedWatermark = pinnedWatermark;
-        this.ownSearch = ownSearch;
+        this.customSearch = customSearch;
         this.next =
-                ownSearch != null
+                customSearch != null
                         ? UNKNOWN
                         : switch (stream.start()) {
                             case Start.Latest _, Start.AtTime _ -> UNKNOWN;
@@ -59,42 +56,41 @@ final class StreamSource extends Source {
                         };
         this.search =
                 stream.start() instanceof Start.AtTime(long millis)
-                        ? new TimeSearch(millis, EventView::streamVersion)
+                        ? new TimestampSearch(millis, EventView::streamVersion)
                         : null;
     }
 
-    /** Creates the source of a stream; {@link Start.Latest} is its end at this moment. */
+    /** Creates a stream source; {@link Start.Latest} resolves to the stream's current end. */
     static StreamSource of(StreamStart stream, Partitioning partitioning, EventReader reader) {
-        return of(stream, /* ownSearch= */ null, partitioning, reader);
+        return of(stream, /* customSearch= */ null, partitioning, reader);
     }
 
-    /** The same with a search in place of its start. */
     static StreamSource of(
             StreamStart stream,
-            @Nullable StartSearch ownSearch,
+            @Nullable StartSearch customSearch,
             Partitioning partitioning,
             EventReader reader) {
         int partitionId = partitioning.partitionOf(stream.partitionKey());
-        return new StreamSource(stream, partitionId, reader.watermark(partitionId), ownSearch);
+        return new StreamSource(stream, partitionId, reader.watermark(partitionId), customSearch);
     }
 
     @Override
     boolean begin(EventReader reader) throws IOException {
-        if (next == UNKNOWN && ownSearch != null) {
-            long found = ownSearch.goOn(reader, streamId, partitionKey, pinnedWatermark);
+        if (next == UNKNOWN && customSearch != null) {
+            long found = customSearch.goOn(reader, streamId, partitionKey, pinnedWatermark);
             if (found == StartSearch.UNFINISHED) {
                 return false;
             }
             next = found;
         }
         if (next == UNKNOWN && search != null) {
-            if (!search.goOn(
+            if (!search.step(
                     (range, visitor) ->
                             reader.scanStream(
                                     streamId, partitionKey, range, 1, pinnedWatermark, visitor))) {
                 return false;
             }
-            next = search.found(); // which may be none
+            next = search.found(); // NO_MORE, which equals UNKNOWN, if no event matched
         }
         if (next == UNKNOWN) {
             next = reader.streamVersion(streamId, partitionKey, pinnedWatermark) + 1;
@@ -112,7 +108,7 @@ final class StreamSource extends Source {
 
     @Override
     boolean isBeforeStart(EventView event) {
-        return ownSearch != null && ownSearch.isBeforeStart(event);
+        return customSearch != null && customSearch.isBeforeStart(event);
     }
 
     @Override
@@ -140,7 +136,7 @@ final class StreamSource extends Source {
         return hasMore;
     }
 
-    /** Compares the key, too: a name belongs to the key of its first event. */
+    /** Also compares the partition key, as a stream id belongs to the key of its first event. */
     @Override
     boolean isNext(EventView event) {
         return event.streamVersion() == next
@@ -170,12 +166,12 @@ final class StreamSource extends Source {
     }
 
     @Override
-    void watch(Tails tails, Watcher watcher) {
+    void watch(WatcherRegistry tails, EventWatcher watcher) {
         tails.add(partitionId(), name, watcher);
     }
 
     @Override
-    void unwatch(Tails tails, Watcher watcher) {
+    void unwatch(WatcherRegistry tails, EventWatcher watcher) {
         tails.remove(partitionId(), name, watcher);
     }
 
@@ -186,7 +182,7 @@ final class StreamSource extends Source {
 
     @Override
     Progress.Position progress(EventReader reader) throws IOException {
-        long position = next; // before the end, which may move on meanwhile
+        long position = next; // read first, because the end may advance meanwhile
         long end = end(reader, reader.watermark(partitionId()));
         return new Progress.Position(partitionId(), streamId, position, end);
     }

@@ -3,50 +3,44 @@ package io.sierra.cluster.subscription;
 import io.sierra.protocol.reply.Failure;
 import io.sierra.storage.read.EventView;
 
-/**
- * Receives the events of a {@link Subscription}. Calls come from one thread at a time, never two at
- * once.
- */
+/** Receives the events of a {@link Subscription}. Calls never overlap. */
 public interface Subscriber {
-    /**
-     * Whether it can take something now. After it has returned false it calls {@link
-     * Subscription#resume} as soon as it can.
-     */
+    /** Returns true if ready; after returning false, must call {@link Subscription#resume}. */
     boolean isReady();
 
     /**
-     * Takes an event, which is valid only during the call.
+     * Receives an event, which is valid only during the call.
      *
-     * @param cursor 0 for the subscription's first event, then one more for each
-     * @return whether it wants more before {@link #flush}
+     * @param cursor 0 for the subscription's first event, then incremented for each event
+     * @return true if more events may follow before {@link #flush}
      */
     boolean onEvent(long cursor, EventView event);
 
     /**
-     * Whether it takes another event of those that the window allows. It may refuse only while an
-     * event is not acknowledged: the next acknowledgement makes the subscription ask again.
+     * Returns true to accept another event within the window. May return false only while an event
+     * is unacknowledged, because the next acknowledgement is what resumes delivery.
      */
     default boolean hasRoomInWindow() {
         return true;
     }
 
-    /** Called at the end of what is confirmed; only if that was asked for. */
+    /** Called, if requested, whenever all committed events have been delivered. */
     void onCaughtUp(Positions positions);
 
-    /** Called when nothing was sent for a while; only if that was asked for. */
+    /** Called, if requested, when nothing was sent for the heartbeat interval. */
     void onHeartbeat(Positions positions);
 
     /**
-     * Whether its subscription goes on with the other partitions while one cannot be read, and
-     * tries that one again. Otherwise it ends. The positions have to be known from the start.
+     * Returns true if an unreadable partition should be retried while the other partitions
+     * continue, instead of ending the subscription. Requires explicit start positions.
      */
     default boolean outlivesFailedPartitions() {
         return false;
     }
 
-    /** Takes the reason why the subscription has ended; only {@link #flush} follows. */
+    /** Receives the failure that ended the subscription; only {@link #flush} follows. */
     void onFailure(Failure failure);
 
-    /** Sends the events taken; nothing follows for the moment. Called often, also for nothing. */
+    /** Sends any buffered events. Called often, even if nothing is buffered. */
     void flush();
 }

@@ -31,77 +31,67 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Delivers events of the log to a subscriber, from its positions on. It reads on while the
- * subscriber is ready, the window is open and there is something confirmed that it has not read;
- * otherwise it rests until one of the three changes. It holds no events, so one that lags costs
- * positions and nothing else, however far the end is.
+ * Delivers events from the log to a subscriber. It reads while the subscriber is ready, the window
+ * is open and committed events remain, and is idle otherwise. It stores only positions, so a
+ * lagging subscription uses no extra memory. History and live events are both read from the log, so
+ * there is no switch-over at which an event could be lost or duplicated.
  *
- * <p>A partition may be on other nodes, and none of them may answer. The subscription then goes on
- * with other partitions and tries that one again. It does the same with a partition that is damaged
- * or out of service if its subscriber {@linkplain Subscriber#outlivesFailedPartitions wants that}.
+ * <p>If no replica of a remote partition responds, the subscription retries that partition and
+ * continues with the rest. It treats a corrupt or offline partition the same way if the subscriber
+ * {@linkplain Subscriber#outlivesFailedPartitions requests it}.
  *
- * <p>History and live events are read alike, from the log, so there is no point at which an event
- * could be lost or doubled between the two.
- *
- * <p>It can {@linkplain #changePartitions change its partitions} while it runs. Cursors count on,
- * and whatever was sent can still be acknowledged.
+ * <p>When it {@linkplain #changePartitions changes partitions}, cursors continue to count, and
+ * events already sent can still be acknowledged.
  */
 public final class Subscription implements Feed {
     private static final Logger LOG = LoggerFactory.getLogger(Subscription.class);
 
-    /** Number of events that are read before others get their turn. */
+    /** Number of events to read before yielding the thread. */
     private static final int SLICE_EVENTS = 2048;
 
-    /** Cost of reading a stream or partition that may have nothing, as a number of events. */
+    /** Budget, in events, charged for reading a source even if it is empty. */
     private static final int SOURCE_COST = 8;
 
-    /** Pause before a partition is tried again that could not be read. */
+    /** Delay before an unreadable partition is retried. */
     private static final long RETRY_NANOS = TimeUnit.MILLISECONDS.toNanos(500);
 
-    /** Approximate memory that it takes besides its sources. */
+    /** Approximate memory use of a subscription, excluding its sources. */
     private static final int HELD_BYTES = 1 << 10;
 
     private final UUID id;
     private final EventReader reader;
-    private final Tails tails;
-    private final SubscriptionOwner owner;
+    private final WatcherRegistry tails;
+    private final SubscriptionContext owner;
     private final EventFilter filter;
     private final Subscriber subscriber;
     private final boolean outlivesFailures;
-    private final Window window;
-    private final Pump pump;
+    private final DeliveryWindow window;
+    private final DeliveryPump pump;
     private final AtomicReference<@Nullable Failure> failure = new AtomicReference<>();
     private final AtomicBoolean ended = new AtomicBoolean();
 
-    /** Reasons why the last read of a partition has failed, by its id. Written by the pump. */
+    /** By partition id: why the last read failed. Written only by the pump. */
     private final Map<Integer, String> readProblems = new ConcurrentHashMap<>();
 
-    /** Tasks of other threads for the pump. */
+    /** Tasks that other threads have submitted to the pump. */
     private final Queue<Runnable> tasks = new ConcurrentLinkedQueue<>();
 
-    /** Streams or partitions that are read. Replaced by the pump. */
+    /** The streams or partitions being read. Replaced only by the pump. */
     @Published private volatile WatchedSources sources;
 
-    /**
-     * Whether every source is watched and queued. Nothing is read before, for otherwise the end
-     * would seem to be reached when only some sources had been read.
-     */
+    /** Whether all sources are queued; reading earlier could falsely report being caught up. */
     @Published private volatile boolean started;
 
     /** Cursor of the next event. Written by the pump. */
     @Published private volatile long nextCursor;
 
-    /**
-     * Creates a subscription that has not started.
-     *
-     * @param threads chooses the executor for reading the partitions with these ids
-     */
+    /** Creates an unstarted subscription; {@code threads} picks an executor by partition ids. */
     Subscription(
             UUID id,
-            List<? extends Source> sources,
+            List<? extends EventSource> sources,
             SubscriptionSettings settings,
             Subscriber subscriber,
-            SubscriptionOwner owner,
+            SubscriptionContext owner,
             Function<int[], Executor> threads) {
         this.id = id;
         this.reader = owner.reader().withoutRetries();
@@ -110,9 +100,9 @@ public final class Subscription implements Feed {
         this.filter = settings.filter();
         this.subscriber = subscriber;
         this.outlivesFailures = subscriber.outlivesFailedPartitions();
-        this.window = new Window(settings.window(), settings.acknowledgedEnd());
+        this.window = new DeliveryWindow(settings.window(), settings.acknowledgedEnd());
         this.nextCursor = settings.firstCursor();
-        this.pump = new Pump(threads, settings, new SourcePositions(sources));
+        this.pump = new DeliveryPump(threads, settings, new SourcePositions(sources));
         this.sources = new WatchedSources(sources, tails, pump);
     }
 
@@ -132,7 +122,7 @@ public final class Subscription implements Feed {
         fresh.watch();
         for (Entry entry : fresh.all()) {
             fresh.queue(entry);
-            Failure reason = owner.outOfService(entry.source.partitionId());
+            Failure reason = owner.offlineReason(entry.source.partitionId());
             if (reason != null) {
                 entry.onFailure(reason);
             }
@@ -143,10 +133,9 @@ public final class Subscription implements Feed {
     }
 
     /**
-     * Runs a task on the thread that calls the subscriber, between two reads; {@link
-     * Subscriber#flush} follows. Tasks run in order, even if the subscriber is not ready. They wait
-     * for {@link #start}, and those that still wait at {@link #end} are dropped. Any thread; never
-     * blocks.
+     * Runs a task between two reads, on the thread that calls the subscriber, followed by {@link
+     * Subscriber#flush}. Tasks run in order after {@link #start}, even if the subscriber is not
+     * ready; {@link #end} drops pending tasks. Thread-safe; never blocks.
      */
     public void execute(Runnable task) {
         tasks.add(task);
@@ -154,13 +143,13 @@ public final class Subscription implements Feed {
     }
 
     /**
-     * Reads these partitions from now on, and no others. Without any it tells nothing, not even
-     * heartbeats. Only for a task of {@link #execute}, in a subscription to partitions.
+     * Replaces the partitions of a partition subscription. With no partitions it sends nothing, not
+     * even heartbeats. Call only from a task passed to {@link #execute}.
      *
-     * @param starts sequence to read next, by the id of an existing partition
+     * @param starts next sequence to read, by partition id; the partitions must exist
      */
     public void changePartitions(SortedMap<Integer, Long> starts) {
-        List<Source> partitions = new ArrayList<>();
+        List<EventSource> partitions = new ArrayList<>();
         starts.forEach(
                 (partitionId, next) -> partitions.add(new PartitionSource(partitionId, next)));
         pump.restart(new SourcePositions(partitions));
@@ -170,7 +159,7 @@ public final class Subscription implements Feed {
         watch(sources);
     }
 
-    /** Whether it has ended, for whatever reason. Any thread. */
+    /** Returns true if the subscription has ended for any reason. Thread-safe. */
     public boolean hasEnded() {
         return ended.get();
     }
@@ -206,16 +195,15 @@ public final class Subscription implements Feed {
         for (Entry watched : sources.all()) {
             found.add(watched.source.progress(reader));
         }
-        long acknowledged = window.acknowledgedEnd(); // before what was sent, which is not less
+        long acknowledged = window.acknowledgedEnd(); // read first, so it cannot exceed nextCursor
         return new Progress(nextCursor, acknowledged, window.width(), List.copyOf(found));
     }
 
-    /** Reason why the last read of a partition has failed; null if it has not. Any thread. */
+    /** Returns why the last read of a partition failed, or null. Thread-safe. */
     public @Nullable String readProblemOf(int partitionId) {
         return readProblems.get(partitionId);
     }
 
-    /** Number of streams or partitions. */
     int sourceCount() {
         return sources.size();
     }
@@ -226,45 +214,44 @@ public final class Subscription implements Feed {
         }
     }
 
-    /** The thread of the subscription. */
-    private final class Pump extends SerialTask implements WatchedSources.Listener {
-        private final boolean tellsCaughtUp;
-        private final Heartbeat heartbeat;
+    /** Reads the log and calls the subscriber, on one thread at a time. */
+    private final class DeliveryPump extends SerialTask implements WatchedSources.Listener {
+        private final boolean reportsCaughtUp;
+        private final HeartbeatTimer heartbeat;
         @Published private volatile @Nullable Future<?> timer;
         private SourcePositions positions;
 
-        /** Sources that could not be read; they are tried again when {@link #isRetryDue}. */
+        /** Sources that could not be read, to be retried when {@link #isRetryDue}. */
         private final Set<Entry> unreadable = new LinkedHashSet<>();
 
         @Published private volatile boolean isRetryDue = true;
 
-        /** Number of sources that have begun, which are the first in {@link #sources}. */
-        private int begun;
+        /** Number of leading entries of {@link #sources} whose start position is resolved. */
+        private int resolvedSources;
 
-        /** Number of events that this turn may still read. */
+        /** Number of events that the current run may still read. */
         private int budget;
 
-        /** Whether positions have changed since the end of what is confirmed was last told. */
+        /** Whether any position has changed since the last caught-up notification. */
         private boolean moved = true;
 
-        /** Whether the subscriber wants nothing more before it has sent what it has. */
+        /** Whether the subscriber needs a flush before it accepts more events. */
         private boolean full;
 
         private final EventVisitor visitor = this::onEvent;
 
-        /** Whether an event that is wanted had to stay because of the window. */
+        /** Whether a matching event was held back because the window is closed. */
         private boolean windowClosed;
 
-        /** Whether the subscriber is taking an event: after a failure it has a part of it. */
-        private boolean isHandingOver;
+        /** Whether the subscriber is receiving an event, so a failure leaves a partial message. */
+        private boolean isDelivering;
 
-        /** Source whose events are being visited. */
-        private @Nullable Source current;
+        /** The source being read. */
+        private @Nullable EventSource current;
 
-        /** Whether a task of {@link #execute} is running. */
         private boolean isInTask;
 
-        Pump(
+        DeliveryPump(
                 Function<int[], Executor> threads,
                 SubscriptionSettings settings,
                 SourcePositions positions) {
@@ -272,9 +259,9 @@ public final class Subscription implements Feed {
                     task -> threads.apply(sources.partitionIds()).execute(task),
                     owner.archiveThreads());
             this.positions = positions;
-            this.tellsCaughtUp = settings.tellsCaughtUp();
+            this.reportsCaughtUp = settings.reportsCaughtUp();
             this.heartbeat =
-                    new Heartbeat(
+                    new HeartbeatTimer(
                             TimeUnit.MILLISECONDS.toNanos(settings.heartbeatMillis()),
                             owner.connectivity().patience().toNanos(),
                             owner::nanoTime);
@@ -288,7 +275,7 @@ public final class Subscription implements Feed {
         @Override
         public void onFailure(Entry entry, Failure reason) {
             if (outlivesFailures) {
-                entry.onArrival(); // the next turn puts it aside
+                entry.onArrival(); // the next run marks it unreadable
             } else {
                 fail(reason);
             }
@@ -322,37 +309,29 @@ public final class Subscription implements Feed {
                 tasks.remove().run();
             }
             isInTask = false;
-            signal(); // other partitions may need another thread
+            signal(); // new partitions may need a different executor
         }
 
-        /** Forgets what it knows of the sources, because they are being replaced. */
+        /** Resets all per-source state when the sources are replaced. */
         void restart(SourcePositions newPositions) {
             assert isInTask : "partitions change only in a task of the subscription";
             positions = newPositions;
             unreadable.clear();
             readProblems.clear();
-            begun = 0;
+            resolvedSources = 0;
             moved = true;
             heartbeat.restart();
         }
 
-        /**
-         * Ends the subscription, even after a bug: this thread owns nothing that others rely on,
-         * and the subscriber has to hear that no events will come.
-         */
+        /** Ends only this subscription, even after a bug, since its thread owns no shared state. */
         private void failBecauseOf(Throwable problem) {
             LOG.warn("subscription {} was terminated by an error", id, problem);
             fail(new Failure.ReadFailed(String.valueOf(problem.getMessage())));
         }
 
-        /**
-         * Delivers an event that another thread has read, if that is all there is to do. Otherwise
-         * each of many subscriptions to a stream would wake a thread and read it again.
-         *
-         * @return whether it was delivered; otherwise it has to be read
-         */
+        /** Delivers an event that another thread read, if caught up; returns false otherwise. */
         @Override
-        public boolean take(Source source, EventView event) {
+        public boolean take(EventSource source, EventView event) {
             if (!tryEnter()) {
                 return false;
             }
@@ -365,22 +344,22 @@ public final class Subscription implements Feed {
 
         private boolean isAtEnd() {
             return started
-                    && begun == sources.size()
+                    && resolvedSources == sources.size()
                     && !ended.get()
                     && failure.get() == null
                     && !sources.hasQueued()
                     && subscriber.isReady();
         }
 
-        private boolean deliver(Source source, EventView event) {
+        private boolean deliver(EventSource source, EventView event) {
             try {
                 current = source;
                 windowClosed = false;
                 onEvent(event);
                 if (!windowClosed) {
                     full = false;
-                    tellIfCaughtUp();
-                    beat();
+                    reportIfCaughtUp();
+                    checkHeartbeat();
                 }
             } catch (RuntimeException | Error e) {
                 failBecauseOf(e);
@@ -398,50 +377,48 @@ public final class Subscription implements Feed {
             if (!begin()) {
                 return;
             }
-            boolean canGoOn = true;
-            while (canGoOn && budget > 0 && failure.get() == null && tasks.isEmpty()) {
-                canGoOn = subscriber.isReady() && !tellIfCaughtUp() && readNext();
+            boolean canContinue = true;
+            while (canContinue && budget > 0 && failure.get() == null && tasks.isEmpty()) {
+                canContinue = subscriber.isReady() && !reportIfCaughtUp() && readNext();
                 if (full) {
                     full = false;
                     subscriber.flush();
                 }
             }
-            beat();
-            if (canGoOn) {
+            checkHeartbeat();
+            if (canContinue) {
                 signal();
             }
         }
 
         /**
-         * Lets sources begin; many of them take several turns. Nothing is read before all have, so
-         * one that cannot be read yet holds up the others.
-         *
-         * @return whether all have begun
+         * Resolves the start positions, possibly over several runs; returns true when all are
+         * resolved. Nothing is read before then, so one unreadable source delays all sources.
          */
         private boolean begin() throws IOException {
             if (outlivesFailures) {
-                begun = sources.size(); // no position has to be looked for
+                resolvedSources = sources.size(); // all positions are explicit
             }
-            while (begun < sources.size() && budget > 0) {
+            while (resolvedSources < sources.size() && budget > 0) {
                 if (isNextLoading() || !isRetryDue) {
                     return false;
                 }
-                Source source = sources.all().get(begun).source;
-                Failure reason = owner.outOfService(source.partitionId());
+                EventSource source = sources.all().get(resolvedSources).source;
+                Failure reason = owner.offlineReason(source.partitionId());
                 if (reason != null) {
-                    fail(reason); // found while it was loading
+                    fail(reason); // it went offline while loading
                     return false;
                 }
                 try {
                     boolean hasBegun = source.begin(reader);
-                    begun += hasBegun ? 1 : 0;
+                    resolvedSources += hasBegun ? 1 : 0;
                     budget -= hasBegun ? SOURCE_COST : SLICE_EVENTS;
                 } catch (PartitionUnreachableException _) {
                     retryLater();
-                    beat();
+                    checkHeartbeat();
                 }
             }
-            if (begun < sources.size()) {
+            if (resolvedSources < sources.size()) {
                 signal();
                 return false;
             }
@@ -449,7 +426,7 @@ public final class Subscription implements Feed {
         }
 
         private boolean isNextLoading() {
-            return owner.isLoading(sources.all().get(begun).source.partitionId());
+            return owner.isLoading(sources.all().get(resolvedSources).source.partitionId());
         }
 
         private void retryLater() {
@@ -465,15 +442,15 @@ public final class Subscription implements Feed {
             }
         }
 
-        /** Whether no source has anything, even if the window is closed. */
-        private boolean tellIfCaughtUp() {
+        /** Returns true if no source is queued, and notifies the subscriber if it has caught up. */
+        private boolean reportIfCaughtUp() {
             if (sources.hasQueued()) {
                 return false;
             }
             if (!unreadable.isEmpty()) {
-                return true; // there is more, which cannot be read now
+                return true; // not caught up, but nothing is readable now
             }
-            if (moved && tellsCaughtUp) {
+            if (moved && reportsCaughtUp) {
                 subscriber.onCaughtUp(positions);
                 heartbeat.onSent();
             }
@@ -481,20 +458,20 @@ public final class Subscription implements Feed {
             return true;
         }
 
-        /** Reads from the next source; false if that has to wait for an acknowledgement. */
+        /** Reads the next source; returns false if delivery must wait for an acknowledgement. */
         private boolean readNext() throws IOException {
-            // With a filter a read is worth it even so: events that are not wanted need no window.
-            boolean worthIt = filter != EventFilter.ALL || window.isOpenFor(nextCursor);
-            Entry watched = worthIt ? sources.poll() : null;
+            // With a filter, read even if the window is closed: skipped events do not consume it.
+            boolean shouldRead = filter != EventFilter.ALL || window.isOpenFor(nextCursor);
+            Entry watched = shouldRead ? sources.poll() : null;
             if (watched == null) {
                 return false;
             }
             budget -= SOURCE_COST;
-            Source source = watched.source;
+            EventSource source = watched.source;
             current = source;
             windowClosed = false;
             if (outlivesFailures && (unreadable.contains(watched) || !isServed(source))) {
-                putAside(watched);
+                retrySourceLater(watched);
                 return true;
             }
             boolean more;
@@ -502,30 +479,30 @@ public final class Subscription implements Feed {
                 more = source.readToEnd(reader, visitor);
             } catch (SharedThreads.InArchiveException e) {
                 sources.queue(watched);
-                full = false; // the end of this turn flushes
+                full = false; // the end of this run flushes
                 throw e;
             } catch (IOException e) {
-                if (isHandingOver
+                if (isDelivering
                         || !(outlivesFailures || e instanceof PartitionUnreachableException)) {
                     throw e;
                 }
                 readProblems.put(source.partitionId(), String.valueOf(e.getMessage()));
-                putAside(watched);
+                retrySourceLater(watched);
                 return true;
             }
             readProblems.remove(source.partitionId());
-            if (more || windowClosed) { // the event that had to stay may be the last one
+            if (more || windowClosed) { // the held-back event may be the last one
                 sources.queue(watched);
             }
             return !windowClosed;
         }
 
-        private boolean isServed(Source source) {
-            return owner.outOfService(source.partitionId()) == null
+        private boolean isServed(EventSource source) {
+            return owner.offlineReason(source.partitionId()) == null
                     && !owner.isLoading(source.partitionId());
         }
 
-        private void putAside(Entry watched) {
+        private void retrySourceLater(Entry watched) {
             unreadable.add(watched);
             retryLater();
         }
@@ -545,32 +522,30 @@ public final class Subscription implements Feed {
             }
             nextCursor = cursor + 1;
             heartbeat.onSent();
-            isHandingOver = true;
+            isDelivering = true;
             full = !subscriber.onEvent(cursor, event);
-            isHandingOver = false;
+            isDelivering = false;
             return !full && budget > 0;
         }
 
-        /**
-         * Heartbeats promise that no event is missed, so there is none while the node is cut off.
-         */
-        private void beat() {
+        /** Sends a due heartbeat, which promises that no event was missed, unless isolated. */
+        private void checkHeartbeat() {
             if (!heartbeat.needsTimer()) {
                 return;
             }
             int unheard = firstUnheard();
-            boolean isCutOff = unheard != Connectivity.COMPLETE;
+            boolean isIsolated = unheard != Connectivity.COMPLETE;
             if (heartbeat.isDue()) {
-                if (!isCutOff && begun == sources.size() && subscriber.isReady()) {
+                if (!isIsolated && resolvedSources == sources.size() && subscriber.isReady()) {
                     subscriber.onHeartbeat(positions);
                 }
                 heartbeat.onSent();
             }
-            boolean isAllSent = !sources.hasQueued() || begun < sources.size();
-            if (heartbeat.isOver(isCutOff) && isAllSent) {
+            boolean isAllSent = !sources.hasQueued() || resolvedSources < sources.size();
+            if (heartbeat.hasTimedOut(isIsolated) && isAllSent) {
                 fail(new Failure.NoLeader(unheard));
             }
-            timer = owner.signalAfter(heartbeat.nextLookNanos(), this::onTimer);
+            timer = owner.signalAfter(heartbeat.nextCheckNanos(), this::onTimer);
             if (ended.get()) {
                 cancelTimer();
             }
@@ -583,7 +558,7 @@ public final class Subscription implements Feed {
                     : connectivity.firstUnheard(sources.partitionIds());
         }
 
-        /** Cancels the timer, which would keep an ended subscription in memory. */
+        /** Cancels the timer, which would otherwise keep an ended subscription in memory. */
         void cancelTimer() {
             Future<?> running = timer;
             if (running != null) {

@@ -5,16 +5,15 @@ import io.sierra.protocol.command.Command.Subscribe;
 /**
  * Settings of a subscription.
  *
- * @param window events sent beyond the last acknowledged one, at least 1
- * @param tellsCaughtUp whether the subscriber is told each time the end is reached
- * @param heartbeatMillis silence after which the subscriber is told the positions; 0: never
- * @param acknowledgedEnd exclusive end of the cursors that are acknowledged at the start
- * @param firstCursor of the first event
+ * @param window maximum number of unacknowledged events, at least 1
+ * @param reportsCaughtUp whether to notify the subscriber each time that it catches up
+ * @param heartbeatMillis idle time after which the positions are sent; 0 for never
+ * @param acknowledgedEnd exclusive end of the cursors that start out as acknowledged
  */
 record SubscriptionSettings(
         EventFilter filter,
         long window,
-        boolean tellsCaughtUp,
+        boolean reportsCaughtUp,
         long heartbeatMillis,
         long acknowledgedEnd,
         long firstCursor) {
@@ -24,10 +23,9 @@ record SubscriptionSettings(
         }
     }
 
-    /** Settings of a subscription whose first event has cursor 0. */
     SubscriptionSettings(
-            EventFilter filter, long window, boolean tellsCaughtUp, long heartbeatMillis) {
-        this(filter, window, tellsCaughtUp, heartbeatMillis, 0, 0);
+            EventFilter filter, long window, boolean reportsCaughtUp, long heartbeatMillis) {
+        this(filter, window, reportsCaughtUp, heartbeatMillis, 0, 0);
     }
 
     static SubscriptionSettings of(

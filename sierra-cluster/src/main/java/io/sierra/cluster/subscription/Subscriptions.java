@@ -39,56 +39,54 @@ import org.jspecify.annotations.Nullable;
 /** The subscriptions and long polls of a node, and the threads that read for them. */
 public final class Subscriptions implements AutoCloseable {
     /**
-     * Maximum number of streams and partitions of all subscriptions and polls together; commands
-     * that come at the same time may go a little beyond. A subscription to one stream takes about
-     * 1.5 KB, so all of them stay well within the heap.
+     * Limit on the total number of streams and partitions in all subscriptions and polls, which
+     * concurrent commands may exceed slightly. A single-stream subscription takes about 1.5 KB.
      */
     private static final int MAX_SOURCES = 100_000;
 
     private final Partitioning partitioning;
     private final EventReader reader;
-    private final IntFunction<@Nullable Failure> outOfService;
+    private final IntFunction<@Nullable Failure> offlineReason;
     private final Supplier<Connectivity> connectivity;
     private final ThreadPoolExecutor threads;
 
-    /** Threads for reads that may wait for another node; they do little else. */
-    private final ExecutorService patientThreads =
+    /** Virtual threads for reads that may block on another node. */
+    private final ExecutorService remoteReadThreads =
             Executors.newThreadPerTaskExecutor(
                     Thread.ofVirtual().name("sierra-distant-subscription").factory());
 
-    /** Its queue has each subscription and poll once at most. */
+    /** The queue is unbounded, but holds each subscription or poll at most once. */
     private final ExecutorService archiveThreads =
             SharedThreads.newArchiveThreads(
                     daemons("sierra-archive-subscription-"), Integer.MAX_VALUE);
 
     private final ScheduledThreadPoolExecutor timer;
-    private final Tails tails;
+    private final WatcherRegistry tails;
 
-    /** Subscriptions, each with the number that it adds to {@link #sources}. */
+    /** Open subscriptions, each with its contribution to {@link #sources}. */
     private final Map<Subscription, Integer> open = new ConcurrentHashMap<>();
 
     private final AtomicInteger sources = new AtomicInteger();
     private final AtomicInteger waitingPolls = new AtomicInteger();
-    private final SubscriptionOwner owner = new Owner();
+    private final SubscriptionContext owner = new Owner();
 
     /**
-     * Begins without subscriptions.
+     * Creates the subscription service of a node.
      *
-     * @param outOfService reason why a partition gets no more events, by its id, which may not
-     *     exist; null if it may get some; {@link Failure.PartitionLoading} if it cannot be read
-     *     before {@link #onLoaded}
-     * @param connectivity used only after this call
+     * @param offlineReason returns why a partition, which may not exist, can receive no events, or
+     *     null; returns {@link Failure.PartitionLoading} until {@link #onLoaded}
+     * @param connectivity not called before this constructor returns
      * @param threadCount threads that read the log for subscriptions, at least 1
      */
     public Subscriptions(
             Partitioning partitioning,
             EventReader reader,
-            IntFunction<@Nullable Failure> outOfService,
+            IntFunction<@Nullable Failure> offlineReason,
             Supplier<Connectivity> connectivity,
             int threadCount) {
         this.partitioning = partitioning;
         this.reader = reader;
-        this.outOfService = outOfService;
+        this.offlineReason = offlineReason;
         this.connectivity = connectivity;
         this.threads =
                 new ThreadPoolExecutor(
@@ -101,42 +99,38 @@ public final class Subscriptions implements AutoCloseable {
         this.timer = new ScheduledThreadPoolExecutor(1, daemons("sierra-heartbeat-"));
         this.timer.setExecuteExistingDelayedTasksAfterShutdownPolicy(false);
         this.timer.setRemoveOnCancelPolicy(true);
-        this.tails = new Tails(partitioning, reader, owner::outOfService, threads, patientThreads);
+        this.tails =
+                new WatcherRegistry(
+                        partitioning, reader, owner::offlineReason, threads, remoteReadThreads);
     }
 
-    /** Threads that read these: a wait for another node must not hold up other readers. */
+    /** Selects the executor for these partitions, so that remote reads do not block local reads. */
     private Executor threadsFor(int[] partitionIds) {
         boolean isNear =
                 reader.nearby() == reader || IntStream.of(partitionIds).allMatch(reader::isNear);
-        return isNear ? threads : patientThreads;
+        return isNear ? threads : remoteReadThreads;
     }
 
     private static ThreadFactory daemons(String prefix) {
         return Thread.ofPlatform().daemon().name(prefix, 0).factory();
     }
 
-    /** Handles a visible batch of a bucket, or its failure. Cheap; the bucket's thread. */
+    /** Signals that a bucket has new visible events or has failed. Cheap; for the bucket thread. */
     public void onBatch(int bucketId) {
         tails.onBatch(bucketId);
     }
 
-    /**
-     * Handles the end of a bucket's loading: its partitions may be read, or are out of service.
-     * Cheap; any thread.
-     */
+    /** Signals that a bucket has finished loading, successfully or not. Cheap and thread-safe. */
     public void onLoaded(int bucketId) {
         tails.onBatch(bucketId);
         open.keySet().forEach(Subscription::resume);
     }
 
-    /**
-     * Reason why a subscription cannot be made; null if it can. One with partitions that are
-     * loading begins when they are loaded.
-     */
+    /** Returns why a subscription must be rejected, or null. Loading partitions only delay it. */
     public @Nullable Failure problemWith(Subscribe command) {
         int count = 0;
         for (int partitionId : partitionsOf(command)) {
-            Failure failure = owner.outOfService(partitionId);
+            Failure failure = owner.offlineReason(partitionId);
             if (failure != null) {
                 return failure;
             }
@@ -145,10 +139,7 @@ public final class Subscriptions implements AutoCloseable {
         return problemWithCount(count);
     }
 
-    /**
-     * Reason why a poll cannot be made; null if it can. Partitions out of service may still be
-     * read; the poll fails when it would have to wait for one.
-     */
+    /** Returns why a poll must be rejected, or null. Offline partitions fail it only on waiting. */
     public @Nullable Failure problemWith(Poll command) {
         int[] partitionIds = command.partitionsIn(partitioning).toArray();
         for (int partitionId : partitionIds) {
@@ -159,15 +150,15 @@ public final class Subscriptions implements AutoCloseable {
         return problemWithCount(partitionIds.length);
     }
 
-    /** Reason why no events of a partition come to this node now; null if they may. */
+    /** Returns why this node currently receives no events of a partition, or null if it does. */
     public @Nullable Failure problemOf(int partitionId) {
-        Failure failure = outOfService.apply(partitionId);
+        Failure failure = offlineReason.apply(partitionId);
         boolean isHeard =
                 connectivity.get().firstUnheard(new int[] {partitionId}) == Connectivity.COMPLETE;
         return failure != null || isHeard ? failure : new Failure.NoLeader(partitionId);
     }
 
-    /** Reason why there is no room for so many more streams and partitions; null if there is. */
+    /** Returns a failure if {@code count} more sources would exceed the limit; otherwise null. */
     public @Nullable Failure problemWithCount(int count) {
         return sources.get() + count > MAX_SOURCES
                 ? new Failure.TooManySubscriptions(MAX_SOURCES)
@@ -175,20 +166,19 @@ public final class Subscriptions implements AutoCloseable {
     }
 
     /**
-     * Makes a subscription for which {@link #problemWith} has found no problem. LATEST is fixed
-     * now; nothing is delivered before {@link Subscription#start}.
+     * Creates a subscription that has passed {@link #problemWith}. LATEST is pinned now, and
+     * delivery begins with {@link Subscription#start}.
      */
     public Subscription open(Subscribe command, EventFilter filter, Subscriber subscriber) {
         return open(command, filter, subscriber, /* acknowledgedEnd= */ 0, /* firstCursor= */ 0);
     }
 
     /**
-     * The same in place of another subscription, whose cursors go on.
+     * Creates a subscription that continues the cursors of another subscription.
      *
      * @param acknowledgedEnd exclusive end of the cursors that have been acknowledged
-     * @param firstCursor of its first event
-     * @deprecated a subscription can {@linkplain Subscription#changePartitions change its
-     *     partitions}
+     * @param firstCursor cursor of the first event
+     * @deprecated Use {@link Subscription#changePartitions}.
      */
     @Deprecated
     public Subscription open(
@@ -203,22 +193,24 @@ public final class Subscriptions implements AutoCloseable {
     }
 
     /**
-     * Makes a subscription that {@linkplain Subscription#changePartitions gets its partitions}
-     * later. It tells each time that it has caught up.
+     * Creates a subscription that {@linkplain Subscription#changePartitions is assigned partitions}
+     * later, and that reports each time that it catches up.
      *
-     * @param window events sent beyond the last acknowledged one, at least 1
-     * @param heartbeatMillis silence after which the subscriber is told the positions; 0: never
+     * @param window maximum number of unacknowledged events, at least 1
+     * @param heartbeatMillis idle time after which the positions are sent; 0 for never
      */
     public Subscription openWithoutPartitions(
             long window, long heartbeatMillis, EventFilter filter, Subscriber subscriber) {
         SubscriptionSettings settings =
                 new SubscriptionSettings(
-                        filter, window, /* tellsCaughtUp= */ true, heartbeatMillis);
+                        filter, window, /* reportsCaughtUp= */ true, heartbeatMillis);
         return open(List.of(), settings, subscriber);
     }
 
     private Subscription open(
-            List<? extends Source> read, SubscriptionSettings settings, Subscriber subscriber) {
+            List<? extends EventSource> read,
+            SubscriptionSettings settings,
+            Subscriber subscriber) {
         Subscription subscription =
                 new Subscription(
                         UUID.randomUUID(), read, settings, subscriber, owner, this::threadsFor);
@@ -228,40 +220,35 @@ public final class Subscriptions implements AutoCloseable {
     }
 
     /**
-     * Makes a poll for which {@link #problemWith(Poll)} has found no problem. LATEST is fixed now;
-     * nothing is read before {@link LongPoll#start}. The caller decides when it has waited long
-     * enough.
+     * Creates a poll that has passed {@link #problemWith(Poll)}. LATEST is pinned now, and reading
+     * begins with {@link LongPoll#start}. The caller is responsible for the timeout.
      */
     public LongPoll open(Poll command, PollListener listener) {
-        return open(command, EventFilter.ALL, /* tellsNext= */ false, listener);
+        return open(command, EventFilter.ALL, /* reportsPositions= */ false, listener);
     }
 
     /**
-     * Makes a poll that sees only the events that {@code filter} lets through.
+     * Creates a poll that returns only the events that match {@code filter}.
      *
-     * @param tellsNext whether the listener uses the positions to go on at, so that the poll may
-     *     end before it has looked at all events or found one
+     * @param reportsPositions whether the listener uses the continuation positions, which lets the
+     *     poll end before it has found a match or examined all events
      */
     public LongPoll open(
-            Poll command, EventFilter filter, boolean tellsNext, PollListener listener) {
-        return open(command, filter, PollSearch.NONE, tellsNext, listener);
+            Poll command, EventFilter filter, boolean reportsPositions, PollListener listener) {
+        return open(command, filter, PollSearch.NONE, reportsPositions, listener);
     }
 
-    /** The same for events that contain a text. */
+    /** Creates a filtered poll that returns only events that contain a text. */
     public LongPoll open(
             Poll command,
             EventFilter filter,
             PollSearch search,
-            boolean tellsNext,
+            boolean reportsPositions,
             PollListener listener) {
-        return open(command, sourcesOf(command), filter, search, tellsNext, listener);
+        return open(command, sourcesOf(command), filter, search, reportsPositions, listener);
     }
 
-    /**
-     * Makes a poll of streams, some of which begin where a search ends.
-     *
-     * @param starts by the index of the stream; the others begin as the command says
-     */
+    /** Creates a stream poll; {@code starts} overrides the start of some streams, by index. */
     public LongPoll open(
             ReadStreams command,
             Map<Integer, StartSearch> starts,
@@ -274,15 +261,16 @@ public final class Subscriptions implements AutoCloseable {
                                 StreamSource.of(
                                         streams.get(i), starts.get(i), partitioning, reader))
                         .toList();
-        return open(command, read, filter, PollSearch.NONE, /* tellsNext= */ false, listener);
+        return open(
+                command, read, filter, PollSearch.NONE, /* reportsPositions= */ false, listener);
     }
 
     private LongPoll open(
             Poll command,
-            List<? extends Source> read,
+            List<? extends EventSource> read,
             EventFilter filter,
             PollSearch search,
-            boolean tellsNext,
+            boolean reportsPositions,
             PollListener listener) {
         LongPoll poll =
                 new LongPoll(
@@ -291,7 +279,7 @@ public final class Subscriptions implements AutoCloseable {
                         search,
                         command.count(),
                         command.blockMillis() != Poll.NO_WAIT,
-                        tellsNext,
+                        reportsPositions,
                         listener,
                         owner,
                         this::threadsFor);
@@ -299,10 +287,10 @@ public final class Subscriptions implements AutoCloseable {
         return poll;
     }
 
-    /** Finds the sequences at which a subscription to partitions would begin, by partition. */
+    /** Resolves the start sequences of a partition subscription, indexed by partition id. */
     public long[] startsOf(SubscribePartitions command) throws IOException {
         long[] starts = new long[partitioning.partitionCount()];
-        for (Source source : sourcesOf(command)) {
+        for (EventSource source : sourcesOf(command)) {
             boolean hasBegun = false;
             while (!hasBegun) {
                 hasBegun = source.begin(reader);
@@ -312,7 +300,7 @@ public final class Subscriptions implements AutoCloseable {
         return starts;
     }
 
-    /** Partitions that a command reads from LATEST on; some may not exist. */
+    /** Returns the partitions that a command reads from LATEST; some may not exist. */
     public IntStream latestOf(Command command) {
         return switch (command) {
             case SubscribeStreams streams -> latestOf(streams.streams());
@@ -336,45 +324,44 @@ public final class Subscriptions implements AutoCloseable {
                 .mapToInt(stream -> partitioning.partitionOf(stream.partitionKey()));
     }
 
-    /** Number of subscriptions that have something to follow. */
+    /** Returns the number of subscriptions that have at least one source. */
     public int count() {
         return (int) open.values().stream().filter(count -> count > 0).count();
     }
 
-    /** Number of polls that wait for events. */
     public int waitingPolls() {
         return waitingPolls.get();
     }
 
-    /** Whether this partition or a stream in it has watchers. */
+    /** Returns true if the partition or any of its streams has watchers. */
     boolean isWatched(int partitionId) {
         return tails.isWatched(partitionId);
     }
 
-    /** Number of streams and partitions that all subscriptions and polls have. */
+    /** Returns the total number of streams and partitions in all subscriptions and polls. */
     int sourceCount() {
         return sources.get();
     }
 
-    /** Ends all subscriptions, without a word, and the threads. */
+    /** Ends all subscriptions without notifying their subscribers, and stops the threads. */
     @Override
     public void close() {
         open.keySet().forEach(Subscription::end);
         timer.shutdownNow();
         threads.shutdown();
-        patientThreads.shutdown();
+        remoteReadThreads.shutdown();
         archiveThreads.shutdown();
         try {
-            // The files are closed next, and a read must not be under way then.
+            // The files are closed next, so no read may still be in flight.
             threads.awaitTermination(Long.MAX_VALUE, TimeUnit.NANOSECONDS);
             archiveThreads.awaitTermination(Long.MAX_VALUE, TimeUnit.NANOSECONDS);
-            patientThreads.awaitTermination(Long.MAX_VALUE, TimeUnit.NANOSECONDS);
+            remoteReadThreads.awaitTermination(Long.MAX_VALUE, TimeUnit.NANOSECONDS);
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
         }
     }
 
-    private List<? extends Source> sourcesOf(Subscribe command) {
+    private List<? extends EventSource> sourcesOf(Subscribe command) {
         return switch (command) {
             case SubscribeStreams streams ->
                     streams.streams().stream()
@@ -383,7 +370,7 @@ public final class Subscriptions implements AutoCloseable {
             case SubscribePartitions partitions ->
                     IntStream.of(partitionsOf(partitions))
                             .mapToObj(id ->
-                                    Source.ofPartition(
+                                    EventSource.ofPartition(
                                             id,
                                             partitions
                                                     .starts()
@@ -393,7 +380,7 @@ public final class Subscriptions implements AutoCloseable {
         };
     }
 
-    private List<? extends Source> sourcesOf(Poll command) {
+    private List<? extends EventSource> sourcesOf(Poll command) {
         return switch (command) {
             case ReadStreams read ->
                     read.streams().stream()
@@ -402,7 +389,7 @@ public final class Subscriptions implements AutoCloseable {
             case ReadPartitions read ->
                     read.partitions().stream()
                             .map(start ->
-                                    Source.ofPartition(
+                                    EventSource.ofPartition(
                                             start.partition().idIn(partitioning),
                                             start.start(),
                                             reader))
@@ -410,7 +397,7 @@ public final class Subscriptions implements AutoCloseable {
         };
     }
 
-    /** Partitions that a subscription reads, without repetition; some may not exist. */
+    /** Returns the partitions that a subscription reads; some may not exist. */
     private int[] partitionsOf(Subscribe command) {
         return switch (command) {
             case SubscribeStreams streams ->
@@ -432,7 +419,7 @@ public final class Subscriptions implements AutoCloseable {
         };
     }
 
-    private final class Owner implements SubscriptionOwner {
+    private final class Owner implements SubscriptionContext {
         @Override
         public EventReader reader() {
             return reader;
@@ -444,7 +431,7 @@ public final class Subscriptions implements AutoCloseable {
         }
 
         @Override
-        public Tails tails() {
+        public WatcherRegistry tails() {
             return tails;
         }
 
@@ -459,14 +446,14 @@ public final class Subscriptions implements AutoCloseable {
         }
 
         @Override
-        public @Nullable Failure outOfService(int partitionId) {
-            Failure failure = outOfService.apply(partitionId);
+        public @Nullable Failure offlineReason(int partitionId) {
+            Failure failure = offlineReason.apply(partitionId);
             return failure instanceof Failure.PartitionLoading ? null : failure;
         }
 
         @Override
         public boolean isLoading(int partitionId) {
-            return outOfService.apply(partitionId) instanceof Failure.PartitionLoading;
+            return offlineReason.apply(partitionId) instanceof Failure.PartitionLoading;
         }
 
         @Override
@@ -510,9 +497,9 @@ public final class Subscriptions implements AutoCloseable {
     public Subscriptions(
             Partitioning partitioning,
             EventReader reader,
-            IntFunction<@Nullable Failure> outOfService,
+            IntFunction<@Nullable Failure> offlineReason,
             int threadCount) {
-        this(partitioning, reader, outOfService, () -> Connectivity.ALONE, threadCount);
+        this(partitioning, reader, offlineReason, () -> Connectivity.ALONE, threadCount);
     }
 
     /**
@@ -520,6 +507,6 @@ public final class Subscriptions implements AutoCloseable {
      */
     @Deprecated
     public LongPoll open(Poll command, EventFilter filter, PollListener listener) {
-        return open(command, filter, /* tellsNext= */ false, listener);
+        return open(command, filter, /* reportsPositions= */ false, listener);
     }
 }

@@ -10,38 +10,39 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The sources that are read together, and a queue of those that may have something to read. Any
- * thread puts a source into the queue, where it is at most once; one thread takes it out.
+ * The sources of one subscription or poll, with a queue of the sources that may have new events.
+ * Any thread may queue a source, which is queued at most once; a single thread dequeues.
  */
 final class WatchedSources {
-    /** The one who reads the sources. Called by any thread; returns at once. */
+    /** The consumer of the sources. Called on any thread; must not block. */
     interface Listener {
-        /** Called when a source has come into the queue. */
+        /** Called when a source has been queued. */
         void onQueued();
 
-        /** Offers an event that another thread has read; false if it has to be read again. */
-        default boolean take(Source source, EventView event) {
+        /** Offers an event that another thread has read; returns false if it was not consumed. */
+        default boolean take(EventSource source, EventView event) {
             return false;
         }
 
-        /** Called when nothing of a source will become visible any more. */
+        /** Called when a source can receive no more events. */
         void onFailure(Entry entry, Failure reason);
     }
 
     private final List<Entry> entries = new ArrayList<>();
     private final Queue<Entry> queue = new ConcurrentLinkedQueue<>();
     private final int[] partitionIds;
-    private final Tails tails;
+    private final WatcherRegistry tails;
     private final Listener listener;
 
-    WatchedSources(List<? extends Source> sources, Tails tails, Listener listener) {
+    WatchedSources(List<? extends EventSource> sources, WatcherRegistry tails, Listener listener) {
         this.tails = tails;
         this.listener = listener;
-        this.partitionIds = sources.stream().mapToInt(Source::partitionId).distinct().toArray();
+        this.partitionIds =
+                sources.stream().mapToInt(EventSource::partitionId).distinct().toArray();
         sources.forEach(source -> entries.add(new Entry(entries.size(), source)));
     }
 
-    /** All sources, in the order of the command. */
+    /** Returns all sources, in command order. */
     List<Entry> all() {
         return entries;
     }
@@ -50,17 +51,17 @@ final class WatchedSources {
         return entries.size();
     }
 
-    /** Their partitions, without repetition. */
+    /** Returns the distinct partition ids of the sources. */
     int[] partitionIds() {
         return partitionIds;
     }
 
-    /** Approximate memory that they take. */
+    /** Returns the approximate memory use of the sources. */
     long heldBytes() {
-        return (long) Source.HELD_BYTES * size();
+        return (long) EventSource.HELD_BYTES * size();
     }
 
-    /** Lets arrivals queue the sources. Earlier events and failures are not told. */
+    /** Starts queuing sources on new events. Earlier events and failures are not reported. */
     void watch() {
         entries.forEach(entry -> entry.source.watch(tails, entry));
     }
@@ -69,7 +70,7 @@ final class WatchedSources {
         entries.forEach(entry -> entry.source.unwatch(tails, entry));
     }
 
-    /** Queues a source, without telling the listener; false if it is in the queue. */
+    /** Queues a source without notifying the listener; returns false if it was already queued. */
     boolean queue(Entry entry) {
         boolean isFirst = !entry.isQueued.get() && entry.isQueued.compareAndSet(false, true);
         if (isFirst) {
@@ -78,10 +79,7 @@ final class WatchedSources {
         return isFirst;
     }
 
-    /**
-     * Takes the next source out of the queue. From now on an arrival queues it again, also one
-     * during the read that follows.
-     */
+    /** Dequeues the next source, or returns null. Any later event queues the source again. */
     @Nullable Entry poll() {
         Entry entry = queue.poll();
         if (entry != null) {
@@ -94,13 +92,13 @@ final class WatchedSources {
         return !queue.isEmpty();
     }
 
-    /** A source, and its place in the command. */
-    final class Entry implements Watcher {
+    /** A source with its position in the command. */
+    final class Entry implements EventWatcher {
         final int index;
-        final Source source;
+        final EventSource source;
         private final AtomicBoolean isQueued = new AtomicBoolean();
 
-        private Entry(int index, Source source) {
+        private Entry(int index, EventSource source) {
             this.index = index;
             this.source = source;
         }

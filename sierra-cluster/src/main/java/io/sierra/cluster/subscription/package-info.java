@@ -1,34 +1,28 @@
 /**
- * From watermark to subscriber: subscriptions and long polls read the log from any position and
- * follow it at its end, at the pace of the one who reads. A {@link Subscription} or {@link
- * LongPoll} reads by itself; a {@link PartitionTail} tells it when there is more.
- * docs/internals/architecture.md#subscriptions tells why.
+ * Subscriptions and long polls, which read the log from any position and then follow its end at the
+ * consumer's pace. Start with {@link Subscriptions}. A {@link Subscription} or {@link LongPoll}
+ * does its own reading, and a {@link PartitionTail} wakes it when there are new events. See
+ * docs/internals/architecture.md#subscriptions for the rationale.
  *
- * <p><b>Latest.</b> The watermark at the time of the command fixes where LATEST is. The version of
- * a stream there is looked up later, by a thread that may wait for the disk.
+ * <p><b>LATEST</b> is pinned to the watermark at the time of the command. A stream's version at
+ * that watermark is looked up later, on a thread that may block on the disk.
  *
- * <p><b>Many on one stream.</b> A subscription that stands right before the event that the tail has
- * just read, with nothing else to read and room to send, gets it from the tail. So an event for a
- * hundred subscribers is read once and wakes no thread. All others are signalled and read it from
- * the log.
+ * <p><b>Fan-out.</b> A caught-up subscription with an open window receives an event directly from
+ * the tail, so the event is read once and wakes no thread. Other subscriptions read the log.
  *
- * <p><b>Signals during a read.</b> A source leaves the queue of those with something to read before
- * it is read, and a new event puts it back.
+ * <p><b>No lost wake-ups.</b> A source is dequeued before it is read, so a new event requeues it.
  *
- * <p><b>Fairness.</b> A run ends after a fixed number of events or sources, events that a filter
- * leaves out included, and then queues again.
+ * <p><b>Fairness.</b> A run yields after a fixed number of sources or events, filtered or not.
  *
- * <p><b>Partitions that are loading.</b> A subscription to them is made as any other, since
- * watermarks are known. None of its sources begins before all may be read; the end of loading
- * signals all subscriptions.
+ * <p><b>Loading partitions</b> can be subscribed to, because their watermarks are known. Reading
+ * starts once all sources are readable; the end of loading signals all subscriptions.
  *
- * <p><b>Partitions on other nodes.</b> If no node answers for a partition, it is tried again twice
- * a second, and the others are read meanwhile. Heartbeats depend on {@link Connectivity}.
+ * <p><b>Remote partitions.</b> If no replica responds, the partition is retried twice a second
+ * while the other partitions are read. Heartbeats depend on {@link Connectivity}.
  *
- * <p><b>The end.</b> A failure ends the subscription that met it, and its subscriber is told. So
- * does a bug, because these threads own nothing that others rely on. EUNSUB and the end of a
- * connection silence a subscription at once; pieces on their way are dropped. Closing waits for
- * reads that are under way, because the files are closed next.
+ * <p><b>Termination.</b> A failure or bug ends only the affected subscription, and its subscriber
+ * is notified. EUNSUB and disconnects stop a subscription immediately and drop its pending pushes.
+ * Shutdown waits for reads in flight, because the files are closed next.
  */
 @NullMarked
 package io.sierra.cluster.subscription;

@@ -15,27 +15,23 @@ import javax.net.ssl.SSLContext;
 import javax.net.ssl.TrustManagerFactory;
 
 /**
- * Key that all nodes of a cluster have. Any process with it is a node: its self-signed certificate
- * is the only one that they trust. It is in a PKCS#12 file, which is as secret as the data.
+ * Creates and loads the shared cluster key, a PKCS#12 file that is as secret as the data. Nodes
+ * trust only its self-signed certificate, so any process with the key can act as a node.
  */
 public final class ClusterKeys {
-    /** Password that the format requires. The permissions of the file protect the key. */
+    /** Required by the file format. The file's permissions are what protects the key. */
     private static final String PASSWORD = "sierradb";
 
     private static final String VALID_DAYS = "36500";
 
     private ClusterKeys() {}
 
-    /**
-     * Makes a new key, with the {@code keytool} of the Java runtime that this program runs on.
-     *
-     * @param file must not exist. Only its owner may read it, where the file system knows that
-     */
+    /** Generates a key with {@code keytool}, in a new file that only its owner can read. */
     public static void create(Path file) throws IOException {
         if (Files.exists(file)) {
             throw new FileAlreadyExistsException(file.toString());
         }
-        // Only its owner may read such a directory.
+        // A temporary directory is accessible only to its owner.
         Path directory = Files.createTempDirectory(file.toAbsolutePath().getParent(), ".key");
         Path made = directory.resolve("made");
         try {
@@ -73,7 +69,7 @@ public final class ClusterKeys {
                         "-groupname",
                         "secp256r1",
                         "-startdate",
-                        "-1d", // clocks differ
+                        "-1d", // tolerates clock skew
                         "-validity",
                         VALID_DAYS);
         Process process = new ProcessBuilder(command).redirectErrorStream(true).start();
@@ -89,7 +85,7 @@ public final class ClusterKeys {
         }
     }
 
-    /** Context for connections on which both sides show that they have the key. */
+    /** Returns a TLS context for mutual authentication with the cluster key. */
     static SSLContext load(Path file) throws IOException {
         try {
             char[] password = PASSWORD.toCharArray();

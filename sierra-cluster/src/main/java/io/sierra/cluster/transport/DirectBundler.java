@@ -20,37 +20,33 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Writes messages to the sockets. Messages of links are packed already, and the link's own thread
- * writes them: a node that does not read holds it up, and it takes no more.
+ * A JGroups bundler in which an unresponsive node cannot block traffic to other nodes. A {@link
+ * PeerLink} writes its already batched messages on its own thread, which gives back-pressure.
  *
- * <p>Messages of JGroups itself have a lane for each node, those to all nodes included. JGroups'
- * own bundlers send these one after the other, and cannot exclude a frozen node whose buffers are
- * full: the news does not get past it.
+ * <p>JGroups' own messages, including broadcasts, use one queue per destination. The standard
+ * bundlers send sequentially, so a frozen node with full buffers blocks its own exclusion.
  */
 final class DirectBundler extends BaseBundler {
     private static final Logger LOG = LoggerFactory.getLogger(DirectBundler.class);
 
-    /** Maximum number of frames in a lane. Only a node that is about to be excluded has so many. */
+    /** Maximum frames queued per destination, reached only for a node about to be excluded. */
     private static final int MAX_WAITING = 10_000;
 
     private final ThreadLocal<ByteArrayDataOutputStream> buffers =
             ThreadLocal.withInitial(() -> new ByteArrayDataOutputStream(getMaxSize()));
 
-    private final Map<Address, Lane> lanes = new ConcurrentHashMap<>();
+    private final Map<Address, DestinationQueue> queues = new ConcurrentHashMap<>();
     private final ExecutorService threads =
             Executors.newCachedThreadPool(
                     Thread.ofPlatform().daemon().name("sierra-jgroups-", 0).factory());
 
-    /**
-     * Marks a message that the calling thread shall write. It may get lost if its connection
-     * breaks. Its array may be used again afterwards.
-     */
+    /** Marks a message to be written immediately by the caller, without retransmission. */
     static Message direct(Message message) {
         return message.setFlag(
                 Message.Flag.DONT_BUNDLE, Message.Flag.NO_RELIABILITY, Message.Flag.NO_FC);
     }
 
-    /** Whether a message was marked so, here or at its sender. */
+    /** Returns true if this node or the sender marked the message with {@link #direct}. */
     static boolean isDirect(Message message) {
         return message.isFlagSet(Message.Flag.DONT_BUNDLE)
                 && message.isFlagSet(Message.Flag.NO_RELIABILITY);
@@ -68,7 +64,7 @@ final class DirectBundler extends BaseBundler {
         } else if (isThisNode(destination)) {
             loopbackUnlessDontLoopbackIsSet(message);
         } else {
-            lane(destination).add(serialized(message));
+            queueFor(destination).add(serialized(message));
         }
     }
 
@@ -77,7 +73,7 @@ final class DirectBundler extends BaseBundler {
             ByteArray frame = serialized(message);
             for (Address member : members) {
                 if (!isThisNode(member)) {
-                    lane(member).add(frame);
+                    queueFor(member).add(frame);
                 }
             }
         }
@@ -95,14 +91,15 @@ final class DirectBundler extends BaseBundler {
         return output.getBuffer();
     }
 
-    private Lane lane(Address destination) {
-        return lanes.computeIfAbsent(destination, Lane::new);
+    private DestinationQueue queueFor(Address destination) {
+        return queues.computeIfAbsent(destination, DestinationQueue::new);
     }
 
     @Override
     public void viewChange(View view) {
         super.viewChange(view);
-        lanes.values().removeIf(lane -> lane.isIdle() && !view.containsMember(lane.destination));
+        queues.values()
+                .removeIf(queue -> queue.isIdle() && !view.containsMember(queue.destination));
     }
 
     @Override
@@ -110,14 +107,14 @@ final class DirectBundler extends BaseBundler {
         threads.shutdown();
     }
 
-    /** Frames for one destination. They have a thread while there are any. */
-    private final class Lane implements Runnable {
+    /** The frames queued for one destination, which occupy a thread while any remain. */
+    private final class DestinationQueue implements Runnable {
         private final Address destination;
         private final Queue<ByteArray> frames = new ConcurrentLinkedQueue<>();
         private final AtomicInteger waiting = new AtomicInteger();
-        private boolean toldOfKey;
+        private boolean hasWarned;
 
-        private Lane(Address destination) {
+        private DestinationQueue(Address destination) {
             this.destination = destination;
         }
 
@@ -142,16 +139,16 @@ final class DirectBundler extends BaseBundler {
                     transport.doSend(
                             frame.getArray(), frame.getOffset(), frame.getLength(), destination);
                 } catch (SSLException e) {
-                    tellOfKey(e);
+                    warnAboutKey(e);
                 } catch (Exception e) {
                     LOG.debug("nothing gets to {}: {}", destination, e.toString());
                 }
             } while (waiting.decrementAndGet() > 0);
         }
 
-        private void tellOfKey(SSLException problem) {
-            if (!toldOfKey) {
-                toldOfKey = true;
+        private void warnAboutKey(SSLException problem) {
+            if (!hasWarned) {
+                hasWarned = true;
                 LOG.warn(
                         "cannot send to {}; check that it has the same cluster key: {}",
                         destination,

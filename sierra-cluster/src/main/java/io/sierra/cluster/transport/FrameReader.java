@@ -4,9 +4,9 @@ import java.nio.ByteBuffer;
 import java.util.zip.CRC32C;
 import org.jspecify.annotations.Nullable;
 
-/** Reads frames that a {@link FrameWriter} has made. One thread at a time. */
+/** Decodes the frames that a {@link FrameWriter} produces. Not thread-safe. */
 final class FrameReader {
-    /** Takes the content of frames. */
+    /** Receives the contents of decoded frames. */
     interface Handler {
         void onHello(int number, int heard, byte[] hello);
 
@@ -18,7 +18,7 @@ final class FrameReader {
     private final Handler handler;
     private final CRC32C checksum = new CRC32C();
 
-    /** A long message of which some parts have come. */
+    /** The partially received message that is being reassembled, or null. */
     private byte @Nullable [] incomplete;
 
     private int incompleteNumber;
@@ -28,7 +28,7 @@ final class FrameReader {
         this.handler = handler;
     }
 
-    /** Returns false, and does nothing, if the frame is not as it was written. */
+    /** Decodes a frame; returns false, with no effect, if it is corrupt. */
     boolean read(byte[] array, int offset, int length) {
         if (length <= FrameWriter.KIND_OFFSET) {
             return false;
@@ -74,7 +74,7 @@ final class FrameReader {
         }
         byte[] message = incomplete;
         if (message == null || number != incompleteNumber || offset != incompleteEnd) {
-            incomplete = null; // a part got lost, and with it the message
+            incomplete = null; // a fragment was lost, so drop the message
             return;
         }
         incompleteEnd += frame.remaining();

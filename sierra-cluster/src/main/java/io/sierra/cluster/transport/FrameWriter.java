@@ -5,28 +5,27 @@ import java.util.concurrent.ThreadLocalRandom;
 import java.util.zip.CRC32C;
 
 /**
- * Makes frames, the units that are sent to another node: several small messages, or a part of a
- * large one. Big-endian.
+ * Packs messages into big-endian frames: several small messages, or a fragment of a large one.
  *
  * <pre>
  * offset size field
- *      0    4 checksum  CRC32C of all that follows
- *      4    1 kind      of these four
+ *      0    4 checksum  CRC32C of the rest of the frame
+ *      4    1 kind      one of the four below
  *
- * {@link #HELLO}: description of the sender
- *      5    4 number    1 for its first hello
- *      9    4 heard     number of the last hello that came from the receiver of this one; 0: none
+ * {@link #HELLO}: the sender's handshake
+ *      5    4 number    1 for the first handshake
+ *      9    4 heard     number of the last handshake received from the other side; 0 if none
  *     13    … hello
- * {@link #HEARD}: the answer to a hello
- *      5    4 heard     number of that hello
- * {@link #MESSAGES}: one after the other, each with
+ * {@link #HEARD}: acknowledges a handshake
+ *      5    4 heard     number of that handshake
+ * {@link #MESSAGES}: consecutive messages, each with
  *      0    4 length    of the message
  *      4    … message
- * {@link #PART}: of a message that is longer than a frame; they come in their order
- *      5    4 number    of this message, to tell it from the next one
+ * {@link #PART}: a fragment of a message that exceeds a frame; fragments are sent in order
+ *      5    4 number    identifies the message
  *      9    4 length    of the whole message
- *     13    4 offset    of this part
- *     17    … part
+ *     13    4 offset    of this fragment
+ *     17    … fragment
  * </pre>
  */
 final class FrameWriter {
@@ -39,10 +38,10 @@ final class FrameWriter {
     private static final int CONTENT_OFFSET = KIND_OFFSET + 1;
     private static final int HELLO_OFFSET = CONTENT_OFFSET + 2 * Integer.BYTES;
 
-    /** Maximum length of all frames but a long hello. JGroups advises at most 64,000. */
+    /** Maximum frame length, except for a long handshake. JGroups advises at most 64,000. */
     static final int MAX_LENGTH = 48 * 1024;
 
-    /** Takes a frame; the array is used again when it returns. */
+    /** Receives finished frames. The array is reused after the call returns. */
     interface Output {
         void send(byte[] array, int length);
     }
@@ -51,7 +50,7 @@ final class FrameWriter {
     private final CRC32C checksum = new CRC32C();
     private final ByteBuffer frame = ByteBuffer.allocate(MAX_LENGTH);
 
-    /** Random start for each link, so that no receiver takes parts of two messages for one. */
+    /** Starts at random, so that a receiver never combines fragments from different links. */
     private int lastNumber = ThreadLocalRandom.current().nextInt();
 
     FrameWriter(Output output) {
@@ -69,7 +68,7 @@ final class FrameWriter {
         send(begin(alone, HEARD).putInt(number));
     }
 
-    /** Sends a message, or keeps it for {@link #flush} if others fit into the same frame. */
+    /** Adds a message to the current frame, which is sent when full or at {@link #flush}. */
     void message(byte[] message) {
         int needed = Integer.BYTES + message.length;
         if (frame.remaining() < needed) {
@@ -82,7 +81,7 @@ final class FrameWriter {
         }
     }
 
-    /** Sends the messages that are left. */
+    /** Sends the current frame if it contains any messages. */
     void flush() {
         if (frame.position() > CONTENT_OFFSET) {
             send(frame);

@@ -11,30 +11,30 @@ import org.jgroups.logging.LogFactory;
 import org.jgroups.logging.Slf4jLogImpl;
 
 /**
- * Log of JGroups, adapted for operators: its information is logged at debug level, and a complaint
- * that is repeated appears once a minute. Stack traces are there at debug level.
+ * Reduces JGroups' logging for operators: info messages and stack traces go to debug level, and a
+ * repeated warning appears at most once a minute.
  */
 final class JGroupsLog extends Slf4jLogImpl {
-    private static final long SILENCE_NANOS = TimeUnit.MINUTES.toNanos(1);
+    private static final long REPEAT_NANOS = TimeUnit.MINUTES.toNanos(1);
 
-    /** Complaints about connections that the other side closes, or machines without network. */
-    private static final Set<String> NO_NEWS =
+    /** Harmless warnings about connections closed by the peer, or machines without a network. */
+    private static final Set<String> HARMLESS =
             Set.of(
                     "JGRP000026: unable to find an address other than loopback for IP version %s",
                     "%s: failed handling message: %s",
                     "%s: failed sending graceful close to %s: %s");
 
-    /** Maximum number of remembered complaints. Some are formatted already and never the same. */
-    private static final int MAX_COMPLAINTS = 1_000;
+    /** Limit on remembered warnings, since preformatted messages are all distinct. */
+    private static final int MAX_WARNINGS = 1_000;
 
-    /** Time at which a complaint was last passed on, by its format. */
-    private final Map<String, Long> complaints = new ConcurrentHashMap<>();
+    /** By format string: when the warning was last logged. */
+    private final Map<String, Long> lastLogged = new ConcurrentHashMap<>();
 
     private JGroupsLog(String name) {
         super(name);
     }
 
-    /** Installs this log for everything that JGroups creates from now on. */
+    /** Installs this adapter for all JGroups objects created from now on. */
     static void install() {
         LogFactory.setCustomLogFactory(
                 new CustomLogFactory() {
@@ -67,7 +67,7 @@ final class JGroupsLog extends Slf4jLogImpl {
 
     @Override
     public void warn(String message) {
-        if (isNews(message)) {
+        if (shouldLog(message)) {
             super.warn(message);
         } else {
             debug(message);
@@ -76,7 +76,7 @@ final class JGroupsLog extends Slf4jLogImpl {
 
     @Override
     public void warn(String format, Object... arguments) {
-        if (isNews(format)) {
+        if (shouldLog(format)) {
             super.warn(format, arguments);
         } else {
             debug(format, arguments);
@@ -91,7 +91,7 @@ final class JGroupsLog extends Slf4jLogImpl {
 
     @Override
     public void error(String message) {
-        if (isNews(message)) {
+        if (shouldLog(message)) {
             super.error(message);
         } else {
             debug(message);
@@ -100,7 +100,7 @@ final class JGroupsLog extends Slf4jLogImpl {
 
     @Override
     public void error(String format, Object... arguments) {
-        if (isNews(format)) {
+        if (shouldLog(format)) {
             super.error(format, arguments);
         } else {
             debug(format, arguments);
@@ -109,22 +109,22 @@ final class JGroupsLog extends Slf4jLogImpl {
 
     @Override
     public void error(String message, Throwable problem) {
-        if (!(problem instanceof IOException)) { // connections break, and are made again
+        if (!(problem instanceof IOException)) { // broken connections are routine and get reopened
             error(message + ": " + problem);
         }
         debug(message, problem);
     }
 
-    private boolean isNews(String format) {
+    private boolean shouldLog(String format) {
         long now = System.nanoTime();
-        Long last = complaints.get(format);
-        boolean news = !NO_NEWS.contains(format) && (last == null || now - last > SILENCE_NANOS);
-        if (news) {
-            if (complaints.size() >= MAX_COMPLAINTS) {
-                complaints.clear();
+        Long last = lastLogged.get(format);
+        boolean isDue = !HARMLESS.contains(format) && (last == null || now - last > REPEAT_NANOS);
+        if (isDue) {
+            if (lastLogged.size() >= MAX_WARNINGS) {
+                lastLogged.clear();
             }
-            complaints.put(format, now);
+            lastLogged.put(format, now);
         }
-        return news;
+        return isDue;
     }
 }

@@ -16,7 +16,7 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Transport by which nodes find each other, and talk, with the help of JGroups. */
+/** A {@link PeerTransport} that uses JGroups for discovery, failure detection and connections. */
 public final class JGroupsTransport implements PeerTransport {
     static {
         JGroupsLog.install();
@@ -24,17 +24,17 @@ public final class JGroupsTransport implements PeerTransport {
 
     private static final Logger LOG = LoggerFactory.getLogger(JGroupsTransport.class);
 
-    /** Name that keeps apart programs which would not understand each other. */
+    /** The JGroups cluster name, which keeps incompatible releases apart. */
     private static final String CLUSTER_NAME = "sierradb-1";
 
-    /** Time for names to be looked up before the first search for others. */
+    /** How long to wait for DNS lookups before the first discovery. */
     private static final long LOOKUP_MILLIS = 200;
 
     private final ClusterOptions options;
     private Hello hello = Hello.NONE;
     @Published private volatile @Nullable Started started;
 
-    private record Started(PeerNames names, JChannel channel, Peers peers) {}
+    private record Started(PeerAddressResolver names, JChannel channel, PeerLinkRegistry peers) {}
 
     private JGroupsTransport(ClusterOptions options) {
         this.options = options;
@@ -45,16 +45,13 @@ public final class JGroupsTransport implements PeerTransport {
         return new JGroupsTransport(options);
     }
 
-    /**
-     * Joins the others, as soon as there are any.
-     *
-     * @throws IOException if it cannot listen, or its key cannot be read
-     */
+    /** Starts listening and discovery; throws if the port or the cluster key is unusable. */
     @Override
     public void start(Listener listener) throws IOException {
         IpAddress self = new IpAddress(reachable(options.address()), options.address().getPort());
         Path keys = options.keys();
-        Protocols protocols = new Protocols(self, keys == null ? null : ClusterKeys.load(keys));
+        JGroupsStackBuilder protocols =
+                new JGroupsStackBuilder(self, keys == null ? null : ClusterKeys.load(keys));
         try {
             Started starting = prepare(self, protocols, listener);
             starting.names().start();
@@ -70,7 +67,7 @@ public final class JGroupsTransport implements PeerTransport {
         }
     }
 
-    /** Finds the address that others are told, which a wildcard cannot be. */
+    /** Returns the address to advertise to other nodes, resolving a wildcard address. */
     private static InetAddress reachable(InetSocketAddress address)
             throws UnknownHostException, SocketException {
         InetAddress given = address.getAddress();
@@ -81,14 +78,14 @@ public final class JGroupsTransport implements PeerTransport {
         return found == null ? InetAddress.getLoopbackAddress() : found;
     }
 
-    private synchronized Started prepare(IpAddress self, Protocols protocols, Listener listener)
-            throws Exception {
-        PeerNames names = new PeerNames(options.peers(), self);
+    private synchronized Started prepare(
+            IpAddress self, JGroupsStackBuilder protocols, Listener listener) throws Exception {
+        PeerAddressResolver names = new PeerAddressResolver(options.peers(), self);
         JChannel channel = new JChannel(protocols.stack(names, options.multicast()));
         PeerId id = PeerId.ofThisProcess(options.nodeIndex());
         channel.setName("node-" + id.node());
         channel.addAddressGenerator(id::toAddress);
-        Peers peers = new Peers(id, hello, channel, listener);
+        PeerLinkRegistry peers = new PeerLinkRegistry(id, hello, channel, listener);
         channel.setReceiver(peers);
         Started prepared = new Started(names, channel, peers);
         started = prepared;

@@ -21,11 +21,11 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Connections that links write to and read from directly. Takes the place of {@link TCP}, and
- * differs in its {@link LinkServer}.
+ * A replacement for JGroups' {@link TCP} that uses a {@link PeerConnectionServer}, and lets links
+ * read and write the sockets directly.
  *
- * <p>They close without a farewell. {@link TCP} waits until that is written, which a frozen node
- * with full buffers prevents: it could not be excluded, nor could this node end.
+ * <p>Connections close abruptly. {@link TCP} waits to write a close message, so a frozen node with
+ * full buffers would block both its own exclusion and this node's shutdown.
  */
 final class LinkTcp extends BasicTCP {
     private static final Logger LOG = LoggerFactory.getLogger(LinkTcp.class);
@@ -34,19 +34,20 @@ final class LinkTcp extends BasicTCP {
 
     @Published private volatile Consumer<Address> onBroken = _ -> {};
 
-    /** Server of the connections; null before {@link #start}. */
-    @Published private volatile @Nullable LinkServer server;
+    /** Null before {@link #start}. */
+    @Published private volatile @Nullable PeerConnectionServer server;
 
     LinkTcp() {
-        message_processing_policy = null; // a name would take precedence over the object
-        msg_processing_policy = new DirectDelivery();
+        message_processing_policy = null; // a policy name would override the instance
+        msg_processing_policy = new DirectDeliveryPolicy();
         bundler = new DirectBundler();
     }
 
     @Override
     public void start() throws Exception {
-        LinkServer opened =
-                new LinkServer(getThreadFactory(), getSocketFactory(), bind_addr, bind_port);
+        PeerConnectionServer opened =
+                new PeerConnectionServer(
+                        getThreadFactory(), getSocketFactory(), bind_addr, bind_port);
         opened.setMaxLength(max_length)
                 .socketConnectionTimeout(sock_conn_timeout)
                 .tcpNodelay(tcp_nodelay)
@@ -65,19 +66,20 @@ final class LinkTcp extends BasicTCP {
         Util.close(server);
     }
 
-    private LinkServer server() {
+    private PeerConnectionServer server() {
         return requireNonNull(server);
     }
 
     @Override
     protected @Nullable PhysicalAddress getPhysicalAddress() {
-        LinkServer started = server;
+        PeerConnectionServer started = server;
         return started == null ? null : (PhysicalAddress) started.localAddress();
     }
 
     @Override
-    public void send(Address place, byte[] data, int offset, int length) throws Exception {
-        server().send(place, data, offset, length);
+    public void send(Address physicalAddress, byte[] data, int offset, int length)
+            throws Exception {
+        server().send(physicalAddress, data, offset, length);
     }
 
     @Override
@@ -92,11 +94,11 @@ final class LinkTcp extends BasicTCP {
     }
 
     boolean isConnectedTo(Address member) {
-        Address place = getPhysicalAddressFromCache(member);
-        return place != null && server().connectionEstablishedTo(place);
+        Address physicalAddress = getPhysicalAddressFromCache(member);
+        return physicalAddress != null && server().connectionEstablishedTo(physicalAddress);
     }
 
-    /** Sets the listener for the members at the other end of connections that have ended. */
+    /** Sets the listener that receives the remote member of each connection that closes. */
     void onBroken(Consumer<Address> listener) {
         onBroken = listener;
     }
@@ -104,15 +106,15 @@ final class LinkTcp extends BasicTCP {
     @Override
     public void connectionClosed(Connection connection) {
         super.connectionClosed(connection);
-        if (connection.peerAddress() instanceof PhysicalAddress place) {
-            Address member = logical_addr_cache.getByValue(place);
+        if (connection.peerAddress() instanceof PhysicalAddress physicalAddress) {
+            Address member = logical_addr_cache.getByValue(physicalAddress);
             if (member != null) {
                 onBroken.accept(member);
             }
         }
     }
 
-    /** Closes unused connections later: answers to nodes that join or leave may be on their way. */
+    /** Closes unused connections later, as responses to joins or leaves may be in flight. */
     @Override
     public void retainAll(Collection<Address> ofMembers) {
         var _ = getTimer().schedule(this::closeUnused, GRACE_MILLIS, TimeUnit.MILLISECONDS);
@@ -126,7 +128,7 @@ final class LinkTcp extends BasicTCP {
                 closeAtOnce(connection);
             }
         });
-        // Nodes whose address changes leave the old one there. It would be called for ever.
+        // Otherwise discovery would retry the old address of a moved node forever.
         TCPPING discovery = getProtocolStack().findProtocol(TCPPING.class);
         discovery.clearDynamicHostList();
     }
@@ -147,7 +149,7 @@ final class LinkTcp extends BasicTCP {
     private void closeAtOnce(Connection connection) {
         try {
             connection.close(/* graceful= */ false);
-            server().closeConnection(connection, /* notify= */ false); // forgets it
+            server().closeConnection(connection, /* notify= */ false); // removes it from the table
         } catch (IOException e) {
             LOG.debug("{} does not close: {}", connection, e.toString());
         }

@@ -5,17 +5,15 @@ import org.jgroups.Address;
 import org.jgroups.util.UUID;
 
 /**
- * One process of a node. JGroups knows it by an address that is made of this, so that every message
- * tells its sender.
+ * Identifies one process of a node. Encoded in the JGroups address, so every message carries it.
  *
- * @param node its index
- * @param incarnation greater for a later process, as far as clocks go, and never the same
+ * @param incarnation unique per process, and greater for a later process if the clock is right
  */
 record PeerId(int node, long incarnation) {
-    /** Upper half of an address: the node in the upper 16 bits, so that node 0 is the first. */
+    /** The node index occupies the top 16 bits of an address, so that node 0 sorts first. */
     private static final int NODE_SHIFT = 48;
 
-    /** Random bits of an incarnation. The others suffice for milliseconds until the year 2248. */
+    /** Number of random low bits in an incarnation; the rest hold milliseconds until year 2248. */
     private static final int TIME_SHIFT = 20;
 
     static PeerId ofThisProcess(int node) {

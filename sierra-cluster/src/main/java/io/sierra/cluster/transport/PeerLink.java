@@ -10,80 +10,70 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Link between this node and one process of another one. It has a thread that sends, so that a node
- * that does not read holds up only itself. The calling thread writes by itself to a node that was
- * heard just now: waking the sender would cost more.
- *
- * <p>Both sides send their hello until the other one has answered it, and before any message.
+ * The link to one process of another node. Each link has its own sender thread, so a node that
+ * stops reading blocks only its own link. To save a wake-up, callers write directly if the peer
+ * responded recently. Each side sends its handshake before any message, and until acknowledged.
  */
 final class PeerLink {
-    /** Environment of a link. */
+    /** The services that a link needs from the transport. */
     interface Owner {
-        /** Latest hello of this node. */
+        /** Returns this node's current handshake. */
         Hello hello();
 
-        /** Whether there is a connection: {@link #send} does not have to wait for one. */
+        /** Returns true if a connection is open, so that {@link #send} need not wait for one. */
         boolean isConnected(PeerLink link);
 
-        /** Sends a frame and returns when it was written, or got lost. */
+        /** Sends a frame, and returns once it has been written or dropped. */
         void send(PeerLink link, byte[] array, int length);
 
-        /** Takes a hello that is new; false if this process does not count as the node. */
+        /** Handles a new handshake; returns false if the process is not accepted as its node. */
         boolean onHello(PeerLink link, byte[] hello);
 
         void onMessage(PeerLink link, byte[] message);
     }
 
-    /**
-     * Description that a node sends of itself.
-     *
-     * @param number 1 for the first one, 0 if there was none
-     */
+    /** A node's handshake, numbered from 1; number 0 means that there is none yet. */
     record Hello(int number, byte[] content) {
         static final Hello NONE = new Hello(0, new byte[0]);
     }
 
     private static final Logger LOG = LoggerFactory.getLogger(PeerLink.class);
 
-    /** Time between two attempts to send a hello. */
-    private static final long REPETITION_NANOS = TimeUnit.SECONDS.toNanos(1);
+    /** Interval at which an unacknowledged handshake is resent. */
+    private static final long RESEND_NANOS = TimeUnit.SECONDS.toNanos(1);
 
-    /**
-     * Whether this thread is reading a socket. It does not write: two nodes that each wait for the
-     * other one to read would do so for ever.
-     */
-    private static final ThreadLocal<Boolean> RECEIVES = ThreadLocal.withInitial(() -> false);
+    /** Whether this thread reads a socket. It must not write, or two nodes could deadlock. */
+    private static final ThreadLocal<Boolean> IS_RECEIVING = ThreadLocal.withInitial(() -> false);
 
-    /** Length of the messages that are sent before a hello has its turn again. */
+    /** Maximum bytes of messages to send before checking for a due handshake. */
     private static final long MAX_BYTES_AT_A_TIME = 1 << 20;
 
     private final Address address;
     private final PeerId id;
     private final Owner owner;
-    private final Outbox outbox = new Outbox();
-    private final SendBuffer buffer = new SendBuffer(System.nanoTime());
+    private final PeerOutbox outbox = new PeerOutbox();
+    private final SendBufferEstimator buffer = new SendBufferEstimator(System.nanoTime());
 
     /** Guards {@link #writer}; held from the moment that messages leave the outbox. */
     private final ReentrantLock writing = new ReentrantLock();
 
     private final FrameWriter writer;
-    private final FrameReader reader = new FrameReader(new Incoming());
+    private final FrameReader reader = new FrameReader(new IncomingHandler());
     private final Thread sender;
     @Published private volatile boolean finishing;
     @Published private volatile boolean closed;
 
-    /** Number of the last hello that came from the other side. */
+    /** Number of the last handshake received from the peer. */
     @Published private volatile int received;
 
-    /** Number of the last hello that the other side has got. */
-    @Published private volatile int heard;
+    /** Number of the last handshake that the peer has acknowledged. */
+    @Published private volatile int acknowledged;
 
     @Published private volatile boolean helloDue = true;
     @Published private volatile boolean answerDue;
     private long lastHelloNanos;
-    private boolean complained;
+    private boolean hasWarned;
 
-    /** Creates a link that does nothing before {@link #start}. */
     PeerLink(Address address, PeerId id, Owner owner) {
         this.address = address;
         this.id = id;
@@ -101,7 +91,7 @@ final class PeerLink {
         owner.send(this, frame, length);
     }
 
-    /** Begins to send the hello. */
+    /** Starts the sender thread, which first sends the handshake. */
     void start() {
         sender.start();
     }
@@ -114,12 +104,12 @@ final class PeerLink {
         return id;
     }
 
-    /** Whether it has counted as its node, and may still do. */
+    /** Returns true if a handshake of the peer has ever been accepted. */
     boolean hasSaidHello() {
         return received != 0;
     }
 
-    /** Sends a message or queues it; false if too many wait. Any thread. */
+    /** Sends or queues a message; returns false if the outbox is full. Thread-safe. */
     boolean offer(byte[] message) {
         boolean isTaken = outbox.offer(message);
         if (isTaken && !SendRound.keeps(this)) {
@@ -128,7 +118,7 @@ final class PeerLink {
         return isTaken;
     }
 
-    /** Writes what waits if that cannot take long, else has the sender do so. Any thread. */
+    /** Writes queued messages now if that cannot block, and else wakes the sender. Thread-safe. */
     void push() {
         long lengthBytes = outbox.lengthBytes();
         if (isReadyFor(lengthBytes) && writing.tryLock()) {
@@ -144,19 +134,19 @@ final class PeerLink {
     }
 
     private boolean isReadyFor(long lengthBytes) {
-        return buffer.takesAtOnce(lengthBytes, System.nanoTime())
-                && heard == owner.hello().number()
-                && !RECEIVES.get()
+        return buffer.canWriteNow(lengthBytes, System.nanoTime())
+                && acknowledged == owner.hello().number()
+                && !IS_RECEIVING.get()
                 && owner.isConnected(this);
     }
 
-    /** Sends the hello of this node, which has changed. Any thread. */
-    void tellHello() {
+    /** Schedules the sending of this node's changed handshake. Thread-safe. */
+    void resendHello() {
         helloDue = true;
         LockSupport.unpark(sender);
     }
 
-    /** Sends waiting messages before it closes, but takes no longer than this. */
+    /** Sends the queued messages for at most {@code timeout}, then closes the link. */
     void finish(Duration timeout) {
         finishing = true;
         LockSupport.unpark(sender);
@@ -168,7 +158,7 @@ final class PeerLink {
         close();
     }
 
-    /** Closes the link, and forgets waiting messages. */
+    /** Closes the link and discards queued messages. */
     void close() {
         closed = true;
         LockSupport.unpark(sender);
@@ -186,24 +176,24 @@ final class PeerLink {
             if (finishing) {
                 return;
             }
-            outbox.await(REPETITION_NANOS);
+            outbox.await(RESEND_NANOS);
         }
     }
 
-    /** Returns whether there were messages. */
+    /** Sends any due handshake and queued messages; returns true if there were messages. */
     private boolean sendWhatIsDue() {
         writing.lock();
         try {
-            tellWhatIsDue();
+            sendHandshakeIfDue();
             return sendWaiting(MAX_BYTES_AT_A_TIME);
         } finally {
             writing.unlock();
         }
     }
 
-    private void tellWhatIsDue() {
-        boolean due = helloDue || System.nanoTime() - lastHelloNanos > REPETITION_NANOS;
-        if (due && heard != owner.hello().number()) {
+    private void sendHandshakeIfDue() {
+        boolean due = helloDue || System.nanoTime() - lastHelloNanos > RESEND_NANOS;
+        if (due && acknowledged != owner.hello().number()) {
             helloDue = false;
             answerDue = false;
             lastHelloNanos = System.nanoTime();
@@ -215,7 +205,7 @@ final class PeerLink {
         }
     }
 
-    /** Sends about so much at most; returns whether there was anything. */
+    /** Sends up to about {@code maxBytes} of messages; returns true if any were sent. */
     private boolean sendWaiting(long maxBytes) {
         boolean isAny = false;
         for (long left = maxBytes; left > 0 && !closed; ) {
@@ -231,36 +221,36 @@ final class PeerLink {
         return isAny;
     }
 
-    /** Whether there was no warning about the other side yet. Only within {@link #receive}. */
-    boolean isFirstComplaint() {
-        boolean first = !complained;
-        complained = true;
+    /** Returns true only once, to log a single warning per peer. Call within {@link #receive}. */
+    boolean isFirstWarning() {
+        boolean first = !hasWarned;
+        hasWarned = true;
         return first;
     }
 
-    /** Takes a frame of the other side. Called by several threads only while connections change. */
+    /** Handles a frame from the peer. Contended only while connections are being replaced. */
     synchronized void receive(byte[] array, int offset, int length) {
         buffer.onHeard(System.nanoTime());
-        RECEIVES.set(true);
+        IS_RECEIVING.set(true);
         try {
-            if (!reader.read(array, offset, length) && isFirstComplaint()) {
+            if (!reader.read(array, offset, length) && isFirstWarning()) {
                 LOG.warn(
                         "dropped a corrupt message from node {}; further ones will not be logged",
                         id.node());
             }
         } finally {
-            RECEIVES.set(false);
+            IS_RECEIVING.set(false);
         }
     }
 
-    private final class Incoming implements FrameReader.Handler {
+    private final class IncomingHandler implements FrameReader.Handler {
         @Override
         public void onHello(int number, int heardThere, byte[] hello) {
-            heard = heardThere;
-            helloDue = true; // if the other side lacks the last one; goes ahead of any message
+            acknowledged = heardThere;
+            helloDue = true; // resend, ahead of any message, if the peer lacks the latest
             if (number > received) {
                 if (!owner.onHello(PeerLink.this, hello)) {
-                    return; // it will ask again
+                    return; // the peer will resend it
                 }
                 received = number;
             }
@@ -270,7 +260,7 @@ final class PeerLink {
 
         @Override
         public void onHeard(int number) {
-            heard = number;
+            acknowledged = number;
         }
 
         @Override

@@ -2,27 +2,17 @@ package io.sierra.cluster.transport;
 
 import java.io.IOException;
 
-/**
- * Carries messages between the nodes of a cluster. Any of them may get lost, come twice, minutes
- * late or overtaken by others: their senders have to cope with that.
- */
+/** Carries messages between nodes. A message may be lost, duplicated, reordered or minutes late. */
 public interface PeerTransport extends AutoCloseable {
-    /**
-     * Takes messages of other nodes. Called by threads that the transport needs back at once: it
-     * copies into a queue and returns.
-     */
+    /** Receives messages on transport threads, so it must only queue them and return. */
     interface Listener {
-        /**
-         * Takes the hello of a node that has come; called again whenever that changes.
-         *
-         * @param incarnation another one each time that its process starts
-         */
+        /** Receives a node's new or changed handshake; each restart changes the incarnation. */
         void onHello(int node, long incarnation, byte[] hello);
 
-        /** Takes a message of a node that has said hello. */
+        /** Receives a message from a node whose handshake has arrived. */
         void onMessage(int node, long incarnation, byte[] message);
 
-        /** Called when a node may have gone. Comes soon, and is wrong now and then. */
+        /** Called early when a node may be down. False alarms are possible. */
         default void onSuspected(int node) {
             onDoubt(node);
         }
@@ -33,25 +23,25 @@ public interface PeerTransport extends AutoCloseable {
         @Deprecated
         default void onDoubt(int node) {}
 
-        /** Called when a node seems to have gone. A hint: it may be alive. */
+        /** Called when a node has left the group. The node may nevertheless be alive. */
         void onGone(int node, long incarnation);
     }
 
-    /** Joins the others, as soon as there are any. */
+    /** Starts listening and discovering other nodes. */
     void start(Listener listener) throws IOException;
 
-    /** Sets the hello of this node, for nodes that are up and those to come. */
+    /** Sets the handshake that this node sends to current and future peers. */
     void announce(byte[] hello);
 
     /**
-     * Queues a message for a node. Never blocks. Any thread, those that call the listener included.
+     * Queues a message for a node. Never blocks; callable from any thread, including listeners.
      *
-     * @param message belongs to the transport from now on
-     * @return false if it was dropped: the node is not up, or too much waits for it
+     * @param message ownership passes to the transport
+     * @return false if the message was dropped because the node is down or its queue is full
      */
     boolean send(int node, byte[] message);
 
-    /** Says goodbye, so that the others need not find out. */
+    /** Leaves the group gracefully, so that the other nodes need not detect a failure. */
     @Override
     void close();
 }

@@ -4,23 +4,21 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * Messages that a thread sends in one round of its work. Each node gets them in one frame, which
- * this thread writes by itself if the connection takes it: a call of the system and a thread to
- * wake cost more than the messages do.
- *
- * <p>Threads without an open round send each message at once.
+ * Batches the messages that a thread sends in one iteration of its loop into one frame per node,
+ * which saves system calls and wake-ups. The thread writes the frame itself if that cannot block.
+ * Outside a round, each message is sent immediately.
  */
 public final class SendRound {
     private static final ThreadLocal<SendRound> OF_THREAD = ThreadLocal.withInitial(SendRound::new);
 
-    /** Links with messages that wait for the end of the round. */
+    /** Links with messages that wait for the next flush. */
     private final List<PeerLink> links = new ArrayList<>();
 
     private boolean isOpen;
 
     private SendRound() {}
 
-    /** Keeps what this thread sends from now on; false if it did so before. */
+    /** Starts batching on this thread; returns false if batching was already active. */
     public static boolean begin() {
         SendRound round = OF_THREAD.get();
         boolean begins = !round.isOpen;
@@ -28,9 +26,7 @@ public final class SendRound {
         return begins;
     }
 
-    /**
-     * Whether the round keeps messages of this link, which it {@linkplain PeerLink#push pushes}.
-     */
+    /** Returns true if a round is open, in which case its next flush pushes this link. */
     static boolean keeps(PeerLink link) {
         SendRound round = OF_THREAD.get();
         if (round.isOpen && !round.links.contains(link)) {
@@ -39,7 +35,7 @@ public final class SendRound {
         return round.isOpen;
     }
 
-    /** Sends what was kept, and goes on. */
+    /** Sends the batched messages, and continues batching. */
     public static void flush() {
         List<PeerLink> links = OF_THREAD.get().links;
         if (!links.isEmpty()) {
@@ -48,7 +44,7 @@ public final class SendRound {
         }
     }
 
-    /** Sends what was kept, and keeps nothing more. */
+    /** Sends the batched messages, and stops batching. */
     public static void end() {
         flush();
         OF_THREAD.get().isOpen = false;

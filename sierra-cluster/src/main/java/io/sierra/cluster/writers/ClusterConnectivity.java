@@ -9,27 +9,27 @@ import java.util.List;
 import java.util.Set;
 import java.util.function.Supplier;
 
-/** Tells whether this node hears a majority of the nodes, and the leaders of partitions. */
+/** Reports whether this node is in contact with a majority of nodes and with partition leaders. */
 final class ClusterConnectivity implements Connectivity {
     private final int ownNode;
     private final KnownPartitions known;
-    private final Heartbeats heartbeats;
-    private final Duration patience;
+    private final HeartbeatMonitor heartbeats;
+    private final Duration timeout;
 
-    /** Nodes that have partitions. */
+    /** Supplies the indexes of the nodes that hold replicas. */
     private final Supplier<Set<Integer>> nodes;
 
     ClusterConnectivity(
             int ownNode,
             KnownPartitions known,
-            Heartbeats heartbeats,
+            HeartbeatMonitor heartbeats,
             Supplier<Set<Integer>> nodes,
-            Duration patience) {
+            Duration timeout) {
         this.ownNode = ownNode;
         this.known = known;
         this.heartbeats = heartbeats;
         this.nodes = nodes;
-        this.patience = patience;
+        this.timeout = timeout;
     }
 
     @Override
@@ -53,8 +53,8 @@ final class ClusterConnectivity implements Connectivity {
     }
 
     /**
-     * Whether enough nodes of a partition may run to have elected a leader. Silent ones may: they
-     * can be cut off from this node alone.
+     * Returns true if enough voters may be running to have elected a leader. Silent voters count as
+     * running, because they may be partitioned from this node only.
      */
     private boolean mayHaveLeader(int partitionId) {
         List<Member> voters = known.viewOf(partitionId).voters();
@@ -64,6 +64,6 @@ final class ClusterConnectivity implements Connectivity {
 
     @Override
     public Duration patience() {
-        return patience;
+        return timeout;
     }
 }

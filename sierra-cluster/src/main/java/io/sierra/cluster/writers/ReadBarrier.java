@@ -11,28 +11,27 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.IntConsumer;
 
 /**
- * Lets readers on all nodes see a partition up to an end, in one round trip. That is for events
- * that take something away, such as contents or rights: after their reply no node may show the
- * state before. Any thread.
+ * Makes a partition visible up to a given end on all nodes, in one round trip. Used for erasures
+ * and permission changes, after whose reply no node may serve the old state. Thread-safe.
  */
 final class ReadBarrier {
-    /** Wait for the own copy, which usually is there at once. Readers ask other nodes after it. */
-    private static final long OWN_COPY_MILLIS = 50;
+    /** How long to wait for the local replica before readers switch to remote replicas. */
+    private static final long LOCAL_WAIT_MILLIS = 50;
 
     private final RemotePartitions remote;
-    private final VisibilityWaiter shown;
-    private final List<IntConsumer> followers = new CopyOnWriteArrayList<>();
+    private final VisibilityWaiter visibility;
+    private final List<IntConsumer> listeners = new CopyOnWriteArrayList<>();
 
-    /** Answers other nodes from now on. */
-    ReadBarrier(RemotePartitions remote, VisibilityWaiter shown) {
+    /** Registers the barrier to handle requests from other nodes. */
+    ReadBarrier(RemotePartitions remote, VisibilityWaiter visibility) {
         this.remote = remote;
-        this.shown = shown;
-        remote.showBy(this::showHere);
+        this.visibility = visibility;
+        remote.showBy(this::awaitVisibleLocally);
     }
 
     /** See {@link Node#onShow}. */
-    void onShow(IntConsumer follower) {
-        followers.add(follower);
+    void onShow(IntConsumer listener) {
+        listeners.add(listener);
     }
 
     /** See {@link Node#awaitVisibleOnAllNodes}. */
@@ -42,12 +41,12 @@ final class ReadBarrier {
         }
     }
 
-    private void showHere(int partitionId, long end) {
+    private void awaitVisibleLocally(int partitionId, long end) {
         CompletableFuture<Boolean> isSeen = new CompletableFuture<>();
-        shown.whenVisible(partitionId, end, () -> isSeen.complete(true));
-        if (!isSeen.completeOnTimeout(false, OWN_COPY_MILLIS, TimeUnit.MILLISECONDS).join()) {
+        visibility.whenVisible(partitionId, end, () -> isSeen.complete(true));
+        if (!isSeen.completeOnTimeout(false, LOCAL_WAIT_MILLIS, TimeUnit.MILLISECONDS).join()) {
             remote.onEnd(partitionId, end);
         }
-        followers.forEach(follower -> follower.accept(partitionId));
+        listeners.forEach(listener -> listener.accept(partitionId));
     }
 }

@@ -25,30 +25,29 @@ import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Snapshot coordinator: finds the ends of all partitions of a cluster at one instant. Clients never
- * pause for it, so the nodes do, for about a round trip: each confirms nothing until it is told to
- * go on, or until {@link #HALT_NANOS} have passed. If all nodes report that they pause within that
- * time of the first request, there was an instant at which they all did. Any thread; the calls
- * block.
+ * Determines the ends of all partitions of a cluster at one instant. Each node pauses commits for
+ * about one round trip: until it is told to resume, or for at most {@link #PAUSE_TIMEOUT_NANOS}. If
+ * all nodes report their pause within that time of the first request, the pauses overlapped.
+ * Thread-safe; calls block.
  *
- * <p>A node pauses for one other at a time, and then runs for at least as long as it has paused:
- * its followers have to hear it.
+ * <p>A node pauses for one coordinator at a time, and then runs at least as long as it paused, so
+ * that its followers do not time out.
  */
 final class SnapshotCoordinator {
-    /** Maximum pause: well below the silence after which followers look for a leader. */
-    private static final long HALT_NANOS = TimeUnit.MILLISECONDS.toNanos(250);
+    /** Maximum length of a pause, well below the election timeout. */
+    private static final long PAUSE_TIMEOUT_NANOS = TimeUnit.MILLISECONDS.toNanos(250);
 
     /** Maximum number of attempts: a disk may be slow, or a leader may just have changed. */
     private static final int ATTEMPTS = 5;
 
-    /** Random delay between attempts, so that two nodes do not refuse each other again. */
-    private static final long MIN_PAUSE_MILLIS = 250;
+    /** Bounds of the random backoff, which keeps two coordinators from colliding again. */
+    private static final long MIN_BACKOFF_MILLIS = 250;
 
-    private static final long MAX_PAUSE_MILLIS = 400;
-    private static final long SURE_SECONDS = 2;
+    private static final long MAX_BACKOFF_MILLIS = 400;
+    private static final long CONFIRM_SECONDS = 2;
 
-    /** Maximum wait of a caller for the request before its own: it may have gone by then. */
-    private static final long PATIENCE_SECONDS = 5;
+    /** Maximum wait for an earlier snapshot to finish; after that the client may have left. */
+    private static final long LOCK_TIMEOUT_SECONDS = 5;
 
     private static final int PARTITION_BYTES = Integer.BYTES + Long.BYTES;
 
@@ -58,46 +57,44 @@ final class SnapshotCoordinator {
     private final Sender sender;
     private final Supplier<List<Integer>> nodes;
     private final IntFunction<CompletableFuture<Long>> latestEnd;
-    private final ReentrantLock oneAtATime = new ReentrantLock();
-    private final Map<Long, Attempt> attempts = new ConcurrentHashMap<>();
+    private final ReentrantLock snapshotLock = new ReentrantLock();
+    private final Map<Long, SnapshotAttempt> attempts = new ConcurrentHashMap<>();
 
-    /** Number of the last attempt; belongs to the caller whose turn it is. */
+    /** Number of the last attempt; guarded by {@link #snapshotLock}. */
     private long lastNumber = ThreadLocalRandom.current().nextLong();
 
-    /** Last pause of this node; null if there was none. */
-    private @Nullable Asked lastAsked;
+    /** This node's most recent pause; null if it has never paused. */
+    private @Nullable PauseRequest lastPause;
 
-    /** Earliest time of the next pause. */
     private long nextPauseNanos = System.nanoTime();
 
-    /** A pause, and the node that has requested it. */
-    private record Asked(int node, long number, long startNanos, WriterPause pause) {
-        /** Earliest time of the next pause if this one ends at {@code endNanos}. */
+    private record PauseRequest(int node, long number, long startNanos, WriterPause pause) {
+        /** Returns the earliest start of the next pause if this pause ends at {@code endNanos}. */
         long nextNanos(long endNanos) {
-            return startNanos + 2 * Math.min(endNanos - startNanos, HALT_NANOS);
+            return startNanos + 2 * Math.min(endNanos - startNanos, PAUSE_TIMEOUT_NANOS);
         }
     }
 
-    /** Answers of the nodes to one attempt. Each is given once, and never changes. */
-    private static final class Attempt {
-        /** Partitions that each node leads, once it pauses. */
+    /** The nodes' responses to one snapshot attempt. Each response is set only once. */
+    private static final class SnapshotAttempt {
+        /** By node index: completes with the partitions that the node leads, once it has paused. */
         private final Map<Integer, CompletableFuture<List<WriterPause.Led>>> paused =
                 new HashMap<>();
 
         private final Map<Integer, CompletableFuture<Boolean>> confirmed = new HashMap<>();
 
-        /** Whether all nodes pause; false as soon as one refuses. */
-        final CompletableFuture<Boolean> standing;
+        /** Completes with true when all nodes have paused, or with false on the first rejection. */
+        final CompletableFuture<Boolean> allPaused;
 
-        final CompletableFuture<Boolean> sure;
+        final CompletableFuture<Boolean> allConfirmed;
 
-        Attempt(List<Integer> nodes) {
+        SnapshotAttempt(List<Integer> nodes) {
             for (int node : nodes) {
                 paused.put(node, new CompletableFuture<>());
                 confirmed.put(node, new CompletableFuture<>());
             }
-            standing = allOf(paused.values());
-            sure = allOf(confirmed.values());
+            allPaused = allOf(paused.values());
+            allConfirmed = allOf(confirmed.values());
         }
 
         private static CompletableFuture<Boolean> allOf(
@@ -113,16 +110,16 @@ final class SnapshotCoordinator {
             }
         }
 
-        void onSure(int node) {
+        void onConfirmed(int node) {
             CompletableFuture<Boolean> answer = confirmed.get(node);
             if (answer != null) {
                 answer.complete(true);
             }
         }
 
-        /** Nodes that have not answered in time. */
+        /** Returns the nodes that did not respond in time. */
         List<Integer> silent() {
-            return standing.isDone()
+            return allPaused.isDone()
                     ? List.of()
                     : paused.entrySet().stream()
                             .filter(node -> !node.getValue().isDone())
@@ -130,7 +127,7 @@ final class SnapshotCoordinator {
                             .toList();
         }
 
-        /** Ends by partition id, once all nodes are sure; -1 where none of them leads. */
+        /** Returns the ends by partition id, -1 if leaderless. Call after all nodes confirm. */
         List<Long> ends(int partitionCount) {
             long[] ends = new long[partitionCount];
             Arrays.fill(ends, -1);
@@ -143,13 +140,7 @@ final class SnapshotCoordinator {
         }
     }
 
-    /**
-     * Creates the coordinator of a node.
-     *
-     * @param pauses pauses this node's threads
-     * @param nodes that are up, this one included
-     * @param latestEnd finds an end that a partition has reached at the time of the call
-     */
+    /** Creates a coordinator; {@code nodes} supplies the live nodes, including this node. */
     SnapshotCoordinator(
             int ownNode,
             int partitionCount,
@@ -165,17 +156,12 @@ final class SnapshotCoordinator {
         this.latestEnd = latestEnd;
     }
 
-    /** Ends of all partitions. */
-    record Ends(List<Long> ends, boolean areOfOneInstant) {}
+    record PartitionEnds(List<Long> ends, boolean areOfOneInstant) {}
 
-    /**
-     * Finds the ends at one instant or, if that fails, each of them at its own.
-     *
-     * @throws IOException if a partition has no leader, or earlier requests take too long
-     */
-    Ends find() throws IOException {
+    /** Returns the ends, point-in-time if possible; throws on a missing leader or on timeout. */
+    PartitionEnds find() throws IOException {
         try {
-            if (!oneAtATime.tryLock(PATIENCE_SECONDS, TimeUnit.SECONDS)) {
+            if (!snapshotLock.tryLock(LOCK_TIMEOUT_SECONDS, TimeUnit.SECONDS)) {
                 throw new IOException("another backup is starting");
             }
         } catch (InterruptedException e) {
@@ -186,30 +172,31 @@ final class SnapshotCoordinator {
             for (int number = 0; number < ATTEMPTS; number++) {
                 List<Integer> asked = new ArrayList<>(nodes.get());
                 asked.removeAll(silent);
-                Attempt attempt = new Attempt(asked);
+                SnapshotAttempt attempt = new SnapshotAttempt(asked);
                 if (isOfOneInstant(attempt, asked)) {
                     List<Long> ends = attempt.ends(partitionCount);
                     if (ends.stream().allMatch(end -> end >= 0)) {
-                        return new Ends(ends, /* areOfOneInstant= */ true);
+                        return new PartitionEnds(ends, /* areOfOneInstant= */ true);
                     }
                 }
-                // A silent node may lead nothing: the next attempt goes on without it.
+                // A silent node may lead no partition, so the next attempt excludes it.
                 silent = attempt.silent();
                 Thread.sleep(
-                        ThreadLocalRandom.current().nextLong(MIN_PAUSE_MILLIS, MAX_PAUSE_MILLIS));
+                        ThreadLocalRandom.current()
+                                .nextLong(MIN_BACKOFF_MILLIS, MAX_BACKOFF_MILLIS));
             }
             return findOneByOne();
         } catch (InterruptedException e) {
             throw interrupted(e);
         } finally {
-            oneAtATime.unlock();
+            snapshotLock.unlock();
         }
     }
 
-    /** Finds each end at an instant of its own, for which no node has to pause. */
-    Ends findOneByOne() throws IOException {
+    /** Determines each end separately, without pausing any node. */
+    PartitionEnds findOneByOne() throws IOException {
         try {
-            return new Ends(latestEnds(), /* areOfOneInstant= */ false);
+            return new PartitionEnds(readIndex(), /* areOfOneInstant= */ false);
         } catch (InterruptedException e) {
             throw interrupted(e);
         }
@@ -220,17 +207,18 @@ final class SnapshotCoordinator {
         return new IOException("interrupted", e);
     }
 
-    private boolean isOfOneInstant(Attempt attempt, List<Integer> asked)
+    private boolean isOfOneInstant(SnapshotAttempt attempt, List<Integer> asked)
             throws InterruptedException {
         long number = ++lastNumber;
         attempts.put(number, attempt);
         try {
             long start = System.nanoTime();
-            asked.forEach(node -> tell(node, MessageKinds.PAUSE, number));
-            boolean stood = isTrue(attempt.standing, HALT_NANOS);
-            boolean areTogether = stood && System.nanoTime() - start < HALT_NANOS;
-            asked.forEach(node -> tell(node, MessageKinds.GO_ON, number));
-            return areTogether && isTrue(attempt.sure, TimeUnit.SECONDS.toNanos(SURE_SECONDS));
+            asked.forEach(node -> sendTo(node, MessageKinds.PAUSE, number));
+            boolean havePaused = isTrue(attempt.allPaused, PAUSE_TIMEOUT_NANOS);
+            boolean areTogether = havePaused && System.nanoTime() - start < PAUSE_TIMEOUT_NANOS;
+            asked.forEach(node -> sendTo(node, MessageKinds.GO_ON, number));
+            return areTogether
+                    && isTrue(attempt.allConfirmed, TimeUnit.SECONDS.toNanos(CONFIRM_SECONDS));
         } finally {
             attempts.remove(number);
         }
@@ -245,7 +233,7 @@ final class SnapshotCoordinator {
         }
     }
 
-    private List<Long> latestEnds() throws IOException, InterruptedException {
+    private List<Long> readIndex() throws IOException, InterruptedException {
         List<CompletableFuture<Long>> asked =
                 IntStream.range(0, partitionCount).mapToObj(latestEnd).toList();
         try {
@@ -257,7 +245,7 @@ final class SnapshotCoordinator {
         }
     }
 
-    private void tell(int node, byte kind, long number) {
+    private void sendTo(int node, byte kind, long number) {
         byte[] message = ByteBuffer.allocate(1 + Long.BYTES).put(kind).putLong(number).array();
         if (node == ownNode) {
             onMessage(node, ByteBuffer.wrap(message));
@@ -266,29 +254,29 @@ final class SnapshotCoordinator {
         }
     }
 
-    /** Never blocks. */
+    /** Handles a snapshot message from a node. Never blocks. */
     void onMessage(int node, ByteBuffer message) {
         byte kind = message.get();
         long number = message.getLong();
         switch (kind) {
             case MessageKinds.PAUSE -> pause(node, number);
-            case MessageKinds.GO_ON -> goOn(node, number);
+            case MessageKinds.GO_ON -> resume(node, number);
             case MessageKinds.PAUSED -> {
-                Attempt attempt = attempts.get(number);
+                SnapshotAttempt attempt = attempts.get(number);
                 if (attempt != null) {
                     attempt.onPaused(node, read(message));
                 }
             }
             case MessageKinds.SURE -> {
-                Attempt attempt = attempts.get(number);
+                SnapshotAttempt attempt = attempts.get(number);
                 if (attempt != null) {
-                    attempt.onSure(node);
+                    attempt.onConfirmed(node);
                 }
             }
             default -> {
-                Attempt attempt = attempts.get(number);
+                SnapshotAttempt attempt = attempts.get(number);
                 if (attempt != null) {
-                    attempt.standing.complete(false);
+                    attempt.allPaused.complete(false);
                 }
             }
         }
@@ -298,34 +286,34 @@ final class SnapshotCoordinator {
         long now = System.nanoTime();
         WriterPause pause =
                 new WriterPause(
-                        now + HALT_NANOS,
-                        led -> answerStanding(node, number, led),
-                        () -> tell(node, MessageKinds.SURE, number));
-        if (begin(new Asked(node, number, now, pause))) {
+                        now + PAUSE_TIMEOUT_NANOS,
+                        led -> reportPaused(node, number, led),
+                        () -> sendTo(node, MessageKinds.SURE, number));
+        if (begin(new PauseRequest(node, number, now, pause))) {
             pauses.accept(pause);
         } else {
-            tell(node, MessageKinds.REFUSED, number);
+            sendTo(node, MessageKinds.REFUSED, number);
         }
     }
 
-    private synchronized boolean begin(Asked asked) {
+    private synchronized boolean begin(PauseRequest asked) {
         if (asked.startNanos - nextPauseNanos < 0) {
             return false;
         }
-        nextPauseNanos = asked.nextNanos(asked.startNanos + HALT_NANOS);
-        lastAsked = asked;
+        nextPauseNanos = asked.nextNanos(asked.startNanos + PAUSE_TIMEOUT_NANOS);
+        lastPause = asked;
         return true;
     }
 
-    private synchronized void goOn(int node, long number) {
-        Asked asked = lastAsked;
+    private synchronized void resume(int node, long number) {
+        PauseRequest asked = lastPause;
         if (asked != null && asked.node == node && asked.number == number) {
             asked.pause.end();
             nextPauseNanos = asked.nextNanos(System.nanoTime());
         }
     }
 
-    private void answerStanding(int node, long number, List<WriterPause.Led> led) {
+    private void reportPaused(int node, long number, List<WriterPause.Led> led) {
         ByteBuffer message =
                 ByteBuffer.allocate(1 + Long.BYTES + led.size() * PARTITION_BYTES)
                         .put(MessageKinds.PAUSED)

@@ -13,17 +13,16 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.LongSupplier;
 
 /**
- * Tracks how far readers of this node see, and requests that wait for more: an append that another
- * node has judged is answered when its client can read the events here, too.
+ * Delays callbacks until local readers can see a partition up to a given end. This holds back the
+ * reply to a forwarded append until the client can read its events on this node.
  */
 final class VisibilityWaiter implements Visibility {
     private final Partitioning partitioning;
     private final EventReader reader;
-    private final EndListener onToldEnd;
-    private final long patienceNanos;
+    private final EndListener onReportedEnd;
+    private final long timeoutNanos;
     private final LongSupplier nanoClock;
 
-    /** Waiting requests by partition id. */
     private final Map<Integer, Queue<Waiter>> waiters = new ConcurrentHashMap<>();
 
     private record Waiter(long endSequence, long deadlineNanos, Runnable then, AtomicBoolean done) {
@@ -34,35 +33,24 @@ final class VisibilityWaiter implements Visibility {
         }
     }
 
-    /** Receives ends that other nodes report. */
+    /** Listener for committed ends that other nodes report. */
     @FunctionalInterface
     interface EndListener {
-        /**
-         * Takes the exclusive end up to which a partition is confirmed.
-         *
-         * @param isLate whether the copy of this node has been waited for in vain: its readers have
-         *     to ask others
-         */
+        /** Receives a committed end; {@code isLate} means that the local replica timed out. */
         void onEnd(int partitionId, long end, boolean isLate);
     }
 
-    /**
-     * Begins without waiting requests.
-     *
-     * @param onToldEnd may let readers see that far at once
-     * @param patience longest wait: a node that was down or paused has to catch up
-     * @param nanoClock as {@link System#nanoTime}
-     */
+    /** Creates a waiter that gives a lagging local replica up to {@code timeout} to catch up. */
     VisibilityWaiter(
             Partitioning partitioning,
             EventReader reader,
-            EndListener onToldEnd,
-            Duration patience,
+            EndListener onReportedEnd,
+            Duration timeout,
             LongSupplier nanoClock) {
-        this.onToldEnd = onToldEnd;
+        this.onReportedEnd = onReportedEnd;
         this.partitioning = partitioning;
         this.reader = reader;
-        this.patienceNanos = patience.toNanos();
+        this.timeoutNanos = timeout.toNanos();
         this.nanoClock = nanoClock;
     }
 
@@ -73,7 +61,7 @@ final class VisibilityWaiter implements Visibility {
 
     @Override
     public void whenVisible(int partitionId, long endSequence, Runnable then) {
-        onToldEnd.onEnd(partitionId, endSequence, /* isLate= */ false);
+        onReportedEnd.onEnd(partitionId, endSequence, /* isLate= */ false);
         if (confirmedEnd(partitionId) >= endSequence) {
             then.run();
             return;
@@ -81,17 +69,17 @@ final class VisibilityWaiter implements Visibility {
         Waiter waiter =
                 new Waiter(
                         endSequence,
-                        nanoClock.getAsLong() + patienceNanos,
+                        nanoClock.getAsLong() + timeoutNanos,
                         then,
                         new AtomicBoolean());
         waiters.computeIfAbsent(partitionId, _ -> new ConcurrentLinkedQueue<>()).add(waiter);
-        // The events may have come in between. The next release takes the waiter out of the queue.
+        // Recheck, as the events may have arrived meanwhile. The next release dequeues the waiter.
         if (confirmedEnd(partitionId) >= endSequence) {
             waiter.run();
         }
     }
 
-    /** Releases requests that have waited for new events of a bucket. */
+    /** Releases the waiters whose events have become visible in a bucket. */
     void onBatch(int bucketId) {
         if (!waiters.isEmpty()) {
             long now = nanoClock.getAsLong();
@@ -103,7 +91,7 @@ final class VisibilityWaiter implements Visibility {
         }
     }
 
-    /** Releases requests that have waited too long. */
+    /** Releases the waiters that have timed out. */
     void onTick(long nowNanos) {
         waiters.keySet().forEach(partitionId -> release(partitionId, nowNanos));
     }
@@ -122,7 +110,7 @@ final class VisibilityWaiter implements Visibility {
             }
             all.remove();
             if (isLate && !waiter.done.get()) {
-                onToldEnd.onEnd(partitionId, waiter.endSequence, /* isLate= */ true);
+                onReportedEnd.onEnd(partitionId, waiter.endSequence, /* isLate= */ true);
             }
             waiter.run();
         }

@@ -25,13 +25,13 @@ import java.util.function.Consumer;
 import java.util.function.IntConsumer;
 import org.jspecify.annotations.Nullable;
 
-/** Write path of a node: alone, or together with other nodes. Any thread. */
+/** The write path of a standalone or cluster node. Thread-safe. */
 public interface Writers extends AutoCloseable {
     /**
-     * Parts of a cluster's node that its readers need, too.
+     * The components of a cluster node that the write path shares with the read path.
      *
-     * @param identity current one of this node
-     * @param remote all partitions as this node sees them, based on this {@code table}
+     * @param identity this node's current identity
+     * @param remote this node's view of all partitions, based on {@code table}
      */
     record Surroundings(
             ClusterOptions options,
@@ -41,31 +41,30 @@ public interface Writers extends AutoCloseable {
             RemotePartitions remote) {}
 
     /**
-     * Starts the threads that write to a store, and looks for other nodes if there are any.
+     * Starts the writer threads of a store and, in a cluster, connects to the other nodes.
      *
-     * @param device of the store
-     * @param around null if the node is alone
-     * @param onBatch receives the id of a bucket when more of one of its partitions can be read
+     * @param context null for a standalone node
+     * @param onBatch receives a bucket id whenever new events in that bucket become readable
      */
     static Writers start(
             NodeOptions options,
             EventStore store,
             Device device,
-            @Nullable Surroundings around,
+            @Nullable Surroundings context,
             IntConsumer onBatch)
             throws IOException {
-        return around == null
-                ? new LoneWriters(options, store, onBatch)
-                : new ClusterWriters(options, store, device, around, onBatch);
+        return context == null
+                ? new StandaloneWritePath(options, store, onBatch)
+                : new ClusterWritePath(options, store, device, context, onBatch);
     }
 
-    /** Hands an append over, see {@link Node#offer}. */
+    /** See {@link Node#offer}. */
     @Nullable Failure offer(AppendRequest request);
 
     /** See {@link Node#keyRule}. */
     KeyRule keyRule();
 
-    /** Appends that wait for the thread of a bucket. */
+    /** Returns the number of appends queued for a bucket's thread. */
     int queued(int bucketId);
 
     /** See {@link Node#readIndex}. */
@@ -75,7 +74,7 @@ public interface Writers extends AutoCloseable {
     default void showEverywhere(int partitionId, long end) {}
 
     /** See {@link Node#onShow}. */
-    default void onShow(IntConsumer follower) {}
+    default void onShow(IntConsumer listener) {}
 
     /** See {@link Node#consistentSnapshot}. */
     ConsistentSnapshot cut() throws IOException;
@@ -91,7 +90,6 @@ public interface Writers extends AutoCloseable {
         return -1;
     }
 
-    /** Connectivity of the node within its cluster. */
     Connectivity connectivity();
 
     /** See {@link Node#stall}. */
@@ -99,16 +97,16 @@ public interface Writers extends AutoCloseable {
         return "";
     }
 
-    /** Status of the cluster; null if there is none. */
+    /** Returns the status of the cluster; null if standalone. */
     @Nullable ClusterStatus clusterStatus();
 
-    /** Sets the listener for a layout with which this node could join others, until it has it. */
+    /** Sets a listener that is called while this node needs another layout to join the cluster. */
     default void onOtherLayout(Consumer<Hello.Layout> listener) {}
 
     /** Transfers the leaderships of this node to other nodes, as far as possible. Blocks. */
     void letOthersLead();
 
-    /** Finishes accepted requests. The store may be closed then. */
+    /** Completes all accepted requests, after which the store may be closed. */
     @Override
     void close();
 }

@@ -1,16 +1,8 @@
 /**
- * Write path of a node, behind the one public type {@link Writers}.
- *
- * <ul>
- *   <li>Alone: {@link LoneWriters}.
- *   <li>In a cluster: {@link ClusterWriters} wires the parts and passes messages on, and {@link
- *       ClusterUpkeep} owns the membership.
- *   <li>State of other nodes: {@link Heartbeats}, which carry {@link PeerLags} and {@link
- *       PeerClocks}, and {@link ClusterConnectivity}.
- *   <li>Ends that readers see: {@link VisibilityWaiter}, {@link LatestEnds}, {@link ReadBarrier}
- *       and {@link SnapshotCoordinator}.
- *   <li>Progress of erasures: {@link OwnErasures} and {@link ClusterErasures}.
- * </ul>
+ * The write path of a node. Start with {@link Writers}, which {@link StandaloneWritePath} and
+ * {@link ClusterWritePath} implement. In a cluster, {@link ClusterManager} owns the membership,
+ * {@link HeartbeatMonitor} detects failures, and {@link ReadIndexClient}, {@link VisibilityWaiter},
+ * {@link ReadBarrier} and {@link SnapshotCoordinator} provide consistent reads.
  */
 @NullMarked
 package io.sierra.cluster.writers;

@@ -21,13 +21,13 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/** Node 0 of three, which hears hellos of the others. */
+/** Tests the agreement on node 0 of three, which receives handshakes from the other nodes. */
 final class FeatureAgreementTest {
     private static final UUID CLUSTER = new UUID(1, 2);
     private static final Hello.Layout LAYOUT = new Hello.Layout(2, 1 << 20);
     private static final Wanted THREE = new Wanted(3, 3);
     private static final ClusterSize SIZE = new ClusterSize(1, 3, 3);
-    private static final Duration PATIENCE = Duration.ofSeconds(2);
+    private static final Duration TIMEOUT = Duration.ofSeconds(2);
     private static final Failure WAITS = new Failure.NoLeader(0);
     private static final int NEW = Protocol.OWN.newest();
     private static final int BEFORE_PROPOSALS = 4;
@@ -78,8 +78,7 @@ final class FeatureAgreementTest {
                     @Override
                     public void onKnowledge() {}
                 };
-        agreement =
-                new FeatureAgreement(membership, store, device, peers, PATIENCE, () -> nowNanos);
+        agreement = new FeatureAgreement(membership, store, device, peers, TIMEOUT, () -> nowNanos);
         agreement.onStore();
     }
 
@@ -114,7 +113,7 @@ final class FeatureAgreementTest {
         agreement.look(Set.of(0, 1, 2));
     }
 
-    /** Answer to the next attempt of an order to erase. */
+    /** Simulates an attempt to append a tombstone; returns its rejection, or null. */
     private @Nullable Failure attempt() {
         var _ = agreement.refusalOf(ERASURES, 0);
         look();
@@ -126,7 +125,7 @@ final class FeatureAgreementTest {
     }
 
     @Test
-    void firstRecord_waitsUntilEachVoterHasConfirmed_andLaterOnesNeedNoNode() throws IOException {
+    void firstUse_waitsForAllVotersToConfirm_laterUsesDoNot() throws IOException {
         hear(1, NEW, LACKS);
         hear(2, BEFORE_PROPOSALS, LACKS);
         assertThat(store.features()).containsExactly(REPLICAS);
@@ -144,9 +143,9 @@ final class FeatureAgreementTest {
     }
 
     @Test
-    void firstRecord_besideAnOlderRelease_isRefusedAlsoWhileThatIsDown() {
+    void firstUse_withOlderReleaseInCluster_isRejectedEvenWhileThatNodeIsDown() {
         hear(1, NEW, LACKS);
-        hear(2, BEFORE_FEATURES, Hello.Knowledge.UNTOLD);
+        hear(2, BEFORE_FEATURES, Hello.Knowledge.UNREPORTED);
         membership.onGone(2, 1);
 
         assertThat(attempt())
@@ -163,7 +162,7 @@ final class FeatureAgreementTest {
     }
 
     @Test
-    void firstRecord_whileANodeIsDownOrWasNeverHeard_isRefused() {
+    void firstUse_whileANodeIsDownOrUnknown_isRejected() {
         Failure refusal =
                 refusal("node 2, which is down, has confirmed that it supports this feature");
         hear(1, NEW, LACKS);
@@ -176,12 +175,12 @@ final class FeatureAgreementTest {
     }
 
     @Test
-    void firstRecord_whileANodeIsSilent_leavesTheWayBackOpen() {
+    void firstUse_whileANodeIsSilent_doesNotEnableTheFeature() {
         hear(1, NEW, LACKS);
         hear(2, NEW, LACKS);
         silent.add(2);
         assertThat(attempt()).isEqualTo(WAITS);
-        nowNanos += PATIENCE.toNanos() + 1;
+        nowNanos += TIMEOUT.toNanos() + 1;
         assertThat(attempt())
                 .isEqualTo(refusal("node 2 has confirmed that it supports this feature"));
 
@@ -192,17 +191,17 @@ final class FeatureAgreementTest {
     }
 
     @Test
-    void proposal_thatANodeHasNotConfirmed_doesNotShutItOutWhenItGoesBack() throws IOException {
+    void unconfirmedProposal_doesNotExcludeADowngradedNode() throws IOException {
         hear(2, NEW, LACKS);
         hear(1, NEW, PROPOSES);
         assertThat(store.features()).contains(ERASURES);
         assertThat(attempt()).isEqualTo(WAITS);
-        nowNanos += PATIENCE.toNanos() + 1;
+        nowNanos += TIMEOUT.toNanos() + 1;
         assertThat(attempt())
                 .isEqualTo(refusal("node 2 has confirmed that it supports this feature"));
 
         start();
-        hear(2, BEFORE_FEATURES, Hello.Knowledge.UNTOLD);
+        hear(2, BEFORE_FEATURES, Hello.Knowledge.UNREPORTED);
         assertThat(membership.isMember(2)).isTrue();
         assertThat(membership.protocol().fits(new Protocol(BEFORE_FEATURES, 1))).isTrue();
         assertThat(attempt())
@@ -210,7 +209,7 @@ final class FeatureAgreementTest {
     }
 
     @Test
-    void proposal_onADiskThatIsFullToTheLastByte_isConfirmed() {
+    void proposal_onCompletelyFullDisk_isConfirmed() {
         device.setUsableBytes(0);
 
         hear(1, NEW, PROPOSES);
@@ -219,19 +218,19 @@ final class FeatureAgreementTest {
     }
 
     @Test
-    void agreementOfAnotherNode_countsHere_andShutsOlderReleasesOut() {
+    void agreementByAnotherNode_isAdopted_andExcludesOlderReleases() {
         hear(1, NEW, PROPOSES);
         hear(1, NEW, HAS);
         assertThat(attempt()).isNull();
 
-        hear(2, BEFORE_FEATURES, Hello.Knowledge.UNTOLD);
+        hear(2, BEFORE_FEATURES, Hello.Knowledge.UNREPORTED);
         assertThat(membership.isMember(2)).isFalse();
         assertThat(attempt())
                 .isEqualTo(refusal("node 2, which has version 0.9 (protocol 2), is upgraded"));
     }
 
     @Test
-    void releaseWithoutProposals_thatHasErased_goesOnWhileNodesAreDown() {
+    void featureEnabledByOlderRelease_isUsableWhileNodesAreDown() {
         hear(1, BEFORE_PROPOSALS, HAS);
 
         assertThat(attempt()).isNull();
@@ -239,7 +238,7 @@ final class FeatureAgreementTest {
     }
 
     @Test
-    void storeThatHasErased_goesOnWhileNodesAreDown() throws IOException {
+    void featureAlreadyInStore_isUsableWhileNodesAreDown() throws IOException {
         store.addFeature(ERASURES);
         start();
 

@@ -34,12 +34,12 @@ final class HelloTest {
                     new Hello.Knowledge(Set.of("old", "new"), Set.of("old", "new"), Set.of("new")));
 
     @Test
-    void decode_readsWhatWasWritten() throws IOException {
+    void encodeAndDecode_roundTrip() throws IOException {
         assertThat(Hello.decode(HELLO.encode())).isEqualTo(HELLO);
     }
 
     @Test
-    void decode_ofProtocol4_hasNoProposalAndNoAddressForTls() throws IOException {
+    void decode_protocol4_hasNoProposalsAndNoTlsAddress() throws IOException {
         byte[] bytes = HELLO.encode();
         int laterBytes = 2 * Short.BYTES + "new".length() + "c:3".length();
 
@@ -50,7 +50,7 @@ final class HelloTest {
         assertThat(hello.tlsAddress()).isEmpty();
     }
 
-    /** A hello of version 1.0, which compares the two counts with its own. */
+    /** Encodes a handshake as protocol version 1 did, with only one pair of counts. */
     private static byte[] ofFirstVersion(UUID cluster) throws IOException {
         ByteArrayOutputStream bytes = new ByteArrayOutputStream();
         try (DataOutputStream out = new DataOutputStream(bytes)) {
@@ -72,7 +72,7 @@ final class HelloTest {
     }
 
     @Test
-    void encode_beginsAsFirstVersionDoes_withTheCountsThatAreInForce() throws IOException {
+    void encode_startsWithProtocol1Layout_usingTheAgreedCounts() throws IOException {
         byte[] first = ofFirstVersion(CLUSTER);
         try (DataInputStream in = new DataInputStream(new ByteArrayInputStream(HELLO.encode()))) {
             assertThat(in.readNBytes(first.length)).isEqualTo(first);
@@ -80,14 +80,14 @@ final class HelloTest {
     }
 
     @Test
-    void decode_ofFirstVersion_takesItsCountsForThoseOfItsCluster() throws IOException {
+    void decode_protocol1_usesItsCountsAsTheClusterSize() throws IOException {
         Hello hello = Hello.decode(ofFirstVersion(CLUSTER));
         assertThat(hello.wanted()).isEqualTo(new Wanted(3, 2));
         assertThat(hello.size()).isEqualTo(new ClusterSize(1, 3, 2));
         assertThat(hello.room().isScarce()).isFalse();
         assertThat(hello.resize()).isEqualTo(Resize.NONE);
         assertThat(hello.protocol()).isEqualTo(new Protocol(1, 1));
-        assertThat(hello.knowledge()).isEqualTo(Hello.Knowledge.UNTOLD);
+        assertThat(hello.knowledge()).isEqualTo(Hello.Knowledge.UNREPORTED);
 
         Hello alone = Hello.decode(ofFirstVersion(new UUID(0, 0)));
         assertThat(alone.clusterId()).isNull();
@@ -95,7 +95,7 @@ final class HelloTest {
     }
 
     @Test
-    void isScarce_diskThatIsMoreThan85PercentFull() {
+    void isScarce_isTrueAbove85PercentUsage() {
         assertThat(new Hello.Room(150, 1_000).isScarce()).isFalse();
         assertThat(new Hello.Room(149, 1_000).isScarce()).isTrue();
         assertThat(new Hello.Room(0, 0).isScarce()).isFalse();

@@ -17,7 +17,7 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 
-/** Node 0's view of what others say. A node's incarnation is 10 times its index. */
+/** Tests node 0's membership state. Each node's incarnation is 10 times its index. */
 final class MembershipTest {
     private static final UUID CLUSTER = new UUID(1, 2);
     private static final Hello.Layout LAYOUT = new Hello.Layout(32, 1 << 20);
@@ -80,7 +80,7 @@ final class MembershipTest {
                 "",
                 "9.9",
                 protocol,
-                Hello.Knowledge.UNTOLD);
+                Hello.Knowledge.UNREPORTED);
     }
 
     private static Hello with(Resize resize, Protocol protocol) {
@@ -88,7 +88,7 @@ final class MembershipTest {
     }
 
     @Test
-    void commonProtocol_isThatOfTheOldestNodeThatIsThere() {
+    void commonProtocol_isThatOfTheOldestLiveNode() {
         Membership membership = node(THREE, OF_THREE);
         int own = Protocol.OWN.newest();
         assertThat(membership.commonProtocol()).isEqualTo(own);
@@ -103,7 +103,7 @@ final class MembershipTest {
     }
 
     @Test
-    void onHello_ofNodeThatSpeaksNothingThatThisOneKnows_isRefused() {
+    void onHello_withoutCommonProtocolVersion_isRejected() {
         Membership membership = node(THREE, OF_THREE);
         assertThat(membership.onHello(1, 1, with(Resize.NONE, new Protocol(9, 8))))
                 .isEqualTo(
@@ -136,35 +136,35 @@ final class MembershipTest {
     }
 
     @Test
-    void onHello_ofNodeThatLacksAFeatureOrHasAnUnknownOne_isRefused() {
+    void onHello_withMissingOrUnknownFeature_isRejected() {
         Membership membership = node(THREE, OF_THREE);
         var newer = new Hello.Knowledge(Set.of(REPLICAS, TAGS, "x"), Set.of(REPLICAS, "x"));
         assertThat(membership.onHello(1, 1, with(CLUSTER, newer)))
                 .contains("does not support (x): upgrade this node");
         assertThat(membership.isMember(1)).isFalse();
 
-        assertThat(membership.onHello(1, 2, with(CLUSTER, Hello.Knowledge.UNTOLD))).isNull();
+        assertThat(membership.onHello(1, 2, with(CLUSTER, Hello.Knowledge.UNREPORTED))).isNull();
         assertThat(membership.isMember(1)).isTrue();
         membership.onFeatures(Set.of(REPLICAS, TAGS), Set.of());
         assertThat(membership.isMember(1)).isFalse();
-        assertThat(membership.onHello(1, 3, with(CLUSTER, Hello.Knowledge.UNTOLD)))
+        assertThat(membership.onHello(1, 3, with(CLUSTER, Hello.Knowledge.UNREPORTED)))
                 .isEqualTo(
                         "version 9.9 does not support features that this node's store uses (tags):"
                                 + " upgrade that node");
     }
 
-    /** An old node cannot read another's features, only which protocols it speaks. */
+    /** An older release cannot read features, so only the protocol range can exclude it. */
     @Test
-    void ownWith_features_isRefusedByNodesThatKnowNone() {
+    void protocolOfStoreWithFeatures_excludesReleasesWithoutFeatureSupport() {
         Protocol before = new Protocol(2, 1);
         assertThat(Protocol.ownWith(Set.of(REPLICAS)).fits(before)).isTrue();
         assertThat(Protocol.ownWith(Set.of(REPLICAS, TAGS)).fits(before)).isFalse();
     }
 
     @Test
-    void featuresIn_clusterWithMembers_areTheirs() {
+    void featuresIn_existingCluster_areTheFeaturesOfItsMembers() {
         Membership membership = node(THREE, OF_THREE);
-        membership.onHello(1, 1, with(CLUSTER, Hello.Knowledge.UNTOLD));
+        membership.onHello(1, 1, with(CLUSTER, Hello.Knowledge.UNREPORTED));
         assertThat(membership.featuresIn(CLUSTER)).containsExactly(REPLICAS);
 
         var tagged = new Hello.Knowledge(Set.of(REPLICAS, TAGS), Set.of(REPLICAS, TAGS));
@@ -188,11 +188,11 @@ final class MembershipTest {
                 "",
                 "9.9",
                 Protocol.OWN,
-                Hello.Knowledge.UNTOLD);
+                Hello.Knowledge.UNREPORTED);
     }
 
     @Test
-    void onHello_ofNodeWithAnotherLayout_namesTheSettings() {
+    void onHello_withDifferentLayout_namesTheDifferingSettings() {
         Membership membership = node(THREE, OF_THREE);
         assertThat(membership.onHello(1, 1, of(null, true, new Hello.Layout(32, 2 << 20))))
                 .startsWith(
@@ -206,7 +206,7 @@ final class MembershipTest {
     }
 
     @Test
-    void layoutToTake_ofAnEmptyNode_isThatOfTheClusterOrOfTheNodeThatBeginsIt() {
+    void emptyNode_adoptsLayoutOfClusterOrFounder() {
         Hello.Layout ofFirst = new Hello.Layout(16, 1 << 20);
         Hello.Layout ofCluster = new Hello.Layout(64, 1 << 20);
         Membership membership = emptyNode(2, /* isEmpty= */ true);
@@ -235,7 +235,7 @@ final class MembershipTest {
     }
 
     @Test
-    void latestResize_isTheLastThatAnyMemberHasHeardOf() {
+    void latestResize_isTheNewestThatAnyMemberReports() {
         Membership membership = node(THREE, OF_THREE);
         membership.onHello(1, 1, with(new Resize(2, 5), Protocol.OWN));
         membership.onHello(2, 1, with(new Resize(1, 7), Protocol.OWN));
@@ -248,7 +248,7 @@ final class MembershipTest {
     }
 
     @Test
-    void latestSize_changesWhenAllNodesWantTheSame() {
+    void latestSize_changesOnlyWhenAllNodesWantTheSameSize() {
         Membership membership = node(FIVE, OF_THREE);
         hear(membership, 1, 10, FIVE, EMPTY);
         hear(membership, 2, 20, THREE, EMPTY);
@@ -264,7 +264,7 @@ final class MembershipTest {
     }
 
     @Test
-    void latestSize_fewerNodes_doesNotAskThoseThatAreToGo() {
+    void latestSize_whenShrinking_ignoresDepartingNodes() {
         Membership membership = node(THREE, OF_FIVE);
         hear(membership, 1, 10, THREE, EMPTY);
         hear(membership, 3, 30, FIVE, EMPTY);
@@ -276,7 +276,7 @@ final class MembershipTest {
     }
 
     @Test
-    void latestSize_othersHaveAgreedMeanwhile_followsThem() {
+    void latestSize_adoptsNewerSizeAgreedByOtherNodes() {
         Membership membership = node(THREE, OF_THREE);
         hear(membership, 2, 20, FIVE, EMPTY, OF_FIVE);
         assertThat(membership.latestSize()).isEqualTo(OF_FIVE);
@@ -299,7 +299,7 @@ final class MembershipTest {
     }
 
     @Test
-    void targets_nodeWithoutRoom_leavesPartitionsWithThoseThatHaveThem() {
+    void targets_nodeLowOnDiskSpace_getsNoNewReplicas() {
         Membership membership = node(FIVE, OF_FIVE);
         for (int node = 1; node < 5; node++) {
             hear(membership, node, 10L * node, FIVE, node == 4 ? FULL : EMPTY);
@@ -311,9 +311,9 @@ final class MembershipTest {
         });
     }
 
-    /** Room on other nodes does not matter: two copies are worse than a full disk. */
+    /** A nearly full disk is preferred to running with only two replicas. */
     @Test
-    void targets_replacedNode_getsItsPartitionsThoughAnotherOneHasNoRoom() {
+    void targets_replacedNode_getsItsPartitionsEvenIfOtherDisksAreNearlyFull() {
         Membership membership = node(FIVE, OF_FIVE);
         for (int node = 1; node < 5; node++) {
             hear(membership, node, node == 1 ? 99 : 10L * node, FIVE, node > 2 ? FULL : EMPTY);
@@ -328,7 +328,7 @@ final class MembershipTest {
     }
 
     @Test
-    void targets_notAllPartitionsHaveBegun_leavesThemWhereTheyAre() {
+    void targets_duringBootstrap_areEmpty() {
         Membership membership = node(THREE, OF_THREE);
         hear(membership, 1, 10, THREE, EMPTY);
         hear(membership, 2, 20, THREE, EMPTY);
@@ -343,7 +343,7 @@ final class MembershipTest {
     }
 
     @Test
-    void targets_nodeThatIsDown_keepsWhatItHasAndGetsNothing() {
+    void targets_nodeThatIsDown_keepsItsReplicasButGetsNoNewOnes() {
         Membership membership = node(FIVE, OF_FIVE);
         for (int node = 1; node < 5; node++) {
             hear(membership, node, 10L * node, FIVE, EMPTY);

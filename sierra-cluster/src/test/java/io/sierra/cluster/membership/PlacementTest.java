@@ -15,13 +15,13 @@ final class PlacementTest {
     private static final int PARTITIONS = 1_024;
 
     @Test
-    void replicasOf_oneNode_isThatNode() {
+    void replicasOf_standaloneNode_isNodeZero() {
         assertThat(Placement.alone(32).replicasOf(31)).containsExactly(0);
     }
 
     @Test
-    void replicasOf_samePartition_neverChanges() {
-        // Pinned: a change of this function moves partitions away from their data.
+    void replicasOf_matchesGoldenPlacement() {
+        // Golden values: changing the placement would separate partitions from their data.
         assertThat(IntStream.range(0, 6).boxed())
                 .extracting(Placement.of(32, 3, 3)::replicasOf)
                 .containsExactly(
@@ -39,7 +39,7 @@ final class PlacementTest {
 
     @ParameterizedTest
     @ValueSource(ints = {1, 2, 3, 4, 5, 6, 7, 8, 9, 12, 16})
-    void copiesAndLeaderships_differByOneAtMost(int nodes) {
+    void replicaAndLeaderCounts_differByAtMostOneBetweenNodes(int nodes) {
         for (int partitions : List.of(16, 32, 100, PARTITIONS)) {
             for (int factor = 1; factor <= Math.min(nodes, 5); factor++) {
                 Placement placement = Placement.of(partitions, nodes, factor);
@@ -67,7 +67,7 @@ final class PlacementTest {
     }
 
     @Test
-    void oneMoreNode_movesOnlyWhatItGets() {
+    void addingANode_movesOnlyItsShareOfReplicas() {
         for (int nodes = 3; nodes < 12; nodes++) {
             Placement before = Placement.of(PARTITIONS, nodes, 3);
             Placement after = Placement.of(PARTITIONS, nodes + 1, 3);
@@ -82,21 +82,21 @@ final class PlacementTest {
     }
 
     @Test
-    void deathOfOneNode_spreadsItsLeadershipsOverAllOthers() {
+    void nodeFailure_spreadsItsLeadershipsOverAllOtherNodes() {
         Placement placement = Placement.of(PARTITIONS, 5, 3);
-        Map<Integer, Integer> heirs = new HashMap<>();
+        Map<Integer, Integer> successors = new HashMap<>();
         for (int id = 0; id < PARTITIONS; id++) {
             List<Integer> replicas = placement.replicasOf(id);
             if (replicas.getFirst() == 2) {
-                heirs.merge(replicas.get(1), 1, Integer::sum);
+                successors.merge(replicas.get(1), 1, Integer::sum);
             }
         }
-        assertThat(heirs).containsOnlyKeys(0, 1, 3, 4);
-        assertThat(heirs.values()).allMatch(count -> count > 30);
+        assertThat(successors).containsOnlyKeys(0, 1, 3, 4);
+        assertThat(successors.values()).allMatch(count -> count > 30);
     }
 
     @Test
-    void of_impossibleNumbers_isRefused() {
+    void of_invalidNodeCountOrReplicationFactor_throws() {
         assertThatThrownBy(() -> Placement.of(32, 0, 1)).hasMessageContaining("node count");
         assertThatThrownBy(() -> Placement.of(32, 2, 3)).hasMessageContaining("1 to 2");
     }

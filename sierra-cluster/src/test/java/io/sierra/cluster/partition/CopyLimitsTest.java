@@ -9,9 +9,9 @@ final class CopyLimitsTest {
     private static final int BYTES_PER_SECOND = 10_000_000;
 
     @Test
-    void sent_asFastAsAllowed_keepsToTheRate() {
+    void sent_atFullSpeed_isLimitedToTheRate() {
         CopyLimits limits = new CopyLimits(1, BYTES_PER_SECOND);
-        long start = -5_000; // clocks may begin anywhere
+        long start = -5_000; // a monotonic clock may be negative
         long bytes = 0;
         for (long now = start; now < start + 10_000; ) {
             now = limits.sent(now, MESSAGE_BYTES);
@@ -21,18 +21,18 @@ final class CopyLimitsTest {
     }
 
     @Test
-    void sent_afterARest_doesNotMakeUpForIt() {
+    void sent_afterIdlePeriod_allowsNoBurst() {
         CopyLimits limits = new CopyLimits(1, BYTES_PER_SECOND);
         assertThat(limits.sent(0, MESSAGE_BYTES)).isZero();
         assertThat(limits.sent(60_000, BYTES_PER_SECOND)).isEqualTo(61_000);
     }
 
     @Test
-    void take_moreLongLogsThanAllowed_waitForTheirTurn() {
+    void take_allPermitsInUse_blocksLongLogsButNotShortLogs() {
         CopyLimits limits = new CopyLimits(1, BYTES_PER_SECOND);
-        CopyTurn first = new CopyTurn(limits);
-        CopyTurn second = new CopyTurn(limits);
-        CopyTurn shortOne = new CopyTurn(limits);
+        LogCopyPermit first = new LogCopyPermit(limits);
+        LogCopyPermit second = new LogCopyPermit(limits);
+        LogCopyPermit shortOne = new LogCopyPermit(limits);
         assertThat(first.take(0, /* isShort= */ false, 0)).isTrue();
         assertThat(second.take(0, /* isShort= */ false, 0)).isFalse();
         assertThat(shortOne.take(0, /* isShort= */ true, 0)).isTrue();
@@ -43,12 +43,12 @@ final class CopyLimitsTest {
         assertThat(first.take(100, /* isShort= */ false, 0)).isFalse();
     }
 
-    /** The node that is to get the partition may take nothing. */
+    /** The receiving node may be stuck, and must not block other copies. */
     @Test
-    void take_nothingHappens_letsOthersGoOn() {
+    void take_withoutProgress_releasesThePermit() {
         CopyLimits limits = new CopyLimits(1, BYTES_PER_SECOND);
-        CopyTurn stuck = new CopyTurn(limits);
-        CopyTurn other = new CopyTurn(limits);
+        LogCopyPermit stuck = new LogCopyPermit(limits);
+        LogCopyPermit other = new LogCopyPermit(limits);
         assertThat(stuck.take(0, /* isShort= */ false, 0)).isTrue();
         assertThat(stuck.take(9_000, /* isShort= */ false, 5)).isTrue();
         assertThat(stuck.take(18_000, /* isShort= */ false, 5)).isTrue();

@@ -4,7 +4,7 @@ import io.sierra.storage.read.EventView;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 
-/** An event that says where it stands. */
+/** A test event whose id and stream version are derived from its position. */
 record FakeEvent(int partitionId, long partitionSequence, String streamId, String payload)
         implements EventView {
     static final long TIMESTAMP = 1_000_000_007;

@@ -62,9 +62,9 @@ final class FormerReplicasTest {
         assertThat(store.append(event)).isInstanceOf(AppendResult.Appended.class);
     }
 
-    /** The others have erased an event of theirs that has the same number. */
+    /** The other replicas have erased a different event at the same sequence. */
     @Test
-    void eventsThatOnlyThisNodeHas_areNotErasedByOrdersOfTheOthers() throws IOException {
+    void divergedLocalEvents_areNotErasedByRemoteTombstones() throws IOException {
         try (EventStore own = EventStore.open(directory.resolve("own"), OPTIONS);
                 EventStore others = EventStore.open(directory.resolve("others"), OPTIONS)) {
             append(own, "Common");

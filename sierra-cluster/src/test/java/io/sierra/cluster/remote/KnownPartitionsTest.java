@@ -29,12 +29,9 @@ final class KnownPartitionsTest {
                         PARTITION, 1, 1025, configurationIndex, 9, 5, List.of(voters)));
     }
 
-    /**
-     * A candidate gets the new list of voters of a moving partition from another log, before the
-     * leader tells anybody that the list is confirmed.
-     */
+    /** A candidate may fetch the new voter list before the leader announces its commit. */
     @Test
-    void partitionThatMovesAway_isKnownAllTheTime() {
+    void partitionMovingAway_isLocalUntilTheRemovalIsCommitted() {
         show(3, 5, 0, 1, 2);
         assertThat(known.isHere(PARTITION)).isTrue();
         show(8, 6, 1, 2, 3);
@@ -45,7 +42,7 @@ final class KnownPartitionsTest {
     }
 
     @Test
-    void partitionOfWhichAPartIsCopied_isNotHere() {
+    void partiallyCopiedPartition_isNotLocal() {
         assertThat(known.isKnown(PARTITION)).isFalse();
         show(3, 3, 1, 2);
         assertThat(known.isKnown(PARTITION)).isFalse();

@@ -45,7 +45,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** A node with an empty store, and two that have all events. */
+/** Tests remote reads by a node with an empty store from two nodes that have all events. */
 @IntegrationTest
 final class RemotePartitionsTest {
     private static final int NODES = 3;
@@ -61,7 +61,7 @@ final class RemotePartitionsTest {
     private final List<RemotePartitions> nodes = new ArrayList<>();
     private final Set<Integer> dead = ConcurrentHashMap.newKeySet();
     private final AtomicInteger questions = new AtomicInteger();
-    private final List<Question> sent = new CopyOnWriteArrayList<>();
+    private final List<ReadRequest> sent = new CopyOnWriteArrayList<>();
     private int partitionId;
     private volatile boolean areOld;
     private final List<EventId> ids = new ArrayList<>();
@@ -118,18 +118,18 @@ final class RemotePartitionsTest {
             MessageReader in = new MessageReader(message);
             if (in.code() == MessageKinds.READ) {
                 var _ = in.int64();
-                sent.add(Question.read(in));
+                sent.add(ReadRequest.read(in));
             }
         }
         nodes.get(to).onMessage(from, from > 0 && areOld ? unknownQuestion(message) : message);
         return true;
     }
 
-    /** Reply of a node that does not know the question, instead of its answer. */
+    /** Replaces a response with the error of an older release that does not know the request. */
     private static byte[] unknownQuestion(byte[] answer) {
         MessageReader in = new MessageReader(answer);
         MessageWriter out = new MessageWriter(1).code(in.code()).int64(in.int64());
-        Answer.writeNotHere(out, MessageReader.unknown("question", 6).toString());
+        ReadResponse.writeUnavailable(out, MessageReader.unknown("question", 6).toString());
         return out.toBytes();
     }
 
@@ -150,7 +150,7 @@ final class RemotePartitionsTest {
     }
 
     @Test
-    void scanPartition_moreThanAPage_goesOnWithAnotherNodeWhenOneDies() throws IOException {
+    void scanPartition_overSeveralPages_failsOverToAnotherReplica() throws IOException {
         List<Long> sequences = new ArrayList<>();
         boolean more =
                 reader().scanPartition(
@@ -171,13 +171,13 @@ final class RemotePartitionsTest {
         assertThat(sequences).isEqualTo(upTo(EVENTS));
         assertThat(questions.get())
                 .isBetween(
-                        EVENTS * PAYLOAD_BYTES / ReadService.PAGE_BYTES,
-                        2 * EVENTS * PAYLOAD_BYTES / ReadService.PAGE_BYTES);
+                        EVENTS * PAYLOAD_BYTES / RemoteReadService.PAGE_BYTES,
+                        2 * EVENTS * PAYLOAD_BYTES / RemoteReadService.PAGE_BYTES);
     }
 
-    /** Spans a page of another node and a part of the next. */
+    /** The scan covers one full response page and part of the next. */
     @Test
-    void scanBackwards_givesTheNewestFirst_andTellsWhereItGoesOn() throws IOException {
+    void scanBackwards_returnsNewestFirst_andAContinuationPosition() throws IOException {
         ScanRange all = new ScanRange(0, Long.MAX_VALUE, /* isBackwards= */ true);
         List<Long> sequences = new ArrayList<>();
         long next =
@@ -208,9 +208,9 @@ final class RemotePartitionsTest {
                 .isEqualTo(ScanRange.NO_MORE);
     }
 
-    /** One answer is a page, since the other node has scanned as many events as it may. */
+    /** A filtered scan returns after each response, which uses up the remote read budget. */
     @Test
-    void scan_ofSomeEvents_goesOnFromPageToPage() throws IOException {
+    void filteredScan_continuesAcrossPages() throws IOException {
         EventSelection selection = new EventSelection(1, Long.MAX_VALUE);
         ScanRange rest = new ScanRange(0, Long.MAX_VALUE, /* isBackwards= */ false, selection);
         List<Long> sequences = new ArrayList<>();
@@ -230,7 +230,7 @@ final class RemotePartitionsTest {
     }
 
     @Test
-    void search_atNodesOfAnOlderRelease_isRefusedWithoutAQuestion() throws IOException {
+    void textSearch_onOlderReleases_failsWithoutSendingARequest() throws IOException {
         Release older = new Release("0.0.7", Protocol.WITH_CHECKS);
         nodes.getFirst().releases().onHello(1, older);
         nodes.getFirst().releases().onHello(2, older);
@@ -245,7 +245,7 @@ final class RemotePartitionsTest {
     }
 
     @Test
-    void scanStream_someOfIt_tellsWhetherThereIsMore() throws IOException {
+    void scanStream_withLimit_reportsWhetherMoreEventsRemain() throws IOException {
         List<Long> versions = new ArrayList<>();
         assertThat(scanStream(10, 5, versions)).isTrue();
         assertThat(scanStream(EVENTS - 5, 5, versions)).isFalse();
@@ -265,7 +265,7 @@ final class RemotePartitionsTest {
     }
 
     @Test
-    void lookUps_ofWhatIsElsewhere_findIt() throws IOException {
+    void lookups_findEventsAndStreamsOnRemoteReplicas() throws IOException {
         assertThat(reader().get(ids.getLast(), _ -> true)).isTrue();
         assertThat(reader().get(new EventId(1, 2), _ -> true)).isFalse();
         assertThat(reader().streamVersion(STREAM, STREAM.defaultPartitionKey(), EVENTS))
@@ -284,7 +284,7 @@ final class RemotePartitionsTest {
     }
 
     @Test
-    void listStreams_ofWhatIsElsewhere_areThoseOfThere() throws IOException {
+    void listStreams_includesRemoteStreams() throws IOException {
         assertThat(listStreams().hasMore()).isFalse();
         assertThat(listStreams().streams())
                 .singleElement()
@@ -306,7 +306,7 @@ final class RemotePartitionsTest {
     }
 
     @Test
-    void countEvents_ofWhatIsElsewhere_countsEachOnce() throws IOException {
+    void countEvents_withSeveralRemoteReplicas_countsEachEventOnce() throws IOException {
         EventCounts counts = countEvents("");
         assertThat(counts.streams()).isEqualTo(1);
         assertThat(counts.events()).isEqualTo(EVENTS);
@@ -316,26 +316,26 @@ final class RemotePartitionsTest {
     }
 
     @Test
-    void countEvents_withAPrefix_asksForTheSums() throws IOException {
+    void countEvents_withPrefix_requestsTotalsOnly() throws IOException {
         assertThat(countEvents("s", EventGrouping.NONE))
                 .isEqualTo(new EventCounts(1, EVENTS, new TreeMap<>()));
         assertThat(countEvents("t", EventGrouping.NONE).streams()).isZero();
-        assertThat(sent).hasSize(2).hasOnlyElementsOfType(Question.CountPrefix.class);
+        assertThat(sent).hasSize(2).hasOnlyElementsOfType(ReadRequest.CountPrefix.class);
     }
 
     @Test
-    void countEvents_withAPrefixAtNodesOfAnOlderRelease_asksForTheStreams() throws IOException {
+    void countEvents_withPrefixOnOlderReleases_fallsBackToListingStreams() throws IOException {
         Release older = new Release("0.0.7", Protocol.WITH_CHECKS);
         nodes.getFirst().releases().onHello(1, older);
         nodes.getFirst().releases().onHello(2, older);
 
         assertThat(countEvents("s", EventGrouping.NONE))
                 .isEqualTo(new EventCounts(1, EVENTS, new TreeMap<>()));
-        assertThat(sent).hasOnlyElementsOfType(Question.ListStreams.class);
+        assertThat(sent).hasOnlyElementsOfType(ReadRequest.ListStreams.class);
     }
 
     @Test
-    void lists_fromOlderNodes_sayWhatIsWrong() {
+    void listAndCount_onOlderReleases_failWithVersionError() {
         areOld = true;
         for (ThrowingCallable question :
                 List.<ThrowingCallable>of(this::listStreams, () -> countEvents(""))) {
@@ -346,7 +346,7 @@ final class RemotePartitionsTest {
     }
 
     @Test
-    void erasuresOn_nodeOfAnOlderRelease_isRefusedWithoutAQuestion() throws IOException {
+    void erasureStatus_onOlderRelease_failsWithoutSendingARequest() throws IOException {
         RemotePartitions asking = nodes.getFirst();
         asking.releases().onHello(1, new Release("0.0.7", 2));
 
@@ -362,13 +362,16 @@ final class RemotePartitionsTest {
     }
 
     @Test
-    void ask_someHoldersOfAnOlderRelease_asksTheOthersOrNamesOne() throws IOException {
+    void request_skipsOlderReleases_orNamesOneIfNoOtherReplicaIsUp() throws IOException {
         RemotePartitions asking = nodes.getFirst();
         List<Integer> asked = new ArrayList<>();
-        Question question = new Question.Erasures(List.of(new Question.Part(partitionId, 0)), null);
+        ReadRequest question =
+                new ReadRequest.ErasureProgress(
+                        List.of(new ReadRequest.PartitionBound(partitionId, 0)), null);
         asking.releases().onHello(1, new Release("0.0.7", 2));
-        try (OtherNodes others =
-                new OtherNodes(asking.known(), asking.releases(), (node, _) -> !asked.add(node))) {
+        try (RemoteReadClient others =
+                new RemoteReadClient(
+                        asking.known(), asking.releases(), (node, _) -> !asked.add(node))) {
             assertThatThrownBy(() -> others.ask(question, Duration.ZERO))
                     .isInstanceOf(PartitionUnreachableException.class);
             assertThat(asked).containsOnly(2);
@@ -381,14 +384,14 @@ final class RemotePartitionsTest {
     }
 
     @Test
-    void nearby_readOfWhatIsElsewhere_isLeftToOthers() {
+    void localOnlyReader_throwsForRemotePartition() {
         assertThat(reader().isNear(partitionId)).isFalse();
         assertThatThrownBy(() -> reader().nearby().get(ids.getLast(), _ -> true))
                 .isInstanceOf(ElsewhereException.class);
     }
 
     @Test
-    void read_nobodyAnswers_failsWhenItHasTakenTooLong() {
+    void read_withoutAnyResponse_timesOut() {
         dead.addAll(List.of(1, 2));
         assertThatThrownBy(() -> reader().get(ids.getLast(), _ -> true))
                 .isInstanceOf(PartitionUnreachableException.class)
@@ -397,7 +400,7 @@ final class RemotePartitionsTest {
     }
 
     @Test
-    void read_ofMoreThanTheLeaderHas_isNotAnsweredFromLess() {
+    void read_beyondEndOfAllReplicas_failsInsteadOfReturningStaleData() {
         assertThatThrownBy(() ->
                         reader().streamVersion(STREAM, STREAM.defaultPartitionKey(), EVENTS + 1))
                 .isInstanceOf(PartitionUnreachableException.class)

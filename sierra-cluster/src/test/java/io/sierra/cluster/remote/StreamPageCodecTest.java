@@ -26,7 +26,7 @@ final class StreamPageCodecTest {
     }
 
     @Test
-    void streamWithAGap_keepsItsCount_behindWhatOlderReleasesRead() {
+    void eventCountOfTrimmedStream_isEncodedAfterTheFieldsOfOlderReleases() {
         for (StreamPage page : List.of(pageWith(10), pageWith(7))) {
             assertThat(StreamPageCodec.read(new MessageReader(bytesOf(page)))).isEqualTo(page);
         }

@@ -14,15 +14,12 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.Arguments;
 import org.junit.jupiter.params.provider.MethodSource;
 
-/**
- * Replicas of two releases talk to each other during an upgrade: these are the bytes of the first
- * release that had clusters.
- */
+/** Pins the wire format of the first release with clusters, which rolling upgrades rely on. */
 final class MessageCodecTest {
     private static final LogPoint POINT = new LogPoint(1025, 300);
     private static final Message.Round ROUND = new Message.Round(5, 6);
 
-    /** Kind, partition 7, incarnations 1 and 2, term, and the message's fields. */
+    /** Each encoding is: type, partition 7, incarnations 1 and 2, term, and the message fields. */
     private static Stream<Arguments> messages() {
         return Stream.of(
                 Arguments.of(
@@ -80,14 +77,14 @@ final class MessageCodecTest {
 
     @ParameterizedTest
     @MethodSource("messages")
-    void message_isAsInTheFirstRelease(Message message, String hex) {
+    void message_matchesGoldenBytes(Message message, String hex) {
         assertThat(encode(message)).isEqualTo(hex);
         assertThat(decode(hex)).isEqualTo(message);
     }
 
-    /** An entry is sent as its frame in a file, which has a format version of its own. */
+    /** An entry is sent as its on-disk frame, which has its own format version. */
     @Test
-    void entries_followWithTheirLengths() {
+    void entries_areEncodedAsLengthPrefixedFrames() {
         String length = "68000000";
         String frame = "00".repeat(8) + "46524d45" + length + "0200" + "0700" + "00".repeat(84);
         Message message =

@@ -31,7 +31,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/** The thread of a bucket, step by step, at a node that others write to. */
+/** Drives a bucket thread's event loop step by step, with a simulated second node. */
 final class ReplicaAgentTest {
     private static final Member SELF = new Member(1, 11);
     private static final Member OTHER = new Member(0, 10);
@@ -49,7 +49,7 @@ final class ReplicaAgentTest {
 
     private int lastId;
 
-    /** Requests to the other node to lead. */
+    /** Number of leadership transfer requests sent to the other node. */
     private int campaigns;
 
     @BeforeEach
@@ -105,7 +105,7 @@ final class ReplicaAgentTest {
     }
 
     @Test
-    void doWork_promiseWithoutRoom_restsAndGivesItOnceThereIsSome() {
+    void voteRequest_onFullDisk_isAnsweredOnceSpaceIsFreed() {
         disk.setUsableBytes(0);
         receive(new Message.Prepare(TERM));
         assertThat(doWork()).as("work, for what has come").isPositive();
@@ -117,7 +117,7 @@ final class ReplicaAgentTest {
     }
 
     @Test
-    void doWork_leaderThatHasConfirmedMore_tellsHowFarItLags() {
+    void leaderWithHigherCommitIndex_isReflectedInReplicationLag() {
         receive(
                 new Message.Append(
                         TERM,
@@ -130,9 +130,9 @@ final class ReplicaAgentTest {
         assertThat(table.viewOf(0).lag()).isEqualTo(30);
     }
 
-    /** Promises in that file would be forgotten. */
+    /** A promise written to the deleted file would be lost at the next restart. */
     @Test
-    void doWork_fileThatWasDeleted_takesPartNoMore() throws IOException {
+    void deletedSegmentFile_stopsReplication() throws IOException {
         disk.delete(new SegmentId(0, 0, 0).dataFile());
         passSecondsWithAnswers(1);
         receive(new Message.Prepare(TERM));
@@ -141,7 +141,7 @@ final class ReplicaAgentTest {
         assertThat(sent).isEmpty();
     }
 
-    /** Answers as if the other node had all. */
+    /** Acknowledges the sent APPENDs as if the other node had stored every entry. */
     private void answerAppends() {
         List<Message> messages = List.copyOf(sent);
         sent.clear();
@@ -156,7 +156,7 @@ final class ReplicaAgentTest {
     }
 
     @Test
-    void doWork_appendInTheRoundInWhichTheLeadershipEnds_hasAnUnknownOutcome() {
+    void appendAsLeadershipEnds_hasUnknownOutcome() {
         agent.bootstrap(/* votersNeeded= */ 0);
         agent.setTargets(Map.of(0, List.of(SELF, OTHER)));
         for (int i = 0; i < 100; i++) {
@@ -166,7 +166,7 @@ final class ReplicaAgentTest {
         while (sent.isEmpty()) {
             doWork();
         }
-        now += TimeUnit.SECONDS.toNanos(10); // without an answer
+        now += TimeUnit.SECONDS.toNanos(10); // long enough for the leader to lose its quorum
         List<AppendResult> results = new ArrayList<>();
         assertThat(agent.offer(append(results))).isNull();
         doWork();
@@ -175,7 +175,7 @@ final class ReplicaAgentTest {
     }
 
     @Test
-    void doWork_diskWithoutRoom_leavesAppendsToTheNextLeader() {
+    void leaderWithFullDisk_defersAppendsToNextLeader() {
         agent.bootstrap(/* votersNeeded= */ 0);
         agent.setTargets(Map.of(0, List.of(SELF, OTHER)));
         passSecondsWithAnswers(1);
@@ -188,9 +188,9 @@ final class ReplicaAgentTest {
         assertThat(agent.lacksRoom()).isTrue();
     }
 
-    /** The disk blocks the writing thread. */
+    /** Advancing the clock without an iteration simulates a thread that is blocked on the disk. */
     @Test
-    void stallOf_diskThatHangs_saysForHowLong() {
+    void stallOf_hungDisk_reportsDuration() {
         Bucket bucket = store.buckets().getFirst();
         assertThat(agent.stallOf(bucket, TimeUnit.SECONDS.toNanos(10))).isNull();
         now += TimeUnit.SECONDS.toNanos(12);
@@ -198,9 +198,9 @@ final class ReplicaAgentTest {
                 .isEqualTo("the disk has not responded for 12 s");
     }
 
-    /** No appends arrive that would notice it. */
+    /** No appends arrive, so the periodic check must notice the freed space. */
     @Test
-    void doWork_roomForANextSegmentAgain_isNoticed() {
+    void freedDiskSpace_isDetectedWithoutAppends() {
         agent.bootstrap(/* votersNeeded= */ 0);
         agent.setTargets(Map.of(0, List.of(SELF, OTHER)));
         passSecondsWithAnswers(1);
@@ -214,9 +214,9 @@ final class ReplicaAgentTest {
         assertThat(agent.lacksRoom()).isFalse();
     }
 
-    /** A repeat of a stored event needs no room. */
+    /** A retry of a stored event needs no disk space, so it still succeeds. */
     @Test
-    void doWork_tooManyDisksWithoutRoom_refusesWhatIsNewAtOnce() {
+    void quorumOfFullDisks_rejectsNewAppendsImmediately() {
         agent.bootstrap(/* votersNeeded= */ 0);
         agent.setTargets(Map.of(0, List.of(SELF, OTHER)));
         passSecondsWithAnswers(1);
@@ -236,7 +236,7 @@ final class ReplicaAgentTest {
         assertThat(campaigns).isZero();
     }
 
-    /** Adds one round. */
+    /** Runs the agent for the given time plus one iteration, acknowledging all APPENDs. */
     private void passSecondsWithAnswers(int seconds) {
         for (int i = 0; i <= seconds * TimeUnit.SECONDS.toNanos(1) / TICK_NANOS; i++) {
             doWork();
@@ -244,9 +244,9 @@ final class ReplicaAgentTest {
         }
     }
 
-    /** An old copy of this disk must not drop the event when others have forgotten it. */
+    /** The commit index must reach the disk, or a restored copy could drop a committed event. */
     @Test
-    void doWork_bucketThatIsWrittenAllTheTime_notesWhatIsConfirmed() throws IOException {
+    void continuouslyWrittenBucket_persistsCommitIndexOfIdlePartition() throws IOException {
         agent.bootstrap(/* votersNeeded= */ 0);
         agent.setTargets(Map.of(0, List.of(SELF, OTHER), 1, List.of(SELF)));
         passSecondsWithAnswers(1);

@@ -1,12 +1,12 @@
 package io.sierra.cluster.replica;
 
-import io.sierra.cluster.sim.ClusterSimulation;
+import io.sierra.cluster.sim.ReplicationSimulation;
 import io.sierra.storage.Simulate;
 import io.sierra.storage.Simulation;
 import java.util.Arrays;
 import java.util.List;
 
-/** Runs the simulations of clusters from the command line, see {@link Simulate}. */
+/** Command-line entry point for the cluster simulations; see {@link Simulate}. */
 final class SimulateCluster {
     static final String CLUSTER = "--cluster";
     private static final String PROTOCOL = "--protocol";
@@ -16,7 +16,8 @@ final class SimulateCluster {
     public static void main(String[] args) throws Exception {
         boolean isProtocol = List.of(args).contains(PROTOCOL);
         String option = isProtocol ? PROTOCOL : CLUSTER;
-        Simulation simulation = isProtocol ? ClusterSimulation::tell : StoresSimulation::tell;
+        Simulation simulation =
+                isProtocol ? ReplicationSimulation::tell : ClusterStoreSimulation::tell;
         String[] others =
                 Arrays.stream(args).filter(arg -> !arg.equals(option)).toArray(String[]::new);
         Simulate.run(option, simulation, others);

@@ -1,6 +1,6 @@
 package io.sierra.cluster.replica;
 
-import static io.sierra.cluster.replica.ConfirmedEvents.violation;
+import static io.sierra.cluster.replica.CommittedEventsModel.violation;
 
 import io.sierra.protocol.command.Command;
 import io.sierra.protocol.event.NewEvent;
@@ -14,10 +14,7 @@ import java.util.List;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
-/**
- * A transaction that a client wants to be stored, and the answers. It is sent again with the same
- * ids until its outcome is certain.
- */
+/** A simulated client's transaction, retried with the same ids until its outcome is known. */
 final class SimulatedAppend {
     private final int number;
     private final int partitionId;
@@ -26,20 +23,20 @@ final class SimulatedAppend {
     private AppendResult.@Nullable Appended appended;
     private @Nullable Failure refusal;
 
-    /** Whether it was refused and no other attempt could still store it. */
+    /** Whether the append was rejected while no other attempt could still store it. */
     private boolean isAbsent;
 
     long nextTryNanos;
 
-    /** Try at a node. */
+    /** One attempt to submit the append to a node. */
     final class Attempt {
         final SimulatedProcess process;
 
-        /** Version of the first event's stream, as told to some client. */
+        /** Highest version of the first event's stream that any client had been told. */
         final long knownVersion;
 
-        /** Whether all attempts before have had their answers when this one was sent. */
-        private final boolean isAlone = !isUnderWay();
+        /** Whether all earlier attempts had been answered when this one was sent. */
+        private final boolean isAlone = !isInFlight();
 
         private boolean isAnswered;
 
@@ -48,7 +45,7 @@ final class SimulatedAppend {
             this.knownVersion = knownVersion;
         }
 
-        /** Notes the node's answer, which may get lost on its way. */
+        /** Records that the node has replied, although the reply may still be lost. */
         void answered() {
             if (isAnswered) {
                 throw violation("append %d got two answers", number);
@@ -85,7 +82,7 @@ final class SimulatedAppend {
         return attempt;
     }
 
-    /** Whether the client knows the outcome. */
+    /** Returns true if the client knows the outcome. */
     boolean isDone() {
         return appended != null || refusal != null;
     }
@@ -94,12 +91,12 @@ final class SimulatedAppend {
         return appended != null;
     }
 
-    /** Whether a node still owes an answer. */
-    boolean isUnderWay() {
+    /** Returns true if any attempt is still in flight. */
+    boolean isInFlight() {
         return attempts.stream().anyMatch(Attempt::isOpen);
     }
 
-    /** Handles an answer, maybe not the first one. */
+    /** Handles the reply to an attempt; earlier attempts may already have been answered. */
     void onAnswer(Attempt attempt, AppendResult result) {
         switch (result) {
             case AppendResult.Appended stored -> onStored(stored);
@@ -137,12 +134,12 @@ final class SimulatedAppend {
                     Failure.TransactionTooLarge _,
                     Failure.NoSuchPartition _ ->
                     throw violation("append %d was refused with %s", number, failure);
-            default -> {} // sent again
+            default -> {} // retriable
         }
     }
 
-    /** Compares the client's answers with the final events. */
-    void check(ConfirmedEvents confirmed) {
+    /** Checks the replies that the client received against the finally committed events. */
+    void check(CommittedEventsModel confirmed) {
         List<NewEvent> events = command.events();
         List<StoredEvent> found =
                 events.stream()

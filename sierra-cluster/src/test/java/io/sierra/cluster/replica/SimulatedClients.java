@@ -1,6 +1,6 @@
 package io.sierra.cluster.replica;
 
-import static io.sierra.cluster.replica.ConfirmedEvents.violation;
+import static io.sierra.cluster.replica.CommittedEventsModel.violation;
 import static io.sierra.cluster.replica.SimulationWorld.MILLI;
 
 import io.sierra.protocol.command.Command;
@@ -29,10 +29,7 @@ import java.util.function.Predicate;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
-/**
- * Clients of all partitions: they append with expected versions, ask again with the same ids until
- * they know the outcome, and ask how far a partition is.
- */
+/** Simulated clients that append with expected versions, retry, and send read-index requests. */
 final class SimulatedClients {
     private static final int STREAMS_IN_A_PARTITION = 3;
     private static final int OPEN_APPENDS = 12;
@@ -40,20 +37,20 @@ final class SimulatedClients {
 
     private final SimulationWorld world;
     private final List<SimulatedServer> servers;
-    private final ConfirmedEvents confirmed;
+    private final CommittedEventsModel confirmed;
     private final List<SimulatedAppend> appends = new ArrayList<>();
     private final List<SimulatedAppend> open = new ArrayList<>();
 
-    /** Highest version by stream that a client was told. */
+    /** By stream: the highest version acknowledged to any client. */
     private final Map<String, Long> knownVersions = new HashMap<>();
 
-    /** Exclusive end by partition of what clients were told. */
+    /** By partition: the exclusive end of the sequences acknowledged to clients. */
     private long[] knownEnds;
 
     private final long[] stored;
     private boolean isOver;
 
-    /** Whether some orders have let events expire, and whether further ones do. */
+    /** Whether this run uses trims at all; {@link #trims} says whether new ones are sent. */
     private final boolean hasTrims;
 
     private boolean trims;
@@ -61,7 +58,7 @@ final class SimulatedClients {
     SimulatedClients(
             SimulationWorld world,
             List<SimulatedServer> servers,
-            ConfirmedEvents confirmed,
+            CommittedEventsModel confirmed,
             boolean trims) {
         this.trims = trims;
         this.hasTrims = trims;
@@ -73,7 +70,7 @@ final class SimulatedClients {
         world.time().after(ACT_EVERY, this::act);
     }
 
-    /** Sends what is due. */
+    /** Starts a new append at random, and sends the attempts that are due. */
     private void act() {
         world.time().after(ACT_EVERY, this::act);
         int partitionId = world.random().nextInt(knownEnds.length);
@@ -118,7 +115,7 @@ final class SimulatedClients {
                 appends.size(), partitionId, new Command.AppendMany(key, events));
     }
 
-    /** Erases some events of a stream. */
+    /** Creates a tombstone that erases a random range of a stream's events. */
     private SimulatedAppend newErasure(int partitionId, List<StoredEvent> events) {
         StoredEvent last = events.get(world.random().nextInt(events.size()));
         long firstVersion = world.random().nextLong(last.streamVersion() + 1);
@@ -139,14 +136,14 @@ final class SimulatedClients {
                         firstSequence,
                         last.partitionSequence(),
                         /* user= */ null);
-        return newOrder(partitionId, Erasure.EVENT_NAME, payload);
+        return newTombstone(partitionId, Erasure.EVENT_NAME, payload);
     }
 
-    /** Trims a stream up to an event that nobody will send again: its id is forgotten. */
+    /** Creates a trim that spares events that may be retried, since trimming forgets their ids. */
     private @Nullable SimulatedAppend newTrim(int partitionId) {
-        Set<EventId> underWay =
+        Set<EventId> inFlight =
                 appends.stream()
-                        .filter(append -> !append.isDone() || append.isUnderWay())
+                        .filter(append -> !append.isDone() || append.isInFlight())
                         .flatMap(append -> append.command().events().stream())
                         .map(NewEvent::id)
                         .collect(Collectors.toSet());
@@ -155,7 +152,7 @@ final class SimulatedClients {
                 confirmed.eventsOf(partitionId).stream()
                         .filter(event ->
                                 event.streamId().equals(stream) && !confirmed.hasExpired(event))
-                        .takeWhile(event -> !underWay.contains(event.id()))
+                        .takeWhile(event -> !inFlight.contains(event.id()))
                         .toList();
         if (events.isEmpty()) {
             return null;
@@ -165,7 +162,7 @@ final class SimulatedClients {
                 world.isOneIn(3)
                         ? events.get(world.random().nextInt(events.size()))
                         : events.getLast();
-        Erasure order =
+        Erasure tombstone =
                 new Erasure(
                         partitionId,
                         0,
@@ -177,16 +174,17 @@ final class SimulatedClients {
                         first.partitionSequence(),
                         last.partitionSequence(),
                         new Expiry.Trim(/* isAll= */ world.isOneIn(4), /* snapshotsEnd= */ 0));
-        return newOrder(
+        return newTombstone(
                 partitionId,
-                order.eventName(),
-                OrderFields.write(order, last.partitionKey(), /* user= */ null));
+                tombstone.eventName(),
+                OrderFields.write(tombstone, last.partitionKey(), /* user= */ null));
     }
 
-    private SimulatedAppend newOrder(int partitionId, String name, byte[] payload) {
+    private SimulatedAppend newTombstone(int partitionId, String name, byte[] payload) {
         PartitionKey key = Erasure.keyOf(partitionId);
         EventId id = EventId.generate(world.time().now() / MILLI, key.hash(), world.random());
-        confirmed.onOrder(id, Objects.requireNonNull(Erasure.parse(partitionId, 0, 0, 0, payload)));
+        confirmed.onTombstone(
+                id, Objects.requireNonNull(Erasure.parse(partitionId, 0, 0, 0, payload)));
         NewEvent event =
                 new NewEvent(
                         Erasure.STREAM,
@@ -224,10 +222,10 @@ final class SimulatedClients {
         };
     }
 
-    /** A version, often right as far as known. */
+    /** Returns a random expected version, which often matches the last known version. */
     private ExpectedVersion expectedVersion(String stream) {
         long known = knownVersions.getOrDefault(stream, -1L);
-        if (hasTrims) { // whether a stream is empty depends on the moment then
+        if (hasTrims) { // with trims, whether a stream is empty depends on timing
             return known < 0 || !world.isOneIn(4)
                     ? new ExpectedVersion.Any()
                     : new ExpectedVersion.Exactly(known);
@@ -242,7 +240,7 @@ final class SimulatedClients {
         };
     }
 
-    /** The leader that some node knows, or that node. */
+    /** Returns the leader known to a random node, or else that node itself. */
     private @Nullable SimulatedProcess target(int partitionId) {
         SimulatedServer any = servers.get(world.random().nextInt(servers.size()));
         SimulatedProcess asked = any.process();
@@ -256,7 +254,7 @@ final class SimulatedClients {
             return;
         }
         String stream =
-                ConfirmedEvents.nameOf(
+                CommittedEventsModel.nameOf(
                         append.partitionId(),
                         append.command().events().getFirst().streamId().toString());
         SimulatedAppend.Attempt attempt =
@@ -288,11 +286,11 @@ final class SimulatedClients {
         }
     }
 
-    /** Carries an answer to the client. */
+    /** Delivers a reply to the client after a random delay, or loses it. */
     private void deliver(
             SimulatedAppend append, SimulatedAppend.Attempt attempt, AppendResult result) {
         if (!isOver && world.isOneIn(30)) {
-            return; // the answer is lost
+            return;
         }
         world.time()
                 .after(
@@ -312,7 +310,7 @@ final class SimulatedClients {
     private void note(SimulatedAppend append, AppendResult.Appended appended) {
         for (AppendedEvent event : appended.events()) {
             String stream =
-                    ConfirmedEvents.nameOf(append.partitionId(), event.streamId().toString());
+                    CommittedEventsModel.nameOf(append.partitionId(), event.streamId().toString());
             knownVersions.merge(stream, event.streamVersion(), Math::max);
         }
         int partitionId = append.partitionId();
@@ -321,7 +319,7 @@ final class SimulatedClients {
         stored[partitionId]++;
     }
 
-    /** Asks any node for the end, which must cover all earlier answers. */
+    /** Sends a read-index request to any node; the result must cover all acknowledged appends. */
     private void askForEnd(int partitionId) {
         SimulatedProcess asked = servers.get(world.random().nextInt(servers.size())).process();
         if (asked != null) {
@@ -339,7 +337,7 @@ final class SimulatedClients {
         }
     }
 
-    /** Begins anew: stored events may be gone. */
+    /** Resets the clients' knowledge, because disks are about to be rolled back. */
     void forget() {
         trims = false;
         open.clear();
@@ -348,22 +346,22 @@ final class SimulatedClients {
         isOver = false;
     }
 
-    /** Appends nothing new. */
+    /** Stops creating new appends. */
     void stop() {
         isOver = true;
     }
 
-    /** Appends with unknown outcome. */
+    /** Returns the appends whose outcome is still unknown. */
     List<SimulatedAppend> open() {
         return open;
     }
 
-    /** Number of acknowledgements by a partition, repeated ones included. */
+    /** Returns the number of acknowledgements from a partition, including those of retries. */
     long stored(int partitionId) {
         return stored[partitionId];
     }
 
-    /** Payloads of confirmed events that are erased, of these partitions. */
+    /** Returns the payloads of the committed and erased events in the given partitions. */
     List<byte[]> erasedPayloads(Predicate<Integer> partitions) {
         List<byte[]> payloads = new ArrayList<>();
         for (SimulatedAppend append : appends) {
@@ -379,7 +377,7 @@ final class SimulatedClients {
         return payloads;
     }
 
-    /** Compares all answers to clients with the final events. */
+    /** Checks all replies to clients against the finally committed events. */
     void check() {
         appends.forEach(append -> append.check(confirmed));
     }

@@ -16,10 +16,7 @@ import java.util.Map;
 import java.util.UUID;
 import java.util.stream.IntStream;
 
-/**
- * Nodes that a simulated node knows, and voters of its partitions. Begins the cluster or joins it,
- * with the {@link Membership} and the file of a server, but without threads and JGroups.
- */
+/** Runs the real {@link Membership} for a simulated node, without threads or JGroups. */
 final class SimulatedMembership {
     private final SimulationWorld world;
     private final Wanted wanted;
@@ -87,7 +84,7 @@ final class SimulatedMembership {
         return new Member(membership.identity().nodeIndex(), membership.identity().incarnation());
     }
 
-    /** Begins a new incarnation of the disk; false if that cannot be written. */
+    /** Starts a new incarnation of the disk; returns false if that cannot be persisted. */
     boolean beginIncarnation() {
         Identity identity = membership.identity();
         long next = world.random().nextLong();
@@ -120,7 +117,7 @@ final class SimulatedMembership {
         }
     }
 
-    /** Begins or joins the cluster when it is time, and places the partitions. */
+    /** Founds or joins the cluster when possible, and updates the target voters. */
     void look() {
         UUID joined = membership.clusterToJoin();
         if (joined != null) {

@@ -1,26 +1,23 @@
 package io.sierra.cluster.replica;
 
-import io.sierra.cluster.sim.Links;
+import io.sierra.cluster.sim.NetworkLinks;
 
-/**
- * Carries messages between the nodes of a {@link StoresSimulation}: they get lost, come twice, late
- * and in another order, and links are cut in one direction or in both.
- */
+/** A faulty network that loses, duplicates, delays and reorders messages, and can cut links. */
 final class SimulatedNetwork {
     private static final int LATE_MILLIS = 2_000;
 
     private final SimulationWorld world;
-    private final Links links;
+    private final NetworkLinks links;
 
-    /** One message in so many is lost, and as many come late or twice; 0 if none is. */
+    /** Loss, delay and duplication each affect one in this many messages; 0 disables faults. */
     private int faultyOneIn = 50;
 
     SimulatedNetwork(SimulationWorld world) {
         this.world = world;
-        this.links = new Links(world.nodes(), world.random());
+        this.links = new NetworkLinks(world.nodes(), world.random());
     }
 
-    Links links() {
+    NetworkLinks links() {
         return links;
     }
 
@@ -28,13 +25,13 @@ final class SimulatedNetwork {
         faultyOneIn = messages;
     }
 
-    /** Lets all nodes hear each other, without further losses. */
+    /** Reconnects all nodes and disables message faults. */
     void heal() {
-        links.connect(Links.Topology.FULL);
+        links.connect(NetworkLinks.Topology.FULL);
         faultyOneIn = 0;
     }
 
-    /** Runs the delivery, unless the message is lost. */
+    /** Schedules the delivery, unless the message is lost. */
     void send(int from, int to, Runnable delivery) {
         if (!links.isOpen(from, to) || isFaulty()) {
             return;

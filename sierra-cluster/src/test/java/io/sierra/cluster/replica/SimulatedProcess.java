@@ -10,7 +10,7 @@ import io.sierra.cluster.membership.Hello;
 import io.sierra.cluster.membership.Identity;
 import io.sierra.cluster.partition.CopyLimits;
 import io.sierra.cluster.partition.Member;
-import io.sierra.cluster.writers.ClientSide;
+import io.sierra.cluster.writers.SimulatedReadPath;
 import io.sierra.protocol.reply.Failure;
 import io.sierra.storage.EventStore;
 import io.sierra.storage.SimulatedDisk;
@@ -28,9 +28,8 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A node of a {@link StoresSimulation} from one start to the next end: the real replicas on the
- * real store. Work of a server's threads is done here in virtual time: an agent runs when something
- * has come for it, or 20 ms after it had nothing to do.
+ * One process lifetime of a node in a {@link ClusterStoreSimulation}: real replicas on a real
+ * store, in virtual time. An agent runs when it has input, or 20 ms after it was last idle.
  */
 final class SimulatedProcess {
     private static final long TICK = 20 * MILLI;
@@ -39,24 +38,24 @@ final class SimulatedProcess {
 
     private final SimulationWorld world;
     private final SimulatedDisk disk;
-    private final ConfirmedEvents confirmed;
+    private final CommittedEventsModel confirmed;
     private final SteppedReplica replica;
     private Member self;
     private final PartitionTable table;
     private final Replicas replicas;
-    private final ClientSide clientSide;
+    private final SimulatedReadPath clientSide;
     private final SimulatedMembership membership;
     private final List<AgentRun> runs = new ArrayList<>();
     private final long[] seenEnds;
     private final Set<Integer> shownBuckets = new HashSet<>();
 
-    /** Offset of this process's clock, unrelated to others. */
+    /** Random offset of this process's monotonic clock. */
     private final long clockOffset;
 
     private boolean isEnded;
     private long frozenUntil;
 
-    /** Next run of an agent. */
+    /** The scheduling state of one agent. */
     private static final class AgentRun {
         final ReplicaAgent agent;
         long number;
@@ -74,7 +73,7 @@ final class SimulatedProcess {
             int index,
             Wanted wanted,
             SimulatedDisk disk,
-            ConfirmedEvents confirmed,
+            CommittedEventsModel confirmed,
             PeerLinks links)
             throws IOException {
         this.world = world;
@@ -98,7 +97,7 @@ final class SimulatedProcess {
             this.seenEnds = new long[world.partitioning().partitionCount()];
             PeerLinks ownLinks =
                     (node, message) -> {
-                        if (!disk.isDown()) { // else it has crashed
+                        if (!disk.isDown()) { // a crashed process sends nothing
                             links.send(node, message);
                         }
                     };
@@ -124,7 +123,7 @@ final class SimulatedProcess {
                                     world.times()),
                             this::nanoTime);
             this.clientSide =
-                    new ClientSide(
+                    new SimulatedReadPath(
                             self,
                             world.partitioning(),
                             table,
@@ -208,7 +207,7 @@ final class SimulatedProcess {
                         });
     }
 
-    /** Wakes sleeping agents, as something has come for them. */
+    /** Schedules the idle agents to run soon, because they have new input. */
     private void wake() {
         long now = world.time().now();
         for (AgentRun run : runs) {
@@ -227,8 +226,8 @@ final class SimulatedProcess {
         }
         int work = 0;
         try {
-            if (!run.agent.goesOn(nanoTime())) {
-                run.agent.endAll();
+            if (!run.agent.shouldContinue(nanoTime())) {
+                run.agent.failAllPending();
                 run.isOver = true;
                 return;
             }
@@ -248,7 +247,7 @@ final class SimulatedProcess {
         return 20 * MICRO + world.random().nextLong(longest);
     }
 
-    /** Checks what readers see now. */
+    /** Checks the newly visible events against the reference model. */
     private void showEvents() {
         for (int bucketId : shownBuckets) {
             for (int partitionId : world.partitioning().partitionsOf(bucketId)) {
@@ -264,7 +263,7 @@ final class SimulatedProcess {
         shownBuckets.clear();
     }
 
-    /** Does some of a server's background work. */
+    /** Performs a few steps of the store's background work. */
     void stepBackground() {
         try {
             boolean more = true;
@@ -278,12 +277,12 @@ final class SimulatedProcess {
         }
     }
 
-    /** Pauses the process for so long; it then goes on as if nothing had happened. */
+    /** Freezes the process for the given time, like a long garbage collection pause. */
     void freeze(long duration) {
         frozenUntil = world.time().now() + duration;
     }
 
-    // ---- From outside
+    // ---- External inputs
 
     void receive(int node, byte[] message) {
         long wait = frozenUntil - world.time().now();
@@ -299,7 +298,6 @@ final class SimulatedProcess {
         }
     }
 
-    /** Hello of this node; null if it has none. */
     Hello hello() {
         return membership.hello();
     }
@@ -327,14 +325,13 @@ final class SimulatedProcess {
         }
     }
 
-    /** Hands an append to its partition; null if it was accepted. */
+    /** Submits an append; returns null if it was accepted. */
     @Nullable Failure offer(AppendRequest request) {
         Failure failure = replicas.offer(request);
         wake();
         return failure;
     }
 
-    /** Asks the leader for the latest end, wherever that is. */
     void findLatestEnd(int partitionId, LatestEnd receiver) {
         clientSide.findLatestEnd(partitionId, receiver);
         wake();
@@ -348,7 +345,7 @@ final class SimulatedProcess {
         return table.viewOf(partitionId);
     }
 
-    /** Whether these are the voters of a partition, as far as this node knows for certain. */
+    /** Returns true if this node knows that exactly these voters are committed for a partition. */
     boolean hasVoters(int partitionId, List<Member> members) {
         int bucketId = world.partitioning().bucketOf(partitionId);
         List<Member> voters = table.viewOf(partitionId).voters();
@@ -360,7 +357,7 @@ final class SimulatedProcess {
                         >= store.replicatedLogs().configurationIndex(partitionId);
     }
 
-    /** Passes on what the leader of a partition tells all nodes about its voters. */
+    /** Simulates the leader's metadata broadcast, which tells removed replicas of their removal. */
     void onLeadersView(int partitionId, PartitionView leaders) {
         if (leaders.confirmedIndex() >= leaders.configurationIndex()
                 && !leaders.voters().contains(self)) {
@@ -376,12 +373,12 @@ final class SimulatedProcess {
         return replica.store();
     }
 
-    /** Whether it sends nothing any more. */
+    /** Returns true if the process has exited or crashed. */
     boolean isDown() {
         return isEnded || disk.isDown();
     }
 
-    /** Reason why some or all of its partitions take no part; null if there is none. */
+    /** Returns why any of this process's partitions is not replicating, or null. */
     @Nullable String failure() {
         for (Bucket bucket : replica.store().buckets()) {
             if (!(bucket.state() instanceof Bucket.Open(BucketStore store))) {
@@ -399,7 +396,7 @@ final class SimulatedProcess {
         return null;
     }
 
-    /** State of its buckets; last stored and confirmed entry of each partition. */
+    /** Describes the buckets, and the commit index and last index of each partition. */
     @Override
     public String toString() {
         StringBuilder text = new StringBuilder(self.toString());
@@ -417,20 +414,18 @@ final class SimulatedProcess {
         return text.toString();
     }
 
-    // ---- Its end
+    // ---- Shutdown
 
-    /** Asks it to end in an orderly way. */
+    /** Starts a graceful shutdown. */
     void stop() {
         runs.forEach(run -> run.agent.close());
         wake();
     }
 
-    /** Whether all of its threads have ended. */
     boolean hasStopped() {
         return runs.stream().allMatch(run -> run.isOver);
     }
 
-    /** Ends all of its work. */
     void close() throws IOException {
         isEnded = true;
         clientSide.close();

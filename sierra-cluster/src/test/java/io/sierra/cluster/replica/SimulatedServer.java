@@ -11,14 +11,14 @@ import java.io.IOException;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** A node of a {@link StoresSimulation} with its disk, through all its starts and ends. */
+/** A simulated machine: a disk, and the successive server processes that use it. */
 final class SimulatedServer {
     private static final long LOOK_EVERY = 200 * MILLI;
     private static final long BACKGROUND_EVERY = 5 * MILLI;
 
     private final SimulationWorld world;
     private final SimulatedNetwork network;
-    private final ConfirmedEvents confirmed;
+    private final CommittedEventsModel confirmed;
     private final List<SimulatedServer> all;
     private final int index;
     private Wanted wanted;
@@ -27,16 +27,11 @@ final class SimulatedServer {
     private long starts;
     private boolean isHeld;
 
-    /**
-     * A node with an empty disk, which is not started.
-     *
-     * @param all nodes, this one included once it is there
-     * @param wanted settings for starts
-     */
+    /** Creates a stopped server with an empty disk; {@code all} will also contain this server. */
     SimulatedServer(
             SimulationWorld world,
             SimulatedNetwork network,
-            ConfirmedEvents confirmed,
+            CommittedEventsModel confirmed,
             List<SimulatedServer> all,
             int index,
             Wanted wanted) {
@@ -57,7 +52,7 @@ final class SimulatedServer {
         return index;
     }
 
-    /** Changes the settings from the next start on. */
+    /** Changes the settings for the next start. */
     void want(Wanted changed) {
         wanted = changed;
     }
@@ -66,21 +61,21 @@ final class SimulatedServer {
         return disk;
     }
 
-    /** Running process; null if none is. */
+    /** Returns the running process, or null. */
     @Nullable SimulatedProcess process() {
         SimulatedProcess running = process;
         return running == null || running.isDown() ? null : running;
     }
 
-    /** Whether it has crashed, and nobody has noticed. */
+    /** Returns true if the process has crashed and the simulation has not yet handled that. */
     boolean hasEnded() {
         SimulatedProcess running = process;
         return running != null && running.isDown();
     }
 
-    // ---- Starts and ends
+    // ---- Starting and stopping
 
-    /** Starts it, unless it runs. If the disk prevents that, a later try follows. */
+    /** Starts a process unless one is running; retries later if a disk fault prevents that. */
     void start(Trouble trouble) throws IOException {
         if (process != null || isHeld) {
             return;
@@ -101,7 +96,7 @@ final class SimulatedServer {
         workInBackground(start);
     }
 
-    /** Starts it though it was held. */
+    /** Starts a process even if the server is being held down. */
     void startNow() throws IOException {
         isHeld = false;
         start(Trouble.NONE);
@@ -120,7 +115,7 @@ final class SimulatedServer {
                         });
     }
 
-    /** Ends the process, or the power, at once, or finds that it has ended. */
+    /** Kills the process or cuts its power, or cleans up after a crash. */
     void crash() {
         SimulatedProcess ended = process;
         if (ended == null) {
@@ -133,13 +128,13 @@ final class SimulatedServer {
         tellOthersThatItIsGone();
     }
 
-    /** Ends it, and nobody starts it before {@link #release}. */
+    /** Crashes the server and keeps it down until {@link #release}. */
     void hold() {
         crash();
         isHeld = true;
     }
 
-    /** Lets it start again, soon. */
+    /** Schedules the restart of a server that was held down. */
     void release() {
         if (isHeld) {
             isHeld = false;
@@ -151,7 +146,7 @@ final class SimulatedServer {
         return isHeld;
     }
 
-    /** Ends in an orderly way once others lead. */
+    /** Shuts down gracefully, after transferring leaderships, and restarts later. */
     void stop() {
         SimulatedProcess stopping = process();
         if (stopping != null) {
@@ -194,14 +189,14 @@ final class SimulatedServer {
         }
     }
 
-    /** Replaces the disk by an empty one. */
+    /** Crashes the server and replaces its disk with an empty one. */
     void loseDisk() {
         crash();
         world.note("node %d has lost its disk", index);
         disk = newDisk();
     }
 
-    /** Replaces the disk by an old copy of it. */
+    /** Crashes the server and rolls its disk back to an old copy. */
     void setBack(MemoryDevice copy) {
         crash();
         world.note("node %d has an old copy of its disk", index);
@@ -228,7 +223,7 @@ final class SimulatedServer {
     }
 
     private void send(int node, byte[] message) {
-        world.note("%d > %d: %s", index, node, new MessageText(message));
+        world.note("%d > %d: %s", index, node, new LazyMessageText(message));
         network.send(
                 index,
                 node,

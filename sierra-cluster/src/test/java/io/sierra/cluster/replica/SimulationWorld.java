@@ -13,13 +13,12 @@ import java.util.List;
 import java.util.random.RandomGenerator;
 
 /**
- * Common parts of all nodes of a {@link StoresSimulation}.
+ * The configuration, clock and randomness that all nodes of a {@link ClusterStoreSimulation} share.
  *
- * @param nodes highest number of them at any time
- * @param sizes of the cluster, one after the other
- * @param threads that own the buckets of a node
+ * @param nodes maximum number of nodes during the run
+ * @param sizes the successive cluster sizes
+ * @param threads number of bucket threads per node
  * @param time in nanoseconds
- * @param random decides about everything
  */
 record SimulationWorld(
         int nodes,
@@ -35,7 +34,7 @@ record SimulationWorld(
     static final long MICRO = 1_000;
     static final long MILLI = 1_000 * MICRO;
 
-    /** Segments are as small as they can be, so that there are many. */
+    /** Creates a random configuration, with minimal segments so that rollovers are frequent. */
     static SimulationWorld create(RandomGenerator random, SimulationTrace trace) {
         int partitions = random.nextInt(1, 9);
         int buckets = random.nextInt(3) == 0 ? random.nextInt(1, partitions + 1) : 1;
@@ -98,18 +97,18 @@ record SimulationWorld(
         return new Hello.Layout(partitioning().partitionCount(), options.segmentSizeBytes());
     }
 
-    /** One in so many times. */
+    /** Returns true with a probability of 1 in {@code times}. */
     boolean isOneIn(int times) {
         return random.nextInt(times) == 0;
     }
 
-    /** Tells a step with its time. */
+    /** Adds a timestamped line to the trace. */
     void note(String format, Object... arguments) {
-        trace.note("%,d µs: %s", time.now() / MICRO, new Later(format, arguments));
+        trace.note("%,d µs: %s", time.now() / MICRO, new LazyMessage(format, arguments));
     }
 
-    /** Formatted only if somebody listens. */
-    private record Later(String format, Object... arguments) {
+    /** A message that is formatted only if tracing is enabled. */
+    private record LazyMessage(String format, Object... arguments) {
         @Override
         public String toString() {
             return format.formatted(arguments);

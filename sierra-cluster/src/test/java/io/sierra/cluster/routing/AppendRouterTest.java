@@ -26,11 +26,11 @@ final class AppendRouterTest {
 
     private final TestClient client = new TestClient();
 
-    /** The node that the client has asked. */
-    private final TestNode node = new TestNode(0);
+    /** The node to which the client is connected. */
+    private final RouterTestNode node = new RouterTestNode(0);
 
-    private final TestNode second = new TestNode(1);
-    private final TestNode third = new TestNode(2);
+    private final RouterTestNode second = new RouterTestNode(1);
+    private final RouterTestNode third = new RouterTestNode(2);
 
     private AppendRequest offer() {
         AppendRequest request = client.append(PARTITION);
@@ -54,14 +54,14 @@ final class AppendRouterTest {
         return Objects.requireNonNull(eventOf(request).id());
     }
 
-    private void lead(TestNode leader) {
-        for (TestNode each : List.of(node, second, third)) {
+    private void lead(RouterTestNode leader) {
+        for (RouterTestNode each : List.of(node, second, third)) {
             each.setLeader(PARTITION, leader.index);
         }
     }
 
-    /** Lets a leader prove itself, so appends need not go there one by one. */
-    private void leadAndServe(TestNode leader) {
+    /** Elects a leader and completes one append, so that later appends are pipelined. */
+    private void leadAndServe(RouterTestNode leader) {
         lead(leader);
         AppendRequest first = offer();
         node.deliverTo(leader);
@@ -71,13 +71,13 @@ final class AppendRouterTest {
     }
 
     @Test
-    void offer_thisNodeLeads_isJudgedHereWithIdAndTime() {
+    void offer_localLeader_receivesAppendWithIdAndTimestamp() {
         lead(node);
         AppendRequest request = offer();
         NewEvent event = eventOf(node.accepted.getFirst());
-        assertThat(TestNode.PARTITIONING.partitionNamedBy(idOf(node.accepted.getFirst())))
+        assertThat(RouterTestNode.PARTITIONING.partitionNamedBy(idOf(node.accepted.getFirst())))
                 .isEqualTo(PARTITION);
-        assertThat(event.timestampMillis()).isEqualTo(TestNode.NOW_MILLIS);
+        assertThat(event.timestampMillis()).isEqualTo(RouterTestNode.NOW_MILLIS);
         assertThat(client.answerTo(request)).isNull();
         AppendResult result = node.store(0);
         assertThat(client.answerTo(request)).isEqualTo(result);
@@ -85,7 +85,7 @@ final class AppendRouterTest {
     }
 
     @Test
-    void offer_anotherNodeLeads_isAnsweredFromThere() {
+    void offer_remoteLeader_returnsItsResult() {
         lead(second);
         AppendRequest request = offer();
         node.deliverTo(second);
@@ -96,14 +96,14 @@ final class AppendRouterTest {
     }
 
     @Test
-    void offer_gateHoldsItBack_goesOnLaterInOrder() {
+    void offer_deferredByGate_isSentLaterInOrder() {
         leadAndServe(second);
-        node.stop = new Failure.NoLeader(PARTITION);
+        node.gateFailure = new Failure.NoLeader(PARTITION);
         List<AppendRequest> requests = offer(2);
         node.pass(TICK);
         assertThat(node.sent).isEmpty();
 
-        node.stop = null;
+        node.gateFailure = null;
         node.pass(TICK);
         for (AppendRequest request : requests) {
             node.deliverTo(second);
@@ -114,18 +114,18 @@ final class AppendRouterTest {
     }
 
     @Test
-    void offer_gateOfEitherNodeRefuses_reachesNoLog() {
+    void offer_rejectedByGateOnEitherNode_isNotAppended() {
         Failure refusal = new Failure.InvalidArgument("not until node 2 is upgraded");
         leadAndServe(second);
-        second.stop = refusal;
+        second.gateFailure = refusal;
         AppendRequest forwarded = offer();
         node.deliverTo(second);
         second.deliverTo(node);
         assertThat(client.answerTo(forwarded)).isEqualTo(new AppendResult.Refused(refusal));
 
-        node.stop = new Failure.NoLeader(PARTITION);
+        node.gateFailure = new Failure.NoLeader(PARTITION);
         AppendRequest held = offer();
-        node.stop = refusal;
+        node.gateFailure = refusal;
         node.pass(TICK);
         assertThat(client.answerTo(held)).isEqualTo(new AppendResult.Refused(refusal));
         assertThat(node.router.offer(client.append(PARTITION))).isEqualTo(refusal);
@@ -134,19 +134,19 @@ final class AppendRouterTest {
     }
 
     @Test
-    void offer_gateRefusesAfterAnAttemptWithoutAnswer_hasAnUnknownOutcome() {
+    void offer_rejectedByGateAfterUnansweredAttempt_hasUnknownOutcome() {
         leadAndServe(second);
         AppendRequest request = offer();
-        node.stop = new Failure.InvalidArgument("not until node 2 is upgraded");
+        node.gateFailure = new Failure.InvalidArgument("not until node 2 is upgraded");
         lead(third);
-        node.pass(TestNode.PATIENCE);
+        node.pass(RouterTestNode.TIMEOUT);
 
         assertThat(client.answerTo(request))
                 .isEqualTo(new AppendResult.Refused(new Failure.OutcomeUnknown(PARTITION)));
     }
 
     @Test
-    void offer_noLeaderYet_waitsForOne() {
+    void offer_withoutLeader_waitsForElection() {
         AppendRequest request = offer();
         node.pass(TICK);
         assertThat(node.sent).isEmpty();
@@ -158,7 +158,7 @@ final class AppendRouterTest {
     }
 
     @Test
-    void offer_manyWhileThereIsNoLeader_areReleasedInOrder() {
+    void offer_manyWithoutLeader_areSentInOrderAfterElection() {
         List<AppendRequest> requests = offer(5);
         lead(second);
         requests.addAll(offer(2));
@@ -187,7 +187,7 @@ final class AppendRouterTest {
     }
 
     @Test
-    void leaderChangesWhileAppendsAreUnderWay_theyGoToTheNextOneWithTheSameIds() {
+    void leaderChange_resendsInFlightAppendsWithSameIds() {
         leadAndServe(second);
         List<AppendRequest> requests = offer(3);
         node.deliverTo(second);
@@ -207,12 +207,12 @@ final class AppendRouterTest {
                                 .isInstanceOf(AppendResult.Appended.class));
         second.refuse(new Failure.OutcomeUnknown(PARTITION));
         second.store(9);
-        second.deliverTo(node); // too late: an answer would fail the client
+        second.deliverTo(node); // stale responses; a second reply would fail the test
         assertThat(client.answers()).isEqualTo(4);
     }
 
     @Test
-    void leaderOnThisNodeIsLost_appendsGoToTheNextOne() {
+    void localLeaderStepsDown_appendsGoToNewLeader() {
         leadAndServe(node);
         List<AppendRequest> requests = offer(2);
         EventId id = idOf(node.accepted.getFirst());
@@ -233,7 +233,7 @@ final class AppendRouterTest {
     }
 
     @Test
-    void askedNodeDoesNotLead_isAskedAgainAfterATickAndForwardsNothing() {
+    void staleLeader_doesNotForward_andIsRetriedAfterATick() {
         node.setLeader(PARTITION, second.index);
         second.setLeader(PARTITION, third.index);
         second.refusal = new Failure.NoLeader(PARTITION);
@@ -251,7 +251,7 @@ final class AppendRouterTest {
     }
 
     @Test
-    void leaderShutsDown_clientOfAnotherNodeIsNotTold() {
+    void remoteLeaderShutdown_isRetriedAtNewLeader() {
         lead(second);
         second.refusal = new Failure.ShuttingDown();
         AppendRequest request = offer();
@@ -266,7 +266,7 @@ final class AppendRouterTest {
     }
 
     @Test
-    void silence_endsWithAnotherAttempt() {
+    void responseTimeout_triggersRetry() {
         leadAndServe(second);
         AppendRequest request = offer();
         node.sent.clear();
@@ -279,9 +279,9 @@ final class AppendRouterTest {
         assertThat(client.answerTo(request)).isEqualTo(result);
     }
 
-    /** The first attempt may still be in the mailbox that is too full for the second one. */
+    /** The first attempt may still be queued in the mailbox that rejects the second attempt. */
     @Test
-    void mailboxIsFullAfterSilence_clientIsNotToldThatNothingWasDone() {
+    void mailboxFullOnRetry_reportsUnknownOutcome() {
         leadAndServe(second);
         AppendRequest request = offer();
         node.deliverTo(second);
@@ -290,13 +290,13 @@ final class AppendRouterTest {
         node.deliverTo(second);
         second.deliverTo(node);
         assertThat(client.answerTo(request)).isNull();
-        node.pass(TestNode.PATIENCE);
+        node.pass(RouterTestNode.TIMEOUT);
         assertThat(client.answerTo(request))
                 .isEqualTo(new Refused(new Failure.OutcomeUnknown(PARTITION)));
     }
 
     @Test
-    void mailboxIsFullAtOnce_clientIsTold() {
+    void mailboxFullOnFirstAttempt_isReportedToClient() {
         lead(second);
         second.refusal = new Failure.MailboxFull(1);
         AppendRequest request = offer();
@@ -306,7 +306,7 @@ final class AppendRouterTest {
     }
 
     @Test
-    void messageIsDropped_isSentAgainAfterATick() {
+    void droppedMessage_isResentAfterATick() {
         lead(second);
         node.canSend = false;
         AppendRequest request = offer();
@@ -319,7 +319,7 @@ final class AppendRouterTest {
     }
 
     @Test
-    void leaderHasGone_appendsWaitForTheNextOne() {
+    void leaderDisconnects_appendsWaitForNewLeader() {
         leadAndServe(second);
         AppendRequest request = offer();
         node.deliverTo(second);
@@ -334,7 +334,7 @@ final class AppendRouterTest {
     }
 
     @Test
-    void messageIsLostOnTheWay_thoseAfterItDoNotOvertake() {
+    void lostMessage_isNotOvertakenByLaterAppends() {
         leadAndServe(second);
         List<AppendRequest> requests = offer(3);
         node.sent.removeFirst();
@@ -351,9 +351,9 @@ final class AppendRouterTest {
     }
 
     @Test
-    void patienceEnds_clientIsToldWhetherAnythingMayBeStored() {
+    void timeout_reportsUnknownOutcomeOnlyIfAppendWasSent() {
         AppendRequest request = offer();
-        node.pass(TestNode.PATIENCE.minusNanos(1));
+        node.pass(RouterTestNode.TIMEOUT.minusNanos(1));
         assertThat(client.answerTo(request)).isNull();
         node.pass(Duration.ofNanos(1));
         assertThat(client.answerTo(request))
@@ -362,13 +362,13 @@ final class AppendRouterTest {
         lead(second);
         request = offer();
         node.deliverTo(second);
-        node.pass(TestNode.PATIENCE);
+        node.pass(RouterTestNode.TIMEOUT);
         assertThat(client.answerTo(request))
                 .isEqualTo(new Refused(new Failure.OutcomeUnknown(PARTITION)));
     }
 
     @Test
-    void messagesThatComeTwice_countOnce() {
+    void duplicateMessages_areProcessedOnce() {
         lead(second);
         AppendRequest request = offer();
         node.sent.add(node.sent.getFirst());
@@ -377,20 +377,21 @@ final class AppendRouterTest {
         assertThat(second.sent).isEmpty();
         AppendResult result = second.store(0);
         second.sent.add(second.sent.getFirst());
-        second.deliverTo(node); // a second answer would fail the client
+        second.deliverTo(node); // a second reply would fail the test
         assertThat(client.answerTo(request)).isEqualTo(result);
     }
 
     @Test
-    void offer_tooManyWait_isRefused() {
+    void offer_fullQueue_isRejected() {
         offer(AppendQueue.CAPACITY);
         assertThat(node.router.offer(client.append(PARTITION)))
-                .isEqualTo(new Failure.MailboxFull(TestNode.PARTITIONING.bucketOf(PARTITION)));
+                .isEqualTo(
+                        new Failure.MailboxFull(RouterTestNode.PARTITIONING.bucketOf(PARTITION)));
         assertThat(node.router.offer(client.append(PARTITION - 1))).isNull();
     }
 
     @Test
-    void close_answersWhatWaits() {
+    void close_failsPendingAppends() {
         AppendRequest waiting = offer();
         node.setLeader(PARTITION - 1, second.index);
         AppendRequest underWay = client.append(PARTITION - 1);
@@ -404,7 +405,7 @@ final class AppendRouterTest {
     }
 
     @Test
-    void appendedElsewhere_isToldWhenThisNodeShowsIt() {
+    void remoteAppend_isAcknowledgedOnceVisibleLocally() {
         lead(second);
         node.showUpTo(7);
         AppendRequest request = offer();
@@ -419,7 +420,7 @@ final class AppendRouterTest {
     }
 
     @Test
-    void close_appendedElsewhereAndNotShown_isTold() {
+    void close_acknowledgesRemoteAppendThatIsNotYetVisible() {
         lead(second);
         node.showUpTo(7);
         AppendRequest request = offer();
@@ -445,7 +446,7 @@ final class AppendRouterTest {
 
     @ParameterizedTest
     @MethodSource("conflicts")
-    void conflictElsewhere_isTheSameAndToldWhenThisNodeShowsWhy(Failure conflict) {
+    void remoteConflict_isReportedOnceConflictingEventsAreVisibleLocally(Failure conflict) {
         lead(second);
         node.showUpTo(7);
         second.showUpTo(9);
@@ -460,7 +461,7 @@ final class AppendRouterTest {
     }
 
     @Test
-    void onMessage_notUnderstood_isDropped() {
+    void onMessage_malformed_isDropped() {
         AppendRequest request = offer();
         node.router.onMessage(second.index, new byte[] {99, 1, 2, 3});
         lead(node);

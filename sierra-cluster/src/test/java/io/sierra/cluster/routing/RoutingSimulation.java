@@ -17,19 +17,19 @@ import java.util.Objects;
 import java.util.Random;
 
 /**
- * Clients of three nodes that append to one partition while its leader changes, nodes hear of that
- * late, and messages are lost, doubled and overtaken. The log itself is right by definition: one
- * list, whose unconfirmed end a new leader may lack.
+ * Simulates three routers that append to one partition while leaders change and messages are lost,
+ * duplicated and reordered. The log is one list, whose uncommitted tail a failover may drop.
  */
 final class RoutingSimulation {
     private static final int PARTITION = 1;
 
     private final Random random;
-    private final List<TestNode> nodes = List.of(new TestNode(0), new TestNode(1), new TestNode(2));
+    private final List<RouterTestNode> nodes =
+            List.of(new RouterTestNode(0), new RouterTestNode(1), new RouterTestNode(2));
     private final List<TestClient> clients =
             List.of(new TestClient(), new TestClient(), new TestClient());
 
-    /** Requests of each client, in its order. */
+    /** Each client's requests, in submission order. */
     private final List<List<AppendRequest>> requests =
             List.of(new ArrayList<>(), new ArrayList<>(), new ArrayList<>());
 
@@ -46,14 +46,14 @@ final class RoutingSimulation {
 
     void run(int steps) {
         for (int i = 0; i < steps; i++) {
-            TestNode node = nodes.get(random.nextInt(nodes.size()));
+            RouterTestNode node = nodes.get(random.nextInt(nodes.size()));
             int dice = random.nextInt(1000);
             if (dice < 200) {
                 offer(node);
             } else if (dice < 600) {
                 deliverAny(node);
             } else if (dice < 800) {
-                judge(node);
+                processNext(node);
             } else if (dice < 900) {
                 confirm();
             } else if (dice < 960) {
@@ -72,20 +72,20 @@ final class RoutingSimulation {
         check();
     }
 
-    private void offer(TestNode node) {
+    private void offer(RouterTestNode node) {
         EventId id = new EventId(random.nextLong(), random.nextLong());
         AppendRequest request = TestClient.append(PARTITION, id, clients.get(node.index));
         assertThat(node.router.offer(request)).isNull();
         requests.get(node.index).add(request);
     }
 
-    /** Mostly delivers the oldest once. */
-    private void deliverAny(TestNode from) {
+    /** Usually delivers a node's oldest message; sometimes reorders, drops or duplicates it. */
+    private void deliverAny(RouterTestNode from) {
         int skipped = random.nextInt(10) == 0 ? random.nextInt(from.sent.size() + 1) : 0;
         for (int i = 0; i < skipped; i++) {
             from.sent.add(from.sent.remove());
         }
-        TestNode.Sent next = from.sent.poll();
+        RouterTestNode.Sent next = from.sent.poll();
         if (next != null && random.nextInt(50) != 0) {
             nodes.get(next.to()).router.onMessage(from.index, next.message());
             if (random.nextInt(50) == 0) {
@@ -94,7 +94,7 @@ final class RoutingSimulation {
         }
     }
 
-    private void judge(TestNode node) {
+    private void processNext(RouterTestNode node) {
         AppendRequest request = node.accepted.peek();
         if (request == null) {
             return;
@@ -117,29 +117,30 @@ final class RoutingSimulation {
         return Objects.requireNonNull(request.events().getFirst().id());
     }
 
-    private void judgeAll(TestNode node) {
+    private void processAll(RouterTestNode node) {
         while (!node.accepted.isEmpty()) {
-            judge(node);
+            processNext(node);
         }
     }
 
     private void confirm() {
         confirmedEnd = log.size();
         for (Unconfirmed next = unconfirmed.poll(); next != null; next = unconfirmed.poll()) {
-            TestNode.answer(next.request(), TestNode.appended(next.request(), next.sequence()));
+            RouterTestNode.answer(
+                    next.request(), RouterTestNode.appended(next.request(), next.sequence()));
         }
     }
 
     private void changeLeader(int newLeader) {
         if (leader != Leaders.NONE) {
-            TestNode old = nodes.get(leader);
+            RouterTestNode old = nodes.get(leader);
             leader = Leaders.NONE;
             for (Unconfirmed next = unconfirmed.poll(); next != null; next = unconfirmed.poll()) {
                 old.accepted.addFirst(next.request());
                 old.refuse(new Failure.OutcomeUnknown(PARTITION));
             }
         }
-        nodes.forEach(this::judgeAll); // a change takes longer than a queue in memory
+        nodes.forEach(this::processAll); // in-memory queues drain faster than an election
         log.subList(random.nextInt(confirmedEnd, log.size() + 1), log.size()).clear();
         confirmedEnd = log.size();
         leader = newLeader;
@@ -150,9 +151,9 @@ final class RoutingSimulation {
         nodes.forEach(node -> node.refusal = null);
         nodes.forEach(node -> node.setLeader(PARTITION, leader));
         for (int round = 0; round < 200; round++) {
-            for (TestNode node : nodes) {
+            for (RouterTestNode node : nodes) {
                 nodes.forEach(node::deliverTo);
-                judgeAll(node);
+                processAll(node);
                 confirm();
                 node.pass(Duration.ofMillis(20));
             }
@@ -182,7 +183,7 @@ final class RoutingSimulation {
         }
     }
 
-    /** Number of appends stored and acknowledged. */
+    /** Returns the number of stored appends. */
     long appended() {
         return log.size();
     }

@@ -14,7 +14,7 @@ final class RoutingSimulationTest {
 
     @ParameterizedTest(name = "-Dsierra.seed={0}")
     @MethodSource("seeds")
-    void everyAppendHasOneTrueAnswerAndItsPlaceInTheOrder(long seed) {
+    void everyAppend_getsOneCorrectReply_andKeepsClientOrder(long seed) {
         RoutingSimulation simulation = new RoutingSimulation(seed);
         simulation.run(5_000);
         assertThat(simulation.appended()).isGreaterThan(100);

@@ -17,9 +17,9 @@ import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
-/** Makes appends and remembers their answers. */
+/** Creates appends and records their results. */
 final class TestClient implements AppendSink {
-    /** Partition key of which the hash is the partition's id. */
+    /** Returns a partition key whose hash equals the partition id. */
     static PartitionKey keyOf(int partitionId) {
         return new PartitionKey(7, (long) partitionId << 46);
     }
@@ -33,12 +33,11 @@ final class TestClient implements AppendSink {
         }
     }
 
-    /** An append that leaves id and time to the server. */
+    /** Creates an append without an event id or timestamp. */
     AppendRequest append(int partitionId) {
         return append(partitionId, /* id= */ null, this);
     }
 
-    /** An append that may have an id. */
     static AppendRequest append(int partitionId, @Nullable EventId id, AppendSink sink) {
         NewEvent event =
                 new NewEvent(
@@ -63,7 +62,6 @@ final class TestClient implements AppendSink {
         unflushed.clear();
     }
 
-    /** The answer to the request, or null. */
     @Nullable AppendResult answerTo(AppendRequest request) {
         assertThat(unflushed).as("answers that nobody was woken for").isEmpty();
         return answers.get(request);

@@ -5,32 +5,32 @@ import java.util.Map;
 import java.util.NavigableMap;
 import java.util.TreeMap;
 
-/** Entries of a log that are still as they were, though an order behind them names them. */
+/** Tracks the entries of a simulated log that a tombstone covers but that are not yet compacted. */
 final class PendingErasures {
-    /** Index of the first order, by that of the entry. */
-    private final NavigableMap<Long, Long> orders = new TreeMap<>();
+    /** By entry index: the index of the first tombstone that covers the entry. */
+    private final NavigableMap<Long, Long> tombstones = new TreeMap<>();
 
-    /** Index up to which orders are confirmed. */
+    /** The commit index. */
     private long confirmed;
 
-    /** Index up to which orders were in the log at the start, and may have been followed before. */
+    /** Log end at startup; tombstones up to here may have been applied before the restart. */
     private long inherited;
 
-    /** Begins anew with what the disk knows. */
+    /** Resets the state from the recovered commit index and log end. */
     void start(long watermark, long end) {
         confirmed = watermark;
         inherited = end;
     }
 
-    void add(long index, long order) {
-        orders.putIfAbsent(index, order);
+    void add(long index, long tombstone) {
+        tombstones.putIfAbsent(index, tombstone);
     }
 
-    /** Forgets the entry behind this end, which is replaced, and what it erases. */
+    /** Drops the tombstone at {@code end + 1}, which is being overwritten. */
     void cut(long end, long erases) {
         inherited = Math.min(inherited, end);
         if (erases > 0) {
-            orders.remove(erases, end + 1);
+            tombstones.remove(erases, end + 1);
         }
     }
 
@@ -38,30 +38,30 @@ final class PendingErasures {
         confirmed = watermark;
     }
 
-    /** Whether readers get no content (X1). */
+    /** Returns true if the entry's contents are hidden from readers (rule X1). */
     boolean isHidden(long index) {
-        Long order = orders.get(index);
-        return order != null && order <= Math.max(confirmed, inherited);
+        Long tombstone = tombstones.get(index);
+        return tombstone != null && tombstone <= Math.max(confirmed, inherited);
     }
 
-    /** Whether a confirmed order names this entry (X3). */
+    /** Returns true if a committed tombstone covers the entry (rule X3). */
     boolean isConfirmed(long index) {
-        Long order = orders.get(index);
-        return order != null && order <= confirmed;
+        Long tombstone = tombstones.get(index);
+        return tombstone != null && tombstone <= confirmed;
     }
 
-    /** Entries before {@code end} that are to be rewritten, as their orders are confirmed (X3). */
+    /** Returns the indexes in a range that committed tombstones allow to be compacted (rule X3). */
     List<Long> confirmedIn(long first, long end) {
-        return orders.isEmpty() || orders.lastKey() < first
+        return tombstones.isEmpty() || tombstones.lastKey() < first
                 ? List.of()
-                : orders.subMap(first, end).entrySet().stream()
+                : tombstones.subMap(first, end).entrySet().stream()
                         .filter(erasure -> erasure.getValue() <= confirmed)
                         .map(Map.Entry::getKey)
                         .toList();
     }
 
-    /** Forgets an entry that has been rewritten. */
+    /** Stops tracking an entry that has been compacted. */
     void done(long index) {
-        orders.remove(index);
+        tombstones.remove(index);
     }
 }

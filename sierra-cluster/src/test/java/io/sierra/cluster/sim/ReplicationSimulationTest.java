@@ -17,7 +17,7 @@ final class ReplicationSimulationTest {
 
     @Test
     @Scaled
-    void everyStory_losesNothingAndGoesOn() {
+    void everySeed_losesNoCommittedEntries_andRecovers() {
         LongStream seeds = Seeds.from(0, 100, 2_000);
         String failures =
                 seeds.parallel()
@@ -29,19 +29,20 @@ final class ReplicationSimulationTest {
     }
 
     @Test
-    void storiesWithExpiry_sendAndCutRuns_andLoseNothingElse() {
-        List<History> histories =
+    void seedsWithExpiry_replicateAndSplitExpiredRanges_withoutDataLoss() {
+        List<InvariantChecker> histories =
                 LongStream.range(0, SEEDS_WITH_EXPIRY)
                         .parallel()
-                        .mapToObj(i -> historyOf(ClusterSimulation.FIRST_SEED_WITH_EXPIRY + i))
+                        .mapToObj(i -> historyOf(ReplicationSimulation.FIRST_SEED_WITH_EXPIRY + i))
                         .toList();
-        assertThat(histories.stream().mapToInt(History::runsSent).sum()).isPositive();
-        assertThat(histories.stream().mapToInt(History::runsCut).sum()).isPositive();
-        assertThat(histories.stream().mapToInt(History::eventsStoredAgain).sum()).isPositive();
+        assertThat(histories.stream().mapToInt(InvariantChecker::runsSent).sum()).isPositive();
+        assertThat(histories.stream().mapToInt(InvariantChecker::runsCut).sum()).isPositive();
+        assertThat(histories.stream().mapToInt(InvariantChecker::eventsStoredAgain).sum())
+                .isPositive();
     }
 
-    private static History historyOf(long seed) {
-        ClusterSimulation simulation = new ClusterSimulation(seed);
+    private static InvariantChecker historyOf(long seed) {
+        ReplicationSimulation simulation = new ReplicationSimulation(seed);
         assertThatCode(
                         () -> {
                             simulation.run();
@@ -54,7 +55,7 @@ final class ReplicationSimulationTest {
 
     private static String failureOf(long seed) {
         try {
-            ClusterSimulation simulation = new ClusterSimulation(seed);
+            ReplicationSimulation simulation = new ReplicationSimulation(seed);
             simulation.run();
             simulation.setDisksBack();
             if (Boolean.getBoolean("sierra.trace")) {

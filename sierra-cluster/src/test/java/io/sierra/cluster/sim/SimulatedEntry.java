@@ -8,31 +8,30 @@ import org.jspecify.annotations.Nullable;
 /**
  * An entry of a simulated log.
  *
- * @param eventId of the only event in it; 0 if it has none
- * @param erases index of an earlier entry whose event is to be erased; 0 if this is no such order
- * @param expiry of earlier events; null if this is no such order
- * @param form what is left of it
- * @param digest of the entry as it was written
+ * @param eventId id of the entry's only event; 0 if it has none
+ * @param erases index of the entry that this tombstone erases; 0 if this is no such tombstone
+ * @param expiry the entries that this trim expires; null if this is no trim
+ * @param digest hash of the entry as originally written
  */
 record SimulatedEntry(
         long term,
         int eventId,
         @Nullable Configuration configuration,
         long erases,
-        @Nullable Expiry expiry,
+        @Nullable SimulatedTrim expiry,
         Form form,
         int digest)
         implements ReplicaLog.Entry {
-    /** Length that makes a leader wait for answers now and then. */
+    /** Large enough that leaders sometimes exhaust their flow-control window. */
     private static final int LENGTH_BYTES = 1 << 14;
 
-    /** What is left of an entry. */
+    /** How much of an entry remains after erasure or expiry. */
     enum Form {
         WHOLE,
-        HUSK,
-        /** The first place of a run. */
+        ERASED,
+        /** The first index of a run of expired entries. */
         RUN_START,
-        /** A later one. */
+        /** Any later index of a run. */
         IN_RUN
     }
 
@@ -45,7 +44,7 @@ record SimulatedEntry(
             int eventId,
             @Nullable Configuration configuration,
             long erases,
-            @Nullable Expiry expiry) {
+            @Nullable SimulatedTrim expiry) {
         this(
                 term,
                 eventId,
@@ -56,19 +55,20 @@ record SimulatedEntry(
                 Objects.hash(term, eventId, configuration, erases, expiry));
     }
 
-    /** The same entry without content (X4). */
-    SimulatedEntry husk() {
-        return new SimulatedEntry(term, eventId, configuration, erases, expiry, Form.HUSK, digest);
+    /** Returns a copy of this entry with its contents erased (rule X4). */
+    SimulatedEntry erased() {
+        return new SimulatedEntry(
+                term, eventId, configuration, erases, expiry, Form.ERASED, digest);
     }
 
-    /** Its place in a run: not even the id of its event is left (X5). */
+    /** Returns this entry as part of a run, which does not even keep the event id (rule X5). */
     SimulatedEntry gone(boolean startsRun) {
         Form place = startsRun ? Form.RUN_START : Form.IN_RUN;
         return new SimulatedEntry(term, 0, null, 0, null, place, digest);
     }
 
-    /** Whether its event has no content any more; that of a gone entry has none either. */
-    boolean isHusk() {
+    /** Returns true if the contents are erased or the entry has expired. */
+    boolean isErased() {
         return form != Form.WHOLE;
     }
 
@@ -76,12 +76,12 @@ record SimulatedEntry(
         return form == Form.RUN_START || form == Form.IN_RUN;
     }
 
-    /** Whether it has taken a sequence of the partition, which is never given again. */
+    /** Returns true if the entry occupies a partition sequence, which is never reused. */
     boolean hasSequence() {
         return eventId > 0 || isGone();
     }
 
-    /** X5: orders stay, and so do entries without events. */
+    /** Returns true for plain events; tombstones and control entries never expire (rule X5). */
     boolean mayExpire() {
         return eventId > 0 && erases == 0 && expiry == null;
     }

@@ -11,19 +11,19 @@ import java.util.List;
 import java.util.Map;
 import java.util.function.LongConsumer;
 
-/** A log in memory: as the process sees it, and as much of it as would survive a loss of power. */
+/** An in-memory log that tracks which entries would survive a power loss. */
 final class SimulatedLog implements ReplicaLog {
-    /** The disk is not full. */
-    static final int PLENTY = Integer.MAX_VALUE;
+    /** Value of {@link #room} for a disk that never fills. */
+    static final int UNLIMITED = Integer.MAX_VALUE;
 
     private static final int ENTRIES_IN_A_MESSAGE = 50;
-    private static final Configuration NOBODY = new Configuration(List.of(), 0);
+    private static final Configuration NO_VOTERS = new Configuration(List.of(), 0);
 
-    private final History history;
+    private final InvariantChecker history;
     private final LongConsumer confirmed;
     private final List<SimulatedEntry> entries;
 
-    /** Hash of the log up to each entry. */
+    /** By index: the hash of the log up to that entry. */
     private final List<Long> hashes;
 
     private final Deque<Long> configurationIndexes = new ArrayDeque<>();
@@ -35,22 +35,22 @@ final class SimulatedLog implements ReplicaLog {
     private List<SimulatedEntry> durable;
     private final PendingErasures erasures = new PendingErasures();
 
-    /** Entries that are to be gone. Until then they are erased like others. */
+    /** Entries that await compaction into runs; until then they are treated as erased. */
     private final PendingErasures expiries = new PendingErasures();
 
     private long lastGoneIndex;
     private int events;
 
-    /** Entries that the disk has room for. */
-    int room = PLENTY;
+    /** Number of further entries that fit on the disk. */
+    int room = UNLIMITED;
 
-    /** Index below which entries and their terms are not at hand. */
+    /** Entries and terms below this index need a long search. */
     long searchedEnd;
 
-    /** Entries put at an index, in the place of all from there on. */
+    /** A write that replaces all entries from {@code index} on. */
     private record Write(long index, List<SimulatedEntry> entries) {}
 
-    SimulatedLog(History history, List<SimulatedEntry> durable, LongConsumer confirmed) {
+    SimulatedLog(InvariantChecker history, List<SimulatedEntry> durable, LongConsumer confirmed) {
         this.history = history;
         this.confirmed = confirmed;
         this.durable = new ArrayList<>(durable);
@@ -68,7 +68,8 @@ final class SimulatedLog implements ReplicaLog {
         }
         Long earlier = entry.eventId() > 0 ? indexByEvent.put(entry.eventId(), size()) : null;
         if (earlier != null && !history.isForgotten(new LogPoint(termAt(earlier), earlier))) {
-            throw History.violation("event %d is twice in a log".formatted(entry.eventId()));
+            throw InvariantChecker.violation(
+                    "event %d is twice in a log".formatted(entry.eventId()));
         }
         events += entry.hasSequence() ? 1 : 0;
         if (entry.isGone()) {
@@ -77,16 +78,16 @@ final class SimulatedLog implements ReplicaLog {
         if (entry.expiry() != null) {
             addPending(entry.expiry());
         }
-        if (entry.erases() > 0 && !entryAt(entry.erases()).isHusk()) {
+        if (entry.erases() > 0 && !entryAt(entry.erases()).isErased()) {
             erasures.add(entry.erases(), entries.size());
         }
     }
 
-    private void addPending(Expiry expiry) {
+    private void addPending(SimulatedTrim expiry) {
         for (long index : expiry.indexes()) {
             if (entryAt(index).mayExpire()) {
                 expiries.add(index, size());
-                if (!entryAt(index).isHusk()) {
+                if (!entryAt(index).isErased()) {
                     erasures.add(index, size());
                 }
             }
@@ -95,7 +96,8 @@ final class SimulatedLog implements ReplicaLog {
 
     private void removeLast() {
         if (entries.getLast().isGone()) {
-            throw History.violation("entry %d was gone, and is replaced".formatted(size()));
+            throw InvariantChecker.violation(
+                    "entry %d was gone, and is replaced".formatted(size()));
         }
         if (!configurationIndexes.isEmpty() && configurationIndexes.getLast() == entries.size()) {
             configurationIndexes.removeLast();
@@ -148,7 +150,8 @@ final class SimulatedLog implements ReplicaLog {
     @Override
     public List<Entry> entriesFrom(long index) {
         if (!isAtHand(index)) {
-            throw History.violation("entry %d is read before it is found".formatted(index));
+            throw InvariantChecker.violation(
+                    "entry %d is read before it is found".formatted(index));
         }
         List<Entry> found = new ArrayList<>();
         long next = index;
@@ -159,7 +162,7 @@ final class SimulatedLog implements ReplicaLog {
         return found;
     }
 
-    /** First index of the run around this one; the index itself if there is none. */
+    /** Returns the first index of the run that contains {@code index}, or else {@code index}. */
     long runStartOf(long index) {
         long first = index;
         while (entryAt(first).form() == SimulatedEntry.Form.IN_RUN) {
@@ -168,17 +171,17 @@ final class SimulatedLog implements ReplicaLog {
         return first;
     }
 
-    /** The entry of a message that begins at this index. */
+    /** Returns the entry to replicate from this index on: whole, erased, or a run. */
     Entry toSend(long index) {
         SimulatedEntry entry = entryAt(index);
         if (!entry.isGone()) {
-            return erasures.isConfirmed(index) ? entry.husk() : entry; // X2
+            return erasures.isConfirmed(index) ? entry.erased() : entry; // rule X2
         }
         int end = (int) index;
         while (end < entries.size() && entries.get(end).form() == SimulatedEntry.Form.IN_RUN) {
             end++;
         }
-        return new SimulatedRun(entries.subList((int) index - 1, end), /* isCut= */ false);
+        return new SimulatedExpiredRange(entries.subList((int) index - 1, end), /* isCut= */ false);
     }
 
     @Override
@@ -186,7 +189,7 @@ final class SimulatedLog implements ReplicaLog {
         List<Entry> written = offered.subList(0, Math.min(room, offered.size()));
         List<SimulatedEntry> added = new ArrayList<>();
         for (Entry entry : written) {
-            if (entry instanceof SimulatedRun run) {
+            if (entry instanceof SimulatedExpiredRange run) {
                 history.taken(run);
                 added.add(run.parts().getFirst().gone(/* startsRun= */ true));
                 added.addAll(run.parts().subList(1, run.parts().size()));
@@ -200,12 +203,13 @@ final class SimulatedLog implements ReplicaLog {
         return written.size();
     }
 
-    /** Puts entries at an index and drops all that was there or after. */
+    /** Writes entries at an index, replacing all entries from that index on. */
     private void put(long index, List<SimulatedEntry> added) {
-        if (index <= size() && termAt(index) == added.getFirst().term()) { // A4, X4
-            throw History.violation("entry %d is there, and is written again".formatted(index));
+        if (index <= size() && termAt(index) == added.getFirst().term()) { // rules A4, X4
+            throw InvariantChecker.violation(
+                    "entry %d is there, and is written again".formatted(index));
         }
-        if (room != PLENTY) {
+        if (room != UNLIMITED) {
             room -=
                     (int)
                             added.stream()
@@ -219,18 +223,17 @@ final class SimulatedLog implements ReplicaLog {
         unsynced.add(new Write(index, added));
     }
 
-    /** Adds an event; returns its index. */
     long append(long term, int eventId) {
         return append(term, eventId, /* erases= */ 0);
     }
 
-    /** Adds an event that is an order to erase the one at an index, unless that is 0. */
+    /** Appends a tombstone for the entry at index {@code erases}, or a plain event if that is 0. */
     long append(long term, int eventId, long erases) {
         return append(new SimulatedEntry(term, eventId, null, erases, /* expiry= */ null));
     }
 
-    /** Adds an event that is an order by which others expire. */
-    long append(long term, int eventId, Expiry expiry) {
+    /** Appends a trim, and returns its index. */
+    long append(long term, int eventId, SimulatedTrim expiry) {
         return append(new SimulatedEntry(term, eventId, null, /* erases= */ 0, expiry));
     }
 
@@ -239,20 +242,20 @@ final class SimulatedLog implements ReplicaLog {
         return entries.size();
     }
 
-    /** Begins a process that knows from the disk how much is confirmed. */
+    /** Initializes the log for a process that recovered the given commit index. */
     void start(long watermark) {
         erasures.start(watermark, entries.size());
         expiries.start(watermark, entries.size());
     }
 
-    /** Replaces the files up to this entry by such without erased content. */
+    /** Compacts the log up to an index, removing erased contents. */
     void rewrite(long last) {
         for (long index : erasures.confirmedIn(1, last + 1)) {
-            replace(index, entryAt(index).husk());
+            replace(index, entryAt(index).erased());
         }
     }
 
-    /** Replaces the file with these entries by one with runs for what has expired (X5). */
+    /** Compacts a range of the log, replacing expired entries with runs (rule X5). */
     void makeRuns(long first, long last) {
         for (long index : expiries.confirmedIn(first, last + 1)) {
             indexByEvent.remove(entryAt(index).eventId(), index);
@@ -273,9 +276,9 @@ final class SimulatedLog implements ReplicaLog {
         erasures.done(index);
     }
 
-    /** Whether readers get the event at this index with its content. */
+    /** Returns true if readers see the contents of the event at this index. */
     boolean shows(long index) {
-        return !entryAt(index).isHusk() && !erasures.isHidden(index);
+        return !entryAt(index).isErased() && !erasures.isHidden(index);
     }
 
     @Override
@@ -302,7 +305,7 @@ final class SimulatedLog implements ReplicaLog {
     public Configuration configuration() {
         long index = configurationIndex();
         Configuration found = index == 0 ? null : entries.get((int) index - 1).configuration();
-        return found == null ? NOBODY : found;
+        return found == null ? NO_VOTERS : found;
     }
 
     @Override
@@ -317,12 +320,11 @@ final class SimulatedLog implements ReplicaLog {
         expiries.confirm(index);
     }
 
-    /** Number of unsynced changes. */
     int unsyncedWrites() {
         return unsynced.size();
     }
 
-    /** Makes the first changes durable. */
+    /** Makes the given number of oldest unsynced writes durable. */
     void synced(int writes) {
         for (int i = 0; i < writes; i++) {
             apply(unsynced.get(i), durable);
@@ -337,14 +339,14 @@ final class SimulatedLog implements ReplicaLog {
         log.addAll(write.entries());
     }
 
-    /** Entries after a loss of power: all synced ones, and some later ones. */
+    /** Returns the log after a power loss that spares the given number of unsynced writes. */
     List<SimulatedEntry> afterCrash(int survivingWrites) {
         List<SimulatedEntry> left = new ArrayList<>(durable);
         unsynced.subList(0, survivingWrites).forEach(write -> apply(write, left));
         return left;
     }
 
-    /** Whether all up to this index is durable, and as it is in this log. */
+    /** Returns true if all current entries up to this index are durable. */
     boolean isDurable(long index) {
         return unsynced.isEmpty()
                 ? index <= entries.size()
@@ -364,12 +366,12 @@ final class SimulatedLog implements ReplicaLog {
         return entries.get((int) index - 1);
     }
 
-    /** Index of an event; 0 if there is none with this id, or it is gone. */
+    /** Returns the index of an event; 0 if its id is unknown or has expired. */
     long indexOf(int eventId) {
         return indexByEvent.getOrDefault(eventId, 0L);
     }
 
-    /** Number of events, with those that are gone. */
+    /** Returns the number of events, including expired events. */
     int events() {
         return events;
     }

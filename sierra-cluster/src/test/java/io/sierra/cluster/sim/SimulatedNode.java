@@ -12,12 +12,12 @@ import java.util.random.RandomGenerator;
 import java.util.stream.LongStream;
 import org.jspecify.annotations.Nullable;
 
-/** A node with a replica and its disk, which may crash, fail and be lost. */
+/** A simulated node with one replica and a disk that can crash, fail or be lost. */
 final class SimulatedNode implements ReplicaActions {
-    /** Step to an unused incarnation. */
-    private static final long NEXT_LIFE = 1_000;
+    /** Increment that yields an unused incarnation. */
+    private static final long INCARNATION_STEP = 1_000;
 
-    private final History history;
+    private final InvariantChecker history;
     private final RandomGenerator random;
     private final Network network;
     final int index;
@@ -25,20 +25,20 @@ final class SimulatedNode implements ReplicaActions {
     SimulatedLog log;
     @Nullable PartitionReplica replica;
 
-    /** Answers that wait for confirmation or an echo. */
-    private final List<Answer> answers = new ArrayList<>();
+    /** Replies that wait for a commit or a leadership check. */
+    private final List<PendingReply> answers = new ArrayList<>();
 
     private long durablePromise;
     private final List<Long> unsyncedPromises = new ArrayList<>();
     private long watermark;
 
-    /** Highest watermark that any process on this disk has had. */
+    /** Highest commit index that any process on this disk has reached. */
     private long highestWatermark;
 
-    /** Watermark noted in a frame, which a start knows. */
+    /** The commit index recorded on disk, which a restart recovers. */
     private long notedWatermark;
 
-    /** Last synced write of the replica, including one that found no room. */
+    /** Number of the replica's last synced write, including writes rejected by a full disk. */
     private long syncedWrite;
 
     private int starts;
@@ -46,24 +46,25 @@ final class SimulatedNode implements ReplicaActions {
     private boolean hasFailedDisk;
     private boolean hasForgotten;
 
-    /** Takes messages and syncs on their way. */
+    /** Schedules the messages and disk syncs of a node. */
     interface Network {
         void send(SimulatedNode from, Member to, Message message);
 
         void sync(SimulatedNode node, int start, int writes, int promises, long write);
     }
 
-    /** A disk as it was at some time. */
-    record Copy(List<SimulatedEntry> entries, long promise, long notedWatermark) {}
+    /** A point-in-time copy of a disk. */
+    record DiskCopy(List<SimulatedEntry> entries, long promise, long notedWatermark) {}
 
-    /** Answer to a client when {@code index} is confirmed and {@code round} is echoed. */
-    private record Answer(Clients.Request request, long index, long round, boolean stored) {}
+    /** A reply that is due once {@code index} is committed and {@code round} is acknowledged. */
+    private record PendingReply(
+            PartitionClients.AppendCall request, long index, long round, boolean stored) {}
 
     SimulatedNode(
             int index,
             long incarnation,
             List<SimulatedEntry> entries,
-            History history,
+            InvariantChecker history,
             Network network,
             RandomGenerator random) {
         this.index = index;
@@ -104,7 +105,7 @@ final class SimulatedNode implements ReplicaActions {
         replica.setResting(random.nextInt(4) > 0);
     }
 
-    /** Cuts the power: unsynced writes survive in part. */
+    /** Simulates a power loss, which a random prefix of the unsynced writes survives. */
     void crash() {
         int surviving = random.nextInt(log.unsyncedWrites() + 1);
         List<SimulatedEntry> left = log.afterCrash(surviving);
@@ -124,12 +125,12 @@ final class SimulatedNode implements ReplicaActions {
         notedWatermark = Math.min(notedWatermark, log.size());
     }
 
-    /** Lets the next start know no more than this to be confirmed: a disk may know too little. */
+    /** Caps the commit index that the next start recovers, since the recorded value may lag. */
     void lowerNotedWatermark(long index) {
         notedWatermark = Math.min(notedWatermark, index);
     }
 
-    /** Replaces the disk by an empty one. */
+    /** Replaces the disk with an empty one. */
     void loseDisk(long newIncarnation) {
         replica = null;
         answers.clear();
@@ -142,27 +143,26 @@ final class SimulatedNode implements ReplicaActions {
         log = new SimulatedLog(history, List.of(), this::onConfirmed);
     }
 
-    /** Snapshot of its disk. */
-    Copy copyDisk() {
+    DiskCopy copyDisk() {
         List<SimulatedEntry> entries = log.afterCrash(/* survivingWrites= */ 0);
-        return new Copy(entries, durablePromise, Math.min(notedWatermark, entries.size()));
+        return new DiskCopy(entries, durablePromise, Math.min(notedWatermark, entries.size()));
     }
 
-    /** Replaces the disk by an old copy. */
-    void setBack(Copy copy) {
+    /** Rolls the disk back to an old copy. */
+    void setBack(DiskCopy copy) {
         loseDisk(member.incarnation());
         durablePromise = copy.promise;
         notedWatermark = copy.notedWatermark;
         log = new SimulatedLog(history, copy.entries, this::onConfirmed);
     }
 
-    /** Entries that its disk knows to be confirmed, from the first one on. */
+    /** Returns the prefix of the log that the disk records as committed. */
     List<SimulatedEntry> entriesKnownToBeConfirmed() {
         long last = Math.max(notedWatermark, log.lastGoneIndex());
         return LongStream.rangeClosed(1, last).mapToObj(log::entryAt).toList();
     }
 
-    /** Makes all later syncs fail. */
+    /** Makes all further syncs fail. */
     void failDisk(long nowMillis) {
         if (replica != null) {
             hasFailedDisk = true;
@@ -174,7 +174,7 @@ final class SimulatedNode implements ReplicaActions {
         return hasFailedDisk;
     }
 
-    /** Begins a sync if one is needed, and sends messages; runs after each input. */
+    /** Sends messages and starts any needed sync. Call after each input. */
     void settle(long nowMillis) {
         if (replica == null) {
             return;
@@ -203,7 +203,7 @@ final class SimulatedNode implements ReplicaActions {
         log.synced(writes);
         syncedWrite = write;
         if (writes > 0) {
-            notedWatermark = watermark; // each frame says it
+            notedWatermark = watermark; // every frame records the commit index
         }
         if (promises > 0) {
             durablePromise = unsyncedPromises.get(promises - 1);
@@ -217,14 +217,14 @@ final class SimulatedNode implements ReplicaActions {
     private void onConfirmed(long to) {
         PartitionReplica running = replica;
         if (to < watermark) {
-            throw History.violation("the watermark of %s falls".formatted(member));
+            throw InvariantChecker.violation("the watermark of %s falls".formatted(member));
         }
         history.confirmed(member, log, watermark, to, running == null ? 0 : running.term());
         watermark = to;
         highestWatermark = Math.max(highestWatermark, to);
     }
 
-    /** Rewrites a part of the log now and then, without what was erased. */
+    /** Occasionally compacts part of the log, removing erased contents. */
     void rewriteSometimes() {
         if (isUp() && !hasFailedDisk && random.nextInt(50) == 0) {
             history.requireHidden(log, highestWatermark);
@@ -232,7 +232,7 @@ final class SimulatedNode implements ReplicaActions {
         }
     }
 
-    /** Makes runs of what has expired in a part of the log, mostly a recent one. */
+    /** Compacts expired entries into runs in a random, usually recent, part of the log. */
     void makeSomeRuns() {
         if (isUp() && !hasFailedDisk) {
             long first = Math.max(1, log.size() - random.nextInt(random.nextBoolean() ? 30 : 300));
@@ -249,23 +249,22 @@ final class SimulatedNode implements ReplicaActions {
     @Override
     public void writePromise(long promised) {
         if (promised < durablePromise) {
-            throw History.violation("%s takes a promise back".formatted(member));
+            throw InvariantChecker.violation("%s takes a promise back".formatted(member));
         }
         unsyncedPromises.add(promised);
     }
 
-    /** Requests a new incarnation with the log on disk. */
     @Override
     public void onForgotten() {
         hasForgotten = true;
     }
 
-    /** Begins a new incarnation if a leader asks. */
-    void liveAnew(long nowMillis) {
+    /** Starts a new incarnation with the existing log, if a leader has reported data loss. */
+    void reincarnateIfRequested(long nowMillis) {
         if (hasForgotten) {
             hasForgotten = false;
-            Copy copy = copyDisk();
-            member = new Member(index, member.incarnation() + NEXT_LIFE);
+            DiskCopy copy = copyDisk();
+            member = new Member(index, member.incarnation() + INCARNATION_STEP);
             setBack(copy);
             start(nowMillis);
         }
@@ -273,29 +272,30 @@ final class SimulatedNode implements ReplicaActions {
 
     @Override
     public void onStoppedLeading() {
-        answers.clear(); // the outcome is unknown, and clients ask again
+        answers.clear(); // the outcome is unknown, and clients retry
     }
 
-    /** Handles a client's request, maybe a repeated one. */
-    void request(long nowMillis, Clients.Request request) {
+    /** Handles a client's request, which may be a retry. */
+    void request(long nowMillis, PartitionClients.AppendCall request) {
         PartitionReplica leader = replica;
         if (leader == null || !leader.isServing()) {
             return;
         }
         long found = log.indexOf(request.eventId());
         if (found > 0) {
-            answers.add(new Answer(request, found, 0, /* stored= */ true));
+            answers.add(new PendingReply(request, found, 0, /* stored= */ true));
         } else if (request.expectedEvents() >= 0 && request.expectedEvents() != log.events()) {
             request.actualEvents(log.events());
-            answers.add(new Answer(request, log.size(), leader.nextRound(), /* stored= */ false));
-        } else if (log.room > 0) { // else for the next leader
+            answers.add(
+                    new PendingReply(request, log.size(), leader.nextRound(), /* stored= */ false));
+        } else if (log.room > 0) { // otherwise the client retries at the next leader
             long erases = log.indexOf(request.erasedEvent());
-            Expiry expiry = request.expiryIn(log.size());
+            SimulatedTrim expiry = request.expiryIn(log.size());
             long index =
                     expiry == null
                             ? log.append(leader.term(), request.eventId(), erases)
                             : log.append(leader.term(), request.eventId(), expiry);
-            answers.add(new Answer(request, index, 0, /* stored= */ true));
+            answers.add(new PendingReply(request, index, 0, /* stored= */ true));
             leader.onAppended(nowMillis);
         }
     }

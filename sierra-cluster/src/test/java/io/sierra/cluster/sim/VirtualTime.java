@@ -2,7 +2,7 @@ package io.sierra.cluster.sim;
 
 import java.util.PriorityQueue;
 
-/** A clock that goes on only from one event to the next; what is due at once keeps its order. */
+/** A discrete-event scheduler; actions that are due at the same time run in submission order. */
 public final class VirtualTime {
     private final PriorityQueue<Event> events = new PriorityQueue<>();
     private long now;
@@ -15,21 +15,16 @@ public final class VirtualTime {
         }
     }
 
-    /** Time in the unit that its users chose. */
+    /** Returns the current time, in whatever unit the caller uses. */
     public long now() {
         return now;
     }
 
-    /** Runs an action after so long. */
     public void after(long delay, Runnable action) {
         events.add(new Event(now + delay, eventNumber++, action));
     }
 
-    /**
-     * Lets so much time pass.
-     *
-     * @param afterEach is run after each event
-     */
+    /** Advances the time, running each due action followed by {@code afterEach}. */
     public void pass(long duration, Runnable afterEach) {
         long end = now + duration;
         while (!events.isEmpty() && events.element().at() <= end) {

@@ -14,14 +14,11 @@ import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
-/**
- * The log of partitions in memory: one thread appends to a partition, any may read. An event is
- * visible when {@link #append} returns.
- */
+/** An in-memory {@link EventReader} with one writer per partition and immediate visibility. */
 final class FakeLog implements EventReader {
-    private final List<List<Logged>> partitions;
+    private final List<List<EmptyEvent>> partitions;
 
-    /** Thrown by the next scan at the damaged sequence. */
+    /** Thrown by scans that reach {@link #damagedSequence}. */
     private volatile @Nullable Throwable damage;
 
     private volatile long damagedSequence = Long.MAX_VALUE;
@@ -29,18 +26,17 @@ final class FakeLog implements EventReader {
     FakeLog(int partitionCount) {
         partitions =
                 IntStream.range(0, partitionCount)
-                        .<List<Logged>>mapToObj(_ -> new CopyOnWriteArrayList<>())
+                        .<List<EmptyEvent>>mapToObj(_ -> new CopyOnWriteArrayList<>())
                         .toList();
     }
 
-    /** Appends an event to a stream. */
     void append(int partitionId, StreamId streamId) {
-        List<Logged> log = partitions.get(partitionId);
+        List<EmptyEvent> log = partitions.get(partitionId);
         long version = log.stream().filter(e -> e.streamId.equals(streamId)).count();
-        log.add(new Logged(partitionId, log.size(), version, streamId));
+        log.add(new EmptyEvent(partitionId, log.size(), version, streamId));
     }
 
-    /** Makes scans fail in this way at this sequence. */
+    /** Makes scans throw {@code how} from the given sequence on. */
     void damage(long sequence, Throwable how) {
         damage = how;
         damagedSequence = sequence;
@@ -66,7 +62,7 @@ final class FakeLog implements EventReader {
             EventVisitor visitor)
             throws IOException {
         boolean wanted = true;
-        for (Logged event : logOf(streamId)) {
+        for (EmptyEvent event : logOf(streamId)) {
             if (event.partitionSequence < watermark
                     && event.streamId.equals(streamId)
                     && event.streamVersion >= range.first()) {
@@ -83,7 +79,7 @@ final class FakeLog implements EventReader {
     public long streamVersion(StreamId streamId, PartitionKey partitionKey, long watermark) {
         return logOf(streamId).stream()
                 .filter(e -> e.partitionSequence < watermark && e.streamId.equals(streamId))
-                .mapToLong(Logged::streamVersion)
+                .mapToLong(EmptyEvent::streamVersion)
                 .max()
                 .orElse(-1);
     }
@@ -92,7 +88,7 @@ final class FakeLog implements EventReader {
     public long scanPartition(
             int partitionId, ScanRange range, long count, long watermark, EventVisitor visitor)
             throws IOException {
-        List<Logged> log = partitions.get(partitionId);
+        List<EmptyEvent> log = partitions.get(partitionId);
         long end = Math.min(range.last() + 1, watermark);
         long sequence = range.first();
         boolean wanted = true;
@@ -103,7 +99,7 @@ final class FakeLog implements EventReader {
         return sequence < end ? sequence : ScanRange.NO_MORE;
     }
 
-    private boolean visit(Logged event, EventVisitor visitor) throws IOException {
+    private boolean visit(EmptyEvent event, EventVisitor visitor) throws IOException {
         if (event.partitionSequence >= damagedSequence) {
             switch (damage) {
                 case IOException e -> throw e;
@@ -114,16 +110,16 @@ final class FakeLog implements EventReader {
         return visitor.onEvent(event);
     }
 
-    /** The log with a stream's events. */
-    private List<Logged> logOf(StreamId streamId) {
+    /** Returns the partition log that contains the stream. */
+    private List<EmptyEvent> logOf(StreamId streamId) {
         return partitions.stream()
                 .filter(log -> log.stream().anyMatch(e -> e.streamId.equals(streamId)))
                 .findFirst()
                 .orElse(List.of());
     }
 
-    /** An event without content. */
-    record Logged(int partitionId, long partitionSequence, long streamVersion, StreamId streamId)
+    record EmptyEvent(
+            int partitionId, long partitionSequence, long streamVersion, StreamId streamId)
             implements EventView {
         @Override
         public long eventIdMostSignificantBits() {

@@ -49,12 +49,12 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.Timeout.ThreadMode;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Polls over a real log; tests decide when they are notified. */
+/** Tests long polls on a real store, with notifications under the test's control. */
 @Timeout(value = 60, threadMode = ThreadMode.SEPARATE_THREAD)
 @IntegrationTest
 @Scaled
 final class LongPollTest {
-    /** Home of user-123. */
+    /** The partition of the stream user-123. */
     private static final int PARTITION = 21;
 
     private static final int BUCKET = 1;
@@ -64,9 +64,9 @@ final class LongPollTest {
 
     private LocalNode node;
     private Subscriptions subscriptions;
-    private final AtomicReference<@Nullable Failure> outOfService = new AtomicReference<>();
-    private volatile Runnable whenServiceIsAskedFor = () -> {};
-    private final Found found = new Found();
+    private final AtomicReference<@Nullable Failure> offlineReason = new AtomicReference<>();
+    private volatile Runnable onAvailabilityCheck = () -> {};
+    private final RecordingPollListener found = new RecordingPollListener();
 
     @BeforeEach
     void open() throws Exception {
@@ -84,8 +84,8 @@ final class LongPollTest {
     }
 
     private @Nullable Failure serviceProblem() {
-        whenServiceIsAskedFor.run();
-        return outOfService.get();
+        onAvailabilityCheck.run();
+        return offlineReason.get();
     }
 
     @AfterEach
@@ -95,7 +95,7 @@ final class LongPollTest {
     }
 
     @Test
-    void whatIsThereIsGivenAtOnceInTheOrderAsked() throws Exception {
+    void existingEvents_areReturnedImmediatelyInCommandOrder() throws Exception {
         append("user-123");
         append("user-123");
         append("other");
@@ -107,7 +107,7 @@ final class LongPollTest {
     }
 
     @Test
-    void nothing_withoutWaiting_endsWithNothing() throws Exception {
+    void nonBlockingPoll_withoutEvents_returnsEmpty() throws Exception {
         start(streams(COUNT, Poll.NO_WAIT, at("user-123", 0), latest("other")));
 
         assertThat(found.next()).isEqualTo("end");
@@ -115,7 +115,7 @@ final class LongPollTest {
     }
 
     @Test
-    void count_holdsForEachStream() throws Exception {
+    void count_appliesPerStream() throws Exception {
         for (int i = 0; i < 3; i++) {
             append("user-123");
             append("other");
@@ -127,7 +127,7 @@ final class LongPollTest {
     }
 
     @Test
-    void listenerThatHasEnough_endsThePoll() throws Exception {
+    void listenerDecliningAnEvent_endsThePoll() throws Exception {
         append("user-123");
         append("user-123");
         append("other");
@@ -139,10 +139,10 @@ final class LongPollTest {
     }
 
     @Test
-    void waiting_isWokenByTheFirstEvent_andWatchesNoMore() throws Exception {
+    void waitingPoll_isWokenByFirstEvent_andRemovesItsWatchers() throws Exception {
         start(streams(COUNT, 0, at("user-123", 0), latest("other")));
         await(() -> subscriptions.waitingPolls() == 1);
-        await(() -> subscriptions.isWatched(PARTITION)); // a moment later
+        await(() -> subscriptions.isWatched(PARTITION)); // watching starts slightly later
 
         append("user-123");
         subscriptions.onBatch(BUCKET);
@@ -152,7 +152,7 @@ final class LongPollTest {
     }
 
     @Test
-    void waitingForALaterVersion_isNotEndedByEarlierOnes() throws Exception {
+    void pollForLaterVersion_ignoresEarlierEvents() throws Exception {
         start(streams(COUNT, 0, at("user-123", 2)));
         await(() -> subscriptions.waitingPolls() == 1);
 
@@ -168,7 +168,7 @@ final class LongPollTest {
     }
 
     @Test
-    void partitionNamedTwice_isGivenTwice() throws Exception {
+    void partitionListedTwice_isReadForEachOccurrence() throws Exception {
         ReadPartitions read =
                 new ReadPartitions(
                         List.of(
@@ -187,13 +187,13 @@ final class LongPollTest {
         append("user-123");
         subscriptions.onBatch(BUCKET);
 
-        // Both are notified one after the other, in any order, and the poll may look in between.
+        // The two watchers are notified in any order, and the poll may read in between.
         assertThat(found.next())
                 .isIn("0:user-123@1 end", "1:user-123@1 end", "0:user-123@1 1:user-123@1 end");
     }
 
     @Test
-    void latest_isFixedWhenThePollIsMade() throws Exception {
+    void latest_isPinnedWhenThePollIsCreated() throws Exception {
         append("user-123");
         LongPoll poll = subscriptions.open(streams(COUNT, 0, latest("user-123")), found);
         append("user-123");
@@ -203,7 +203,7 @@ final class LongPollTest {
     }
 
     @Test
-    void moreStreamsThanOneSlice_areAllLookedAtAndWaitedFor() throws Exception {
+    void pollOfManyStreams_readsAndWatchesAllOfThem() throws Exception {
         StreamStart[] starts =
                 IntStream.range(0, 1000)
                         .mapToObj(i -> at(i == 999 ? "user-123" : "none-" + i, 0))
@@ -219,7 +219,7 @@ final class LongPollTest {
     }
 
     @Test
-    void filter_goesOnPastWhatItLeavesOut() throws Exception {
+    void filter_advancesPositionPastSkippedEvents() throws Exception {
         append("user-123");
         append("user-123");
         start(streams(COUNT, Poll.NO_WAIT, at("user-123", 0)), _ -> false);
@@ -229,7 +229,7 @@ final class LongPollTest {
     }
 
     @Test
-    void filterThatLeavesMuchOut_endsWhenItsTimeIsOver_orLooksAtAll() throws Exception {
+    void selectiveFilter_stopsEarlyOnlyIfNonBlockingAndReportingPositions() throws Exception {
         int events = 25_000;
         append("user-123", events);
         append("user-123");
@@ -243,7 +243,7 @@ final class LongPollTest {
         assertThat(found.next()).isEqualTo("0:user-123@" + events + " end");
         assertThat(found.next).isEqualTo(events + 1);
 
-        // Nobody hears where this one could go on, so it has to reach the end.
+        // Without continuation positions, the poll must read to the end.
         subscriptions
                 .open(streams(COUNT, Poll.NO_WAIT, at("user-123", 0)), last, false, found)
                 .start();
@@ -251,9 +251,9 @@ final class LongPollTest {
         assertEnded();
     }
 
-    /** Other nodes answer page by page, and a page may end before the visitor has enough. */
+    /** Remote reads are paged, so a read can end before the visitor stops it. */
     @Test
-    void readThatEndsEarly_isContinued() throws Exception {
+    void shortRead_isContinued() throws Exception {
         append("user-123", 3);
         subscriptions.close();
         subscriptions =
@@ -270,7 +270,7 @@ final class LongPollTest {
         assertEnded();
     }
 
-    /** A reader that visits one event of a stream at a time. */
+    /** Wraps a reader so that each stream scan returns at most one event. */
     private static EventReader oneByOne(EventReader reader) {
         return (EventReader)
                 Proxy.newProxyInstance(
@@ -278,14 +278,14 @@ final class LongPollTest {
                         new Class<?>[] {EventReader.class},
                         (_, method, arguments) -> {
                             if (method.getName().equals("scanStream")) {
-                                arguments[4] = 1L; // count
+                                arguments[4] = 1L; // the count argument
                             }
                             return method.invoke(reader, arguments);
                         });
     }
 
     @Test
-    void endWait_endsWithNothing() throws Exception {
+    void endWait_completesWithoutEvents() throws Exception {
         LongPoll poll = start(streams(COUNT, 0, at("user-123", 0)));
         await(() -> subscriptions.waitingPolls() == 1);
 
@@ -296,7 +296,7 @@ final class LongPollTest {
     }
 
     @Test
-    void cancel_endsWithoutAnAnswer() throws Exception {
+    void cancel_endsThePollWithoutAResult() throws Exception {
         LongPoll poll = start(streams(COUNT, 0, at("user-123", 0)));
         await(() -> subscriptions.waitingPolls() == 1);
 
@@ -311,22 +311,22 @@ final class LongPollTest {
     }
 
     @Test
-    void outOfServiceWhileWaiting_fails() throws Exception {
+    void partitionGoingOfflineDuringWait_failsThePoll() throws Exception {
         start(streams(COUNT, 0, at("user-123", 0)));
         await(() -> subscriptions.waitingPolls() == 1);
 
-        outOfService.set(new Failure.PartitionFailed(PARTITION, "worn out"));
+        offlineReason.set(new Failure.PartitionFailed(PARTITION, "worn out"));
         subscriptions.onBatch(BUCKET);
 
         assertThat(found.next()).contains("worn out");
         assertEnded();
     }
 
-    /** The files of a bucket that takes no more writes can still be read. */
+    /** A bucket that has stopped writing is still readable. */
     @Test
-    void outOfServiceBefore_givesWhatIsThere_andFailsInsteadOfWaiting() throws Exception {
+    void offlinePartition_returnsExistingEvents_butFailsInsteadOfWaiting() throws Exception {
         append("user-123");
-        outOfService.set(new Failure.PartitionFailed(PARTITION, "worn out"));
+        offlineReason.set(new Failure.PartitionFailed(PARTITION, "worn out"));
 
         start(streams(COUNT, 0, at("user-123", 0)));
         assertThat(found.next()).isEqualTo("0:user-123@0 end");
@@ -337,7 +337,7 @@ final class LongPollTest {
     }
 
     @Test
-    void impossiblePartition_isAProblem() {
+    void unknownPartition_isRejected() {
         ReadPartitions read =
                 new ReadPartitions(
                         List.of(
@@ -349,8 +349,8 @@ final class LongPollTest {
     }
 
     @Test
-    void eventBetweenTheFirstLookAndTheWatch_isFound() throws Exception {
-        appendWhenServiceIsAskedForThe(/* time= */ 1);
+    void eventAppendedBeforeWatcherRegistration_isFound() throws Exception {
+        appendDuringAvailabilityCheck(/* time= */ 1);
 
         start(streams(COUNT, 0, at("user-123", 0)));
 
@@ -358,18 +358,18 @@ final class LongPollTest {
     }
 
     @Test
-    void eventBetweenTheLastLookAndTheRest_isFound() throws Exception {
-        appendWhenServiceIsAskedForThe(/* time= */ 2);
+    void eventAppendedJustBeforeWaiting_isFound() throws Exception {
+        appendDuringAvailabilityCheck(/* time= */ 2);
 
         start(streams(COUNT, 0, at("user-123", 0)));
 
         assertThat(found.next()).isEqualTo("0:user-123@0 end");
     }
 
-    /** Appends between two looks of a poll. */
-    private void appendWhenServiceIsAskedForThe(int time) {
+    /** Appends an event during the poll's n-th availability check, which lies between two reads. */
+    private void appendDuringAvailabilityCheck(int time) {
         AtomicInteger asked = new AtomicInteger();
-        whenServiceIsAskedFor =
+        onAvailabilityCheck =
                 () -> {
                     if (asked.incrementAndGet() == time) {
                         append("user-123");
@@ -378,7 +378,7 @@ final class LongPollTest {
                 };
     }
 
-    /** Each poll gets one event, at varying moments; no later one would make up for it. */
+    /** Each poll races with exactly one append, so no later event can mask a lost wake-up. */
     @Test
     void noWakeUpIsLost() throws Exception {
         int events = 1500;
@@ -417,7 +417,7 @@ final class LongPollTest {
     }
 
     private void start(Poll command, EventFilter filter) {
-        subscriptions.open(command, filter, /* tellsNext= */ true, found).start();
+        subscriptions.open(command, filter, /* reportsPositions= */ true, found).start();
     }
 
     private void assertEnded() throws InterruptedException {
@@ -432,9 +432,9 @@ final class LongPollTest {
         append(stream, 1);
     }
 
-    /** Appends equal events in transactions of at most 1000. */
+    /** Appends identical events in transactions of at most 1000. */
     private void append(String stream, int count) {
-        Appended sink = new Appended();
+        BlockingSink sink = new BlockingSink();
         NewEvent event =
                 new NewEvent(
                         id(stream),
@@ -484,13 +484,13 @@ final class LongPollTest {
         }
     }
 
-    /** Collects what a poll finds as one line. */
-    private static final class Found implements PollListener {
+    /** Records the result of each poll as one line of text. */
+    private static final class RecordingPollListener implements PollListener {
         private final BlockingQueue<String> lines = new LinkedBlockingQueue<>();
         private final List<String> events = new ArrayList<>();
         volatile int room = Integer.MAX_VALUE;
 
-        /** Position at which the first stream or partition goes on. */
+        /** The continuation position of the first stream or partition. */
         volatile long next;
 
         @Override
@@ -536,8 +536,7 @@ final class LongPollTest {
         }
     }
 
-    /** Waits for one append. */
-    private static final class Appended implements AppendSink {
+    private static final class BlockingSink implements AppendSink {
         private final BlockingQueue<AppendResult> results = new LinkedBlockingQueue<>();
 
         @Override

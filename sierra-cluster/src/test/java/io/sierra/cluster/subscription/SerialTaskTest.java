@@ -28,8 +28,8 @@ final class SerialTaskTest {
     private static final int SIGNALLERS = 4;
     private static final int SIGNALS = 20_000;
 
-    /** Counts what was asked for, and looks at the count without a lock as subclasses do. */
-    private static final class Counting extends SerialTask {
+    /** A task that counts its signals and, like real subclasses, keeps unsynchronized state. */
+    private static final class CountingTask extends SerialTask {
         final AtomicLong asked = new AtomicLong();
         final AtomicBoolean inside = new AtomicBoolean();
         final AtomicBoolean overlapped = new AtomicBoolean();
@@ -37,7 +37,7 @@ final class SerialTaskTest {
         volatile long seen;
         int runs;
 
-        Counting(Executor executor) {
+        CountingTask(Executor executor) {
             super(executor);
         }
 
@@ -67,10 +67,10 @@ final class SerialTaskTest {
 
     @ParameterizedTest(name = "-Dsierra.seed={0}")
     @MethodSource("seeds")
-    void signal_byManyThreads_isFollowedByARunAndNeverByTwoAtOnce(long seed) throws Exception {
+    void signal_fromManyThreads_isNeverLostAndRunsNeverOverlap(long seed) throws Exception {
         SplittableRandom seeds = new SplittableRandom(seed);
         try (ExecutorService executor = Executors.newFixedThreadPool(2)) {
-            Counting task = new Counting(executor);
+            CountingTask task = new CountingTask(executor);
             List<Thread> signallers = new ArrayList<>();
             for (int i = 0; i < SIGNALLERS; i++) {
                 SplittableRandom random = seeds.split();
@@ -97,13 +97,13 @@ final class SerialTaskTest {
         }
     }
 
-    /** Each pair of a signal and the end of a run is tried at many distances. */
+    /** Varies the timing between a signal and the end of a run, to provoke the race. */
     @ParameterizedTest(name = "-Dsierra.seed={0}")
     @MethodSource("seeds")
     void signal_atTheEndOfARun_isNotLost(long seed) {
         SplittableRandom random = new SplittableRandom(seed);
         try (ExecutorService executor = Executors.newFixedThreadPool(1)) {
-            Counting task = new Counting(executor);
+            CountingTask task = new CountingTask(executor);
             for (long n = 1; n <= SIGNALS; n++) {
                 task.ask();
                 for (int s = random.nextInt(400); s > 0; s--) {
@@ -116,7 +116,7 @@ final class SerialTaskTest {
                     if (polls < 100) {
                         Thread.onSpinWait();
                     } else {
-                        Polling.pause(); // the executor's thread may be waiting for this processor
+                        Polling.pause(); // the executor's thread may need this processor
                     }
                 }
             }
@@ -124,9 +124,9 @@ final class SerialTaskTest {
     }
 
     @Test
-    void signal_manyBeforeTheRun_isOneRun() {
+    void signal_repeatedWhileQueued_causesOneRun() {
         SteppingExecutor executor = new SteppingExecutor();
-        Counting task = new Counting(executor);
+        CountingTask task = new CountingTask(executor);
         for (int i = 0; i < 100; i++) {
             task.ask();
         }
@@ -137,9 +137,9 @@ final class SerialTaskTest {
     }
 
     @Test
-    void signal_duringTheRun_isOneMoreRunAndOthersComeBetween() {
+    void signal_duringARun_queuesOneMoreRunBehindOtherTasks() {
         SteppingExecutor executor = new SteppingExecutor();
-        Counting task = new Counting(executor);
+        CountingTask task = new CountingTask(executor);
         List<Integer> runsSeenByOther = new ArrayList<>();
         task.during =
                 () -> {
@@ -156,9 +156,9 @@ final class SerialTaskTest {
     }
 
     @Test
-    void run_thatThrows_canBeAskedForAgain() {
+    void run_afterException_canBeSignalledAgain() {
         SteppingExecutor executor = new SteppingExecutor();
-        Counting task = new Counting(executor);
+        CountingTask task = new CountingTask(executor);
         task.during =
                 () -> {
                     throw new IllegalStateException("of the test");
@@ -172,9 +172,9 @@ final class SerialTaskTest {
     }
 
     @Test
-    void signal_afterTheThreadsHaveEnded_isNothing() {
-        Counting task =
-                new Counting(_ -> {
+    void signal_afterExecutorShutdown_isIgnored() {
+        CountingTask task =
+                new CountingTask(_ -> {
                     throw new RejectedExecutionException();
                 });
         task.ask();

@@ -4,7 +4,7 @@ import java.util.ArrayDeque;
 import java.util.Queue;
 import java.util.concurrent.Executor;
 
-/** Runs tasks when the test says so, on the test's thread. */
+/** An executor that runs queued tasks on the test's thread, only when the test asks. */
 final class SteppingExecutor implements Executor {
     private final Queue<Runnable> tasks = new ArrayDeque<>();
     private int executed;
@@ -18,12 +18,11 @@ final class SteppingExecutor implements Executor {
         return tasks.size();
     }
 
-    /** Number of tasks run. */
     int executed() {
         return executed;
     }
 
-    /** Runs the next task; false if there is none. */
+    /** Runs the next task; returns false if there is none. */
     boolean runNext() {
         Runnable task = tasks.poll();
         if (task != null) {

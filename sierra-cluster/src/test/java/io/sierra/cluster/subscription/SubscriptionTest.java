@@ -29,7 +29,7 @@ import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.slf4j.LoggerFactory;
 
-/** One subscription, step by step: its threads run when the test says so. */
+/** Tests one subscription step by step, on an executor that the test controls. */
 final class SubscriptionTest {
     private static final StreamId A = StreamId.of("a");
     private static final Start LATEST = new Start.Latest();
@@ -37,19 +37,20 @@ final class SubscriptionTest {
     private final FakeLog log = new FakeLog(3);
     private final Partitioning partitioning = new Partitioning(3, 1);
     private final SteppingExecutor executor = new SteppingExecutor();
-    private final Tails tails = new Tails(partitioning, log, _ -> null, executor, executor);
-    private final Recorder recorder = new Recorder();
+    private final WatcherRegistry tails =
+            new WatcherRegistry(partitioning, log, _ -> null, executor, executor);
+    private final RecordingSubscriber recorder = new RecordingSubscriber();
     private final FakeOwner owner = new FakeOwner();
     private final int partitionOfA = partitioning.partitionOf(A.defaultPartitionKey());
 
-    private final class FakeOwner implements SubscriptionOwner, Connectivity {
+    private final class FakeOwner implements SubscriptionContext, Connectivity {
         final List<FutureTask<?>> timers = new ArrayList<>();
         Runnable whileStarting = () -> {};
         int unheard = COMPLETE;
         boolean hearsMajority = true;
         long now;
         boolean loading;
-        @Nullable Failure outOfService;
+        @Nullable Failure offlineReason;
         int ended;
 
         @Override
@@ -65,7 +66,7 @@ final class SubscriptionTest {
         }
 
         @Override
-        public Tails tails() {
+        public WatcherRegistry tails() {
             return tails;
         }
 
@@ -89,7 +90,7 @@ final class SubscriptionTest {
             return Duration.ofMillis(100);
         }
 
-        /** Lets time pass, after which all timers are over. */
+        /** Advances the clock and fires all pending timers. */
         void pass(long millis) {
             now += TimeUnit.MILLISECONDS.toNanos(millis);
             List<FutureTask<?>> running = List.copyOf(timers);
@@ -104,11 +105,11 @@ final class SubscriptionTest {
         }
 
         @Override
-        public @Nullable Failure outOfService(int partitionId) {
+        public @Nullable Failure offlineReason(int partitionId) {
             Runnable first = whileStarting;
             whileStarting = () -> {};
             first.run();
-            return outOfService;
+            return offlineReason;
         }
 
         @Override
@@ -142,8 +143,8 @@ final class SubscriptionTest {
         }
     }
 
-    /** Notes what it is sent, as text. */
-    private static final class Recorder implements Subscriber {
+    /** A subscriber that records its callbacks as text. */
+    private static final class RecordingSubscriber implements Subscriber {
         final List<String> taken = new ArrayList<>();
         final List<String> sent = new ArrayList<>();
         boolean ready = true;
@@ -205,17 +206,17 @@ final class SubscriptionTest {
         }
     }
 
-    private Subscription open(long window, Source... sources) {
+    private Subscription open(long window, EventSource... sources) {
         return open(new SubscriptionSettings(EventFilter.ALL, window, true, 0), sources);
     }
 
-    private Subscription open(SubscriptionSettings settings, Source... sources) {
+    private Subscription open(SubscriptionSettings settings, EventSource... sources) {
         return new Subscription(
                 UUID.randomUUID(), List.of(sources), settings, recorder, owner, _ -> executor);
     }
 
     private PartitionSource partition(int partitionId, long from) {
-        return Source.ofPartition(partitionId, new Start.At(from), log);
+        return EventSource.ofPartition(partitionId, new Start.At(from), log);
     }
 
     private StreamSource stream(Start start) {
@@ -228,7 +229,7 @@ final class SubscriptionTest {
         tails.onBatch(0);
     }
 
-    /** Silences errors that the tests provoke. */
+    /** Suppresses the log output of the errors that the tests provoke. */
     @BeforeAll
     static void silence() {
         ((Logger) LoggerFactory.getLogger(Subscription.class)).setLevel(Level.OFF);
@@ -250,7 +251,7 @@ final class SubscriptionTest {
     }
 
     @Test
-    void start_whileThreadsRunAtOnce_caughtUpIsToldAfterAllSources() {
+    void start_withImmediateExecutor_reportsCaughtUpOnlyAfterAllSources() {
         for (int id = 0; id < 3; id++) {
             append(id, StreamId.of("s" + id));
         }
@@ -269,7 +270,7 @@ final class SubscriptionTest {
     }
 
     @Test
-    void start_whileAPartitionIsLoading_readsNothingUntilItIsNot() {
+    void start_whilePartitionIsLoading_waitsUntilLoaded() {
         append(0, A);
         owner.loading = true;
         Subscription subscription = open(100, partition(0, 0), stream(LATEST));
@@ -285,21 +286,21 @@ final class SubscriptionTest {
     }
 
     @Test
-    void partitionIsFoundDamagedWhileItIsLoading_isToldAndNothingElse() {
+    void partitionGoingOfflineWhileLoading_failsWithoutDeliveringEvents() {
         append(0, A);
         owner.loading = true;
         Subscription subscription = open(100, partition(0, 0));
         subscription.start();
         executor.runAll();
-        owner.outOfService = new Failure.PartitionFailed(0, "of the test");
+        owner.offlineReason = new Failure.PartitionFailed(0, "of the test");
         owner.loading = false;
         subscription.resume();
         executor.runAll();
-        assertThat(recorder.take()).containsExactly(owner.outOfService.toString());
+        assertThat(recorder.take()).containsExactly(owner.offlineReason.toString());
     }
 
     @Test
-    void start_endedMeanwhile_watchesNothingAndSaysNothing() {
+    void start_afterEnd_watchesAndSendsNothing() {
         append(0, A);
         Subscription subscription = open(100, partition(0, 0));
         subscription.end();
@@ -312,7 +313,7 @@ final class SubscriptionTest {
     }
 
     @Test
-    void window_closed_waitsForTheAcknowledgementAndCaughtUpIsStillTold() {
+    void closedWindow_waitsForAcknowledgement_thenReportsCaughtUp() {
         append(0, A);
         append(0, A);
         Subscription subscription = open(1, partition(0, 0));
@@ -341,7 +342,7 @@ final class SubscriptionTest {
     }
 
     @Test
-    void streamLatest_appendsBeforeTheFirstRead_startsAtAcceptance() {
+    void streamLatest_isPinnedWhenSubscriptionIsCreated() {
         append(partitionOfA, A);
         append(partitionOfA, A);
         Subscription subscription = open(100, stream(LATEST));
@@ -364,9 +365,9 @@ final class SubscriptionTest {
     }
 
     @Test
-    void partitionLatest_appendsBeforeTheFirstRead_startsAtAcceptance() {
+    void partitionLatest_isPinnedWhenSubscriptionIsCreated() {
         append(0, A);
-        Subscription subscription = open(100, Source.ofPartition(0, LATEST, log));
+        Subscription subscription = open(100, EventSource.ofPartition(0, LATEST, log));
         append(0, A);
         subscription.start();
         executor.runAll();
@@ -374,7 +375,7 @@ final class SubscriptionTest {
     }
 
     @Test
-    void arrival_duringTheReadThatDoesNotSeeIt_isReadNext() {
+    void eventAppendedDuringARead_isDeliveredNext() {
         append(0, A);
         EventFilter appending =
                 event -> {
@@ -390,7 +391,7 @@ final class SubscriptionTest {
     }
 
     @Test
-    void arrival_atTheEndOfTheStream_isDeliveredByWhoeverReadIt() {
+    void newEvent_whenCaughtUp_isDeliveredWithoutAnotherWakeUp() {
         open(100, stream(LATEST)).start();
         executor.runAll();
         recorder.take();
@@ -401,7 +402,7 @@ final class SubscriptionTest {
     }
 
     @Test
-    void arrival_behindUnreadEvents_comesAfterThemAndOnce() {
+    void newEvent_afterUnreadEvents_isDeliveredInOrderAndOnce() {
         append(partitionOfA, A);
         open(100, stream(new Start.At(0))).start();
         append(partitionOfA, A);
@@ -418,7 +419,7 @@ final class SubscriptionTest {
     }
 
     @Test
-    void arrival_windowClosed_comesAfterTheAcknowledgement() {
+    void newEvent_withClosedWindow_isDeliveredAfterAcknowledgement() {
         Subscription subscription = open(1, stream(LATEST));
         subscription.start();
         executor.runAll();
@@ -433,7 +434,7 @@ final class SubscriptionTest {
     }
 
     @Test
-    void arrival_subscriberNotReady_comesWhenItIs() {
+    void newEvent_whileSubscriberIsNotReady_isDeliveredOnResume() {
         Subscription subscription = open(100, stream(LATEST));
         subscription.start();
         executor.runAll();
@@ -449,7 +450,7 @@ final class SubscriptionTest {
     }
 
     @Test
-    void arrival_subscriberFails_isTold() {
+    void newEvent_whenSubscriberThrows_failsTheSubscription() {
         open(100, stream(LATEST)).start();
         executor.runAll();
         recorder.take();
@@ -460,7 +461,7 @@ final class SubscriptionTest {
     }
 
     @Test
-    void arrival_underAnotherPartitionKey_isNotDelivered() {
+    void newEvent_underAnotherPartitionKey_isNotDelivered() {
         StreamId other = StreamId.of("other");
         StreamSource foreign =
                 StreamSource.of(
@@ -476,7 +477,7 @@ final class SubscriptionTest {
     }
 
     @Test
-    void filter_nothingMatches_positionsAreToldAllTheSame() {
+    void filter_withoutMatches_stillReportsPositions() {
         for (int i = 0; i < 5_000; i++) {
             log.append(0, A);
         }
@@ -489,7 +490,7 @@ final class SubscriptionTest {
     }
 
     @Test
-    void window_closed_doesNotHoldUpWhatTheFilterLeavesOut() {
+    void closedWindow_doesNotBlockFilteredOutEvents() {
         EventFilter everyFourth = event -> event.partitionSequence() % 4 == 0;
         Subscription subscription =
                 open(new SubscriptionSettings(everyFourth, 1, true, 0), partition(0, 0));
@@ -509,7 +510,7 @@ final class SubscriptionTest {
     }
 
     @Test
-    void read_damaged_isToldAfterWhatStandsBefore() {
+    void readFailure_isReportedAfterPrecedingEvents() {
         append(0, A);
         append(0, A);
         log.damage(1, new IOException("of the test"));
@@ -523,7 +524,7 @@ final class SubscriptionTest {
     }
 
     @Test
-    void bugOnTheThread_isToldTheSubscriber() {
+    void unexpectedError_isReportedToSubscriber() {
         append(0, A);
         recorder.problem = new AssertionError("of the test");
         open(100, partition(0, 0)).start();
@@ -534,12 +535,12 @@ final class SubscriptionTest {
     }
 
     @Test
-    void end_whileSomethingIsTaken_leavesNothingUnsent() {
+    void end_withBufferedEvents_flushesThem() {
         append(0, A);
         append(0, A);
         log.damage(1, new IOException("of the test"));
         List<Subscription> self = new ArrayList<>();
-        // Ends between the event and the damage, when something has been taken already.
+        // End the subscription after one event is buffered and before the read fails.
         EventFilter ending =
                 _ -> {
                     self.getFirst().end();
@@ -554,7 +555,7 @@ final class SubscriptionTest {
     }
 
     @Test
-    void heartbeat_ended_isNotKeptByItsTimer() {
+    void end_cancelsHeartbeatTimer() {
         SubscriptionSettings settings =
                 new SubscriptionSettings(EventFilter.ALL, 100, false, 3_600_000);
         Subscription subscription = open(settings, partition(0, 0));
@@ -566,7 +567,7 @@ final class SubscriptionTest {
     }
 
     @Test
-    void heartbeat_timerIsOver_tellsPositionsAndIsSetAnew() {
+    void heartbeat_whenTimerFires_sendsPositionsAndReschedules() {
         SubscriptionSettings settings = new SubscriptionSettings(EventFilter.ALL, 100, false, 1);
         open(settings, partition(0, 7)).start();
         executor.runAll();
@@ -577,7 +578,7 @@ final class SubscriptionTest {
     }
 
     @Test
-    void heartbeat_leaderIsNotHeard_staysAwayUntilItIs() {
+    void heartbeat_whileLeaderIsUnreachable_isSuppressed() {
         open(new SubscriptionSettings(EventFilter.ALL, 100, false, 10), partition(0, 7)).start();
         executor.runAll();
         owner.unheard = 0;
@@ -590,7 +591,7 @@ final class SubscriptionTest {
     }
 
     @Test
-    void heartbeat_leaderIsNotHeardForLong_endsTheSubscriptionWhenAllIsSent() {
+    void leaderUnreachableBeyondTimeout_failsAfterRemainingEventsAreSent() {
         append(0, A);
         append(0, A);
         Subscription subscription =
@@ -607,7 +608,7 @@ final class SubscriptionTest {
     }
 
     @Test
-    void noHeartbeat_leaderIsNotHeard_waits() {
+    void leaderUnreachable_withoutHeartbeats_keepsWaiting() {
         owner.unheard = 0;
         open(100, partition(0, 0)).start();
         executor.runAll();
@@ -618,7 +619,7 @@ final class SubscriptionTest {
     }
 
     @Test
-    void read_nobodyAnswers_goesOnWithTheRestAndTriesAgain() {
+    void unreachablePartition_isRetriedWhileOtherPartitionsContinue() {
         append(0, A);
         append(0, A);
         append(1, StreamId.of("größe"));
@@ -634,7 +635,7 @@ final class SubscriptionTest {
     }
 
     @Test
-    void read_damaged_isTriedAgainIfTheSubscriberOutlivesIt() {
+    void readFailure_isRetriedIfSubscriberToleratesFailures() {
         recorder.outlivesFailures = true;
         append(0, A);
         append(0, A);
@@ -652,20 +653,20 @@ final class SubscriptionTest {
     }
 
     @Test
-    void start_outOfService_waitsIfTheSubscriberOutlivesIt() {
+    void offlinePartition_isAwaitedIfSubscriberToleratesFailures() {
         recorder.outlivesFailures = true;
         append(0, A);
-        owner.outOfService = new Failure.PartitionFailed(0, "of the test");
+        owner.offlineReason = new Failure.PartitionFailed(0, "of the test");
         open(100, partition(0, 0)).start();
         executor.runAll();
         assertThat(recorder.take()).isEmpty();
-        owner.outOfService = null;
+        owner.offlineReason = null;
         owner.pass(500);
         assertThat(recorder.take()).containsExactly("0:0/0", "caughtup 0=1");
     }
 
     @Test
-    void heartbeat_ofASubscriberThatOutlivesPartitions_endsOnlyWithoutAMajority() {
+    void failureTolerantSubscriber_failsOnlyWhenNodeLosesMajority() {
         recorder.outlivesFailures = true;
         owner.unheard = 0;
         open(new SubscriptionSettings(EventFilter.ALL, 100, false, 10), partition(0, 0)).start();
@@ -706,7 +707,7 @@ final class SubscriptionTest {
     }
 
     @Test
-    void changePartitions_toNone_isSilentUntilThereAreSome() {
+    void changePartitions_toNone_sendsNothingUntilReassigned() {
         Subscription subscription =
                 open(new SubscriptionSettings(EventFilter.ALL, 100, true, 10), partition(0, 0));
         subscription.start();
@@ -721,7 +722,7 @@ final class SubscriptionTest {
     }
 
     @Test
-    void changePartitions_forgetsOneThatCannotBeRead() {
+    void changePartitions_clearsReadProblemOfRemovedPartition() {
         recorder.outlivesFailures = true;
         append(0, A);
         log.damage(0, new IOException("of the test"));
@@ -736,7 +737,7 @@ final class SubscriptionTest {
     }
 
     @Test
-    void changePartitions_whileItEnds_leavesNoWatcher() {
+    void changePartitions_afterEnd_leavesNoWatcher() {
         Subscription subscription = open(100, partition(0, 0));
         subscription.start();
         subscription.execute(() -> {
@@ -765,25 +766,25 @@ final class SubscriptionTest {
     }
 
     @Test
-    void positions_sameStreamUnderTwoKeys_areThoseOfTheOneBehind() throws Exception {
+    void positions_sameStreamUnderTwoKeys_reportTheLowerPosition() throws Exception {
         PartitionKey other = PartitionKey.of(UUID.randomUUID());
         StreamSource ahead = stream(new Start.At(9));
         StreamSource behind =
                 StreamSource.of(new StreamStart(A, other, new Start.At(4)), partitioning, log);
         SourcePositions positions = new SourcePositions(List.of(ahead, behind));
         assertThat(positions.size()).isEqualTo(1);
-        assertThat(Recorder.text(positions)).isEqualTo(" a=4");
+        assertThat(RecordingSubscriber.text(positions)).isEqualTo(" a=4");
     }
 
     @Test
     void positions_partitions_areInTheOrderOfTheSubscription() {
         SourcePositions positions = new SourcePositions(List.of(partition(2, 5), partition(0, 3)));
         assertThat(positions.size()).isEqualTo(2);
-        assertThat(Recorder.text(positions)).isEqualTo(" 2=5 0=3");
+        assertThat(RecordingSubscriber.text(positions)).isEqualTo(" 2=5 0=3");
     }
 
     @Test
-    void tenThousandStreams_anEventWakesOne() {
+    void eventAmongTenThousandStreams_wakesOnlyItsSubscription() {
         List<Subscription> all = new ArrayList<>();
         for (int i = 0; i < 10_000; i++) {
             StreamId id = StreamId.of("s" + i);

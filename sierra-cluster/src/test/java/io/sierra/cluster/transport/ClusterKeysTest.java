@@ -15,7 +15,7 @@ class ClusterKeysTest {
     @TempDir private Path directory;
 
     @Test
-    void create_newFile_isForItsOwnerAlone() throws Exception {
+    void create_newFile_isAccessibleOnlyToItsOwner() throws Exception {
         Path file = directory.resolve("cluster.key");
         ClusterKeys.create(file);
 
@@ -27,7 +27,7 @@ class ClusterKeysTest {
     }
 
     @Test
-    void create_existingFile_isLeftAlone() throws Exception {
+    void create_existingFile_throwsWithoutOverwriting() throws Exception {
         Path file = Files.writeString(directory.resolve("cluster.key"), "precious");
 
         assertThatThrownBy(() -> ClusterKeys.create(file))
@@ -36,7 +36,7 @@ class ClusterKeysTest {
     }
 
     @Test
-    void load_anythingElse_isRefused() throws Exception {
+    void load_invalidFile_throws() throws Exception {
         Path file = Files.writeString(directory.resolve("cluster.key"), "no key");
 
         assertThatThrownBy(() -> ClusterKeys.load(file)).isInstanceOf(IOException.class);

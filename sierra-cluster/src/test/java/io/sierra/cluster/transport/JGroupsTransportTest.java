@@ -5,9 +5,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.sierra.cluster.ClusterOptions;
-import io.sierra.cluster.transport.RecordingListener.Arrival;
-import io.sierra.cluster.transport.RecordingListener.Gone;
 import io.sierra.cluster.transport.RecordingListener.Hello;
+import io.sierra.cluster.transport.RecordingListener.NodeDown;
+import io.sierra.cluster.transport.RecordingListener.ReceivedMessage;
 import io.sierra.storage.TestPorts;
 import io.sierra.testing.IntegrationTest;
 import java.io.IOException;
@@ -37,7 +37,7 @@ class JGroupsTransportTest {
     private final int firstPort = TestPorts.forNodes(NODES + 1);
     private final List<TestNode> nodes = new ArrayList<>();
 
-    /** A transport that says its name and listens. */
+    /** A transport that announces its node index, with the listener that records its events. */
     private record TestNode(int index, JGroupsTransport transport, RecordingListener listener) {}
 
     @AfterEach
@@ -46,7 +46,7 @@ class JGroupsTransportTest {
     }
 
     @Test
-    void nodes_startTogether_hearAndTalk() throws Exception {
+    void nodesStartedTogether_exchangeHandshakesAndMessages() throws Exception {
         List<Thread> starts = new ArrayList<>();
         for (int node = 0; node < NODES; node++) {
             TestNode made = make(node, firstPort + node, null);
@@ -74,7 +74,7 @@ class JGroupsTransportTest {
                     .isTrue();
         }
         for (int i = 0; i < count; i++) {
-            Arrival arrival = last.listener().next(Arrival.class);
+            ReceivedMessage arrival = last.listener().next(ReceivedMessage.class);
             assertThat(arrival.node()).isZero();
             assertThat(ByteBuffer.wrap(arrival.message()).getInt()).isEqualTo(i);
         }
@@ -82,13 +82,13 @@ class JGroupsTransportTest {
         byte[] large = new byte[20_000_000];
         new Random(1).nextBytes(large);
         assertThat(last.transport().send(0, large)).isTrue();
-        assertThat(first.listener().next(Arrival.class).message()).isEqualTo(large);
+        assertThat(first.listener().next(ReceivedMessage.class).message()).isEqualTo(large);
         assertThat(last.transport().send(0, new byte[0])).isTrue();
-        assertThat(first.listener().next(Arrival.class).message()).isEmpty();
+        assertThat(first.listener().next(ReceivedMessage.class).message()).isEmpty();
     }
 
     @Test
-    void nodeThatCloses_hasGone_andComesBackAsAnother() throws Exception {
+    void closedNode_isReportedDown_andReturnsWithNewIncarnation() throws Exception {
         TestNode stays = start(0, null);
         assertThat(stays.transport().send(1, new byte[0])).isFalse();
 
@@ -97,8 +97,9 @@ class JGroupsTransportTest {
         assertThat(first.listener().next(Hello.class).node()).isZero();
         assertThat(first.transport().send(0, new byte[1])).isTrue();
         first.transport().close();
-        assertThat(stays.listener().next(Arrival.class).message()).hasSize(1);
-        assertThat(stays.listener().next(Gone.class)).isEqualTo(new Gone(1, hello.incarnation()));
+        assertThat(stays.listener().next(ReceivedMessage.class).message()).hasSize(1);
+        assertThat(stays.listener().next(NodeDown.class))
+                .isEqualTo(new NodeDown(1, hello.incarnation()));
         assertThat(stays.transport().send(1, new byte[0])).isFalse();
         assertThat(first.transport().send(0, new byte[0])).isFalse();
 
@@ -108,41 +109,43 @@ class JGroupsTransportTest {
     }
 
     @Test
-    void secondProcessOfANode_takesItsPlaceUntilItEnds() throws Exception {
+    void newerProcessOfANode_replacesTheOlderUntilItExits() throws Exception {
         TestNode first = start(0, null);
         start(1, null);
         Hello hello = first.listener().next(Hello.class);
 
         TestNode second = make(1, /* port= */ firstPort + 2, null);
         second.transport().start(second.listener());
-        assertThat(first.listener().next(Gone.class).incarnation()).isEqualTo(hello.incarnation());
+        assertThat(first.listener().next(NodeDown.class).incarnation())
+                .isEqualTo(hello.incarnation());
         Hello later = first.listener().next(Hello.class);
         assertThat(later.node()).isEqualTo(1);
         assertThat(later.incarnation()).isGreaterThan(hello.incarnation());
 
         second.transport().close();
-        assertThat(first.listener().next(Gone.class).incarnation()).isEqualTo(later.incarnation());
+        assertThat(first.listener().next(NodeDown.class).incarnation())
+                .isEqualTo(later.incarnation());
         assertThat(first.listener().next(Hello.class)).isEqualTo(hello);
     }
 
     @Test
-    void nodeThatComesBackElsewhere_isNotLookedForWhereItWas() throws Exception {
+    void addressOfDepartedUnlistedNode_isNoLongerContacted() throws Exception {
         TestNode stays = start(0, null);
         int unlisted = firstPort + NODES;
         TestNode moves = make(1, unlisted, null);
         moves.transport().start(moves.listener());
         assertThat(stays.listener().next(Hello.class).node()).isEqualTo(1);
         moves.transport().close();
-        assertThat(stays.listener().next(Gone.class).node()).isEqualTo(1);
+        assertThat(stays.listener().next(NodeDown.class).node()).isEqualTo(1);
 
         try (ServerSocket place =
                 new ServerSocket(unlisted, 50, InetAddress.getLoopbackAddress())) {
-            place.setSoTimeout(2_000); // they look for others each second
+            place.setSoTimeout(2_000); // discovery runs every second
             long end = System.nanoTime() + TimeUnit.SECONDS.toNanos(10);
             assertThatThrownBy(
                             () -> {
                                 while (System.nanoTime() - end < 0) {
-                                    place.accept().close(); // some may be on their way
+                                    place.accept().close(); // some attempts may still be in flight
                                 }
                             })
                     .isInstanceOf(SocketTimeoutException.class);
@@ -150,29 +153,31 @@ class JGroupsTransportTest {
     }
 
     @Test
-    void nodesWithOneKey_meet_othersDoNot(@TempDir Path directory) throws Exception {
+    void onlyNodesWithTheSameKey_connect(@TempDir Path directory) throws Exception {
         Path key = directory.resolve("key");
         Path otherKey = directory.resolve("other");
         ClusterKeys.create(key);
         ClusterKeys.create(otherKey);
 
-        List<TestNode> strangers = List.of(start(2, otherKey), start(3, null));
+        List<TestNode> outsiders = List.of(start(2, otherKey), start(3, null));
         TestNode member = start(0, key);
         TestNode other = start(1, key);
         assertThat(member.listener().next(Hello.class).node()).isEqualTo(1);
         assertThat(other.listener().next(Hello.class).node()).isZero();
         assertThat(member.transport().send(1, "secret".getBytes(UTF_8))).isTrue();
-        assertThat(other.listener().next(Arrival.class).message()).asString().isEqualTo("secret");
+        assertThat(other.listener().next(ReceivedMessage.class).message())
+                .asString()
+                .isEqualTo("secret");
 
-        // Long enough for them to look for each other again.
+        // Wait long enough for another round of discovery.
         assertThat(member.listener().poll(2_000)).isNull();
-        for (TestNode stranger : strangers) {
-            assertThat(stranger.listener().poll(0)).isNull();
+        for (TestNode outsider : outsiders) {
+            assertThat(outsider.listener().poll(0)).isNull();
         }
     }
 
     @Test
-    void start_portInUse_tellsWhichOne() throws Exception {
+    void start_portInUse_throwsWithTheAddress() throws Exception {
         start(0, null);
         assertThatThrownBy(() -> start(0, null))
                 .isInstanceOf(IOException.class)

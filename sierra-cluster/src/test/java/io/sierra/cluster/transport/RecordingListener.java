@@ -9,7 +9,7 @@ import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
-/** Keeps a transport's events, for a test that asks for them in order. */
+/** Records a transport's callbacks, so that a test can assert on them in order. */
 final class RecordingListener implements PeerTransport.Listener {
     sealed interface Event {
         int node();
@@ -19,9 +19,9 @@ final class RecordingListener implements PeerTransport.Listener {
 
     record Hello(int node, long incarnation, String text) implements Event {}
 
-    record Arrival(int node, long incarnation, byte[] message) implements Event {}
+    record ReceivedMessage(int node, long incarnation, byte[] message) implements Event {}
 
-    record Gone(int node, long incarnation) implements Event {}
+    record NodeDown(int node, long incarnation) implements Event {}
 
     private final BlockingQueue<Event> events = new LinkedBlockingQueue<>();
 
@@ -32,29 +32,27 @@ final class RecordingListener implements PeerTransport.Listener {
 
     @Override
     public void onMessage(int node, long incarnation, byte[] message) {
-        events.add(new Arrival(node, incarnation, message));
+        events.add(new ReceivedMessage(node, incarnation, message));
     }
 
     @Override
     public void onSuspected(int node) {
-        // comes whenever a connection ends, whatever the reason
+        // ignored: fires whenever a connection closes, for any reason
     }
 
     @Override
     public void onGone(int node, long incarnation) {
-        events.add(new Gone(node, incarnation));
+        events.add(new NodeDown(node, incarnation));
     }
 
-    /**
-     * The next event, for which it waits a while; fails if there is none or it is of another type.
-     */
+    /** Waits for the next event, and fails if there is none or it has another type. */
     <T extends Event> T next(Class<T> type) throws InterruptedException {
         Event event = poll(15_000);
         assertThat(event).isInstanceOf(type);
         return type.cast(requireNonNull(event));
     }
 
-    /** The next event, null if there is none in this time. */
+    /** Returns the next event, or null after the timeout. */
     @Nullable Event poll(long timeoutMillis) throws InterruptedException {
         return events.poll(timeoutMillis, TimeUnit.MILLISECONDS);
     }

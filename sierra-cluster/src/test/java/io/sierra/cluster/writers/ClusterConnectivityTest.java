@@ -13,19 +13,20 @@ import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 
-/** Node 0 of five, which has a copy of each partition. */
+/** Tests the connectivity of node 0 of five, which replicates both partitions. */
 final class ClusterConnectivityTest {
     private static final int NODES = 5;
     private static final int OWN = 0;
     private static final long SECOND = 1_000_000_000;
 
     private final PartitionTable table = new PartitionTable(2);
-    private final Heartbeats signs = new Heartbeats(NODES, (_, _) -> true, _ -> {});
+    private final HeartbeatMonitor heartbeats =
+            new HeartbeatMonitor(NODES, (_, _) -> true, _ -> {});
     private final ClusterConnectivity connectivity =
             new ClusterConnectivity(
                     OWN,
                     new KnownPartitions(member(OWN), table, 2),
-                    signs,
+                    heartbeats,
                     () -> Set.of(0, 1, 2, 3, 4),
                     Duration.ofSeconds(10));
 
@@ -51,12 +52,12 @@ final class ClusterConnectivityTest {
     }
 
     private void hear(int... nodes) {
-        IntStream.of(nodes).forEach(node -> signs.onMessage(node, 5 * SECOND));
+        IntStream.of(nodes).forEach(node -> heartbeats.onMessage(node, 5 * SECOND));
     }
 
-    /** Lets all nodes be silent for long, then hears only these. */
+    /** Lets all nodes time out, then delivers a message from each of the given nodes. */
     private void hearOnly(int... nodes) {
-        signs.onTick(7 * SECOND, Set.of(1, 2, 3, 4), /* isTold= */ false);
+        heartbeats.onTick(7 * SECOND, Set.of(1, 2, 3, 4), /* isSending= */ false);
         hear(nodes);
     }
 
@@ -65,7 +66,7 @@ final class ClusterConnectivityTest {
     }
 
     @Test
-    void leadersAndMostNodesAreHeard_nothingIsMissed() {
+    void leadersAndMajorityReachable_isComplete() {
         show(0, member(OWN), 0, 1, 2);
         show(1, member(3), 0, 3, 4);
         hearOnly(1, 3);
@@ -73,38 +74,38 @@ final class ClusterConnectivityTest {
     }
 
     @Test
-    void mostNodesAreNotHeard_anyPartitionMayBeLedByThem() {
+    void majorityUnreachable_reportsFirstPartition() {
         show(0, member(OWN), 0, 1, 2);
         show(1, member(1), 0, 1, 4);
         hearOnly(1);
         assertThat(unheard()).isEqualTo(0);
     }
 
-    /** Two nodes do not hear each other, but both hear the others. */
+    /** Node 0 cannot reach the leader, although both can reach the other nodes. */
     @Test
-    void leaderIsNotHeard_itsPartitionIsTold() {
+    void leaderUnreachable_reportsItsPartition() {
         show(0, member(OWN), 0, 1, 2);
         show(1, /* leader= */ null, 0, 3, 4);
         assertThat(unheard()).isEqualTo(1);
     }
 
     @Test
-    void mostNodesOfAPartitionHaveEnded_itHasNoLeaderThatCouldBeHeard() {
+    void majorityOfVotersExited_partitionIsNotReported() {
         show(0, member(OWN), 0, 1, 2);
         show(1, /* leader= */ null, 0, 3, 4);
-        signs.onGone(3);
+        heartbeats.onGone(3);
         assertThat(unheard()).as("the others can elect one").isEqualTo(1);
-        signs.onGone(4);
+        heartbeats.onGone(4);
         assertThat(unheard()).isEqualTo(Connectivity.COMPLETE);
     }
 
     @Test
-    void mostNodesOfAPartitionAreSilent_theyMayHaveALeader() {
+    void majorityOfVotersSilent_partitionIsReported() {
         show(0, member(OWN), 0, 1, 2);
         show(1, /* leader= */ null, 0, 3, 4);
         hearOnly(1, 2);
-        signs.onGone(3);
-        signs.onGone(4);
+        heartbeats.onGone(3);
+        heartbeats.onGone(4);
         assertThat(unheard()).isEqualTo(1);
     }
 }

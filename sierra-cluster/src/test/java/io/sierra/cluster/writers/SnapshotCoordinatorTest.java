@@ -12,15 +12,15 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Test;
 
-/** Node 0 of three; the test plays the other two. */
+/** Tests the coordinator on node 0 of three; the test simulates the other two nodes. */
 final class SnapshotCoordinatorTest {
     private static final long NUMBER = 7;
 
     private final List<WriterPause> pauses = new ArrayList<>();
     private final List<Sent> sent = new ArrayList<>();
     private List<Integer> nodes = List.of(1, 2);
-    private boolean isRefusing;
-    private final SnapshotCoordinator finder =
+    private boolean isRejecting;
+    private final SnapshotCoordinator coordinator =
             new SnapshotCoordinator(
                     0,
                     2,
@@ -31,59 +31,61 @@ final class SnapshotCoordinatorTest {
 
     private record Sent(int node, byte kind) {}
 
-    /** Node 1 leads both partitions and answers at once, node 2 hangs. */
+    /** Simulates node 1, which leads both partitions and responds immediately; node 2 hangs. */
     private boolean send(int node, byte[] message) {
         byte kind = message[0];
         sent.add(new Sent(node, kind));
         long number = ByteBuffer.wrap(message, 1, Long.BYTES).getLong();
         if (node == 1 && kind == MessageKinds.PAUSE) {
-            if (isRefusing) {
-                isRefusing = false;
-                tell(1, MessageKinds.REFUSED, number);
+            if (isRejecting) {
+                isRejecting = false;
+                deliver(1, MessageKinds.REFUSED, number);
             } else {
-                ByteBuffer standing = ByteBuffer.allocate(33).put(MessageKinds.PAUSED);
-                standing.putLong(number).putInt(0).putLong(5).putInt(1).putLong(8);
-                finder.onMessage(1, standing.flip());
-                tell(1, MessageKinds.SURE, number);
+                ByteBuffer paused = ByteBuffer.allocate(33).put(MessageKinds.PAUSED);
+                paused.putLong(number).putInt(0).putLong(5).putInt(1).putLong(8);
+                coordinator.onMessage(1, paused.flip());
+                deliver(1, MessageKinds.SURE, number);
             }
         }
         return true;
     }
 
-    private void tell(int node, byte kind, long number) {
-        finder.onMessage(node, ByteBuffer.allocate(9).put(kind).putLong(number).flip());
+    private void deliver(int node, byte kind, long number) {
+        coordinator.onMessage(node, ByteBuffer.allocate(9).put(kind).putLong(number).flip());
     }
 
     @Test
-    void nodeThatHangs_isNotWaitedForAgain_ifItLeadsNothing() throws IOException {
-        assertThat(finder.find()).isEqualTo(new SnapshotCoordinator.Ends(List.of(5L, 8L), true));
+    void unresponsiveNodeThatLeadsNothing_isSkippedOnRetry() throws IOException {
+        assertThat(coordinator.find())
+                .isEqualTo(new SnapshotCoordinator.PartitionEnds(List.of(5L, 8L), true));
         assertThat(sent).containsOnlyOnce(new Sent(2, MessageKinds.PAUSE));
     }
 
     @Test
-    void nodeThatRefuses_isAskedAgain() throws IOException {
+    void nodeThatRejectsThePause_isRetried() throws IOException {
         nodes = List.of(1);
-        isRefusing = true;
-        assertThat(finder.find()).isEqualTo(new SnapshotCoordinator.Ends(List.of(5L, 8L), true));
+        isRejecting = true;
+        assertThat(coordinator.find())
+                .isEqualTo(new SnapshotCoordinator.PartitionEnds(List.of(5L, 8L), true));
     }
 
-    /** Two snapshot coordinators must not pause the node twice as long. */
+    /** Two concurrent coordinators must not double the length of a node's pause. */
     @Test
-    void nodeStandsForOneAtATime() throws InterruptedException {
-        tell(1, MessageKinds.PAUSE, NUMBER);
-        tell(2, MessageKinds.PAUSE, NUMBER);
+    void node_pausesForOneCoordinatorAtATime() throws InterruptedException {
+        deliver(1, MessageKinds.PAUSE, NUMBER);
+        deliver(2, MessageKinds.PAUSE, NUMBER);
         assertThat(pauses).hasSize(1);
         assertThat(sent).containsExactly(new Sent(2, MessageKinds.REFUSED));
 
-        tell(2, MessageKinds.GO_ON, NUMBER);
-        tell(2, MessageKinds.PAUSE, NUMBER);
+        deliver(2, MessageKinds.GO_ON, NUMBER);
+        deliver(2, MessageKinds.PAUSE, NUMBER);
         assertThat(pauses).hasSize(1);
 
-        tell(1, MessageKinds.GO_ON, NUMBER);
+        deliver(1, MessageKinds.GO_ON, NUMBER);
         TestCluster.await(
                 "the next one has its turn",
                 () -> {
-                    tell(2, MessageKinds.PAUSE, NUMBER);
+                    deliver(2, MessageKinds.PAUSE, NUMBER);
                     return pauses.size() == 2;
                 });
     }

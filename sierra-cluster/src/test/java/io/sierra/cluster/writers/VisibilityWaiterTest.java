@@ -18,7 +18,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 final class VisibilityWaiterTest {
-    private static final long PATIENCE_SECONDS = 10;
+    private static final long TIMEOUT_SECONDS = 10;
 
     @TempDir Path directory;
 
@@ -27,34 +27,35 @@ final class VisibilityWaiterTest {
     }
 
     @Test
-    void whenVisible_atANodeThatIsBehind_waitsForTheEventsAsLongAsItMay() throws Exception {
+    void whenVisible_onLaggingNode_waitsForEventsOrTimeout() throws Exception {
         try (LocalNode node = LocalNode.open(NodeOptions.in(directory))) {
             Map<Integer, Long> late = new HashMap<>();
-            VisibilityWaiter shown =
+            VisibilityWaiter visibility =
                     new VisibilityWaiter(
                             node.partitioning(),
                             node.reader(),
-                            (told, end, isLate) -> {
+                            (partitionId, end, isLate) -> {
                                 if (isLate) {
-                                    late.put(told, end);
+                                    late.put(partitionId, end);
                                 }
                             },
-                            Duration.ofSeconds(PATIENCE_SECONDS),
+                            Duration.ofSeconds(TIMEOUT_SECONDS),
                             System::nanoTime);
             int partition = node.partitioning().partitionOf(StreamId.of("s").defaultPartitionKey());
             AtomicInteger first = new AtomicInteger();
             AtomicLong second = new AtomicLong();
-            shown.whenVisible(partition, 1, first::incrementAndGet);
-            shown.whenVisible(partition, 2, () -> second.set(late.getOrDefault(partition, 0L)));
-            shown.onTick(inSeconds(PATIENCE_SECONDS / 2));
+            visibility.whenVisible(partition, 1, first::incrementAndGet);
+            visibility.whenVisible(
+                    partition, 2, () -> second.set(late.getOrDefault(partition, 0L)));
+            visibility.onTick(inSeconds(TIMEOUT_SECONDS / 2));
             assertThat(first).hasValue(0);
 
             var _ = TestCluster.append(node, "s", new ExpectedVersion.Any(), null);
-            shown.onBatch(node.partitioning().bucketOf(partition));
+            visibility.onBatch(node.partitioning().bucketOf(partition));
             assertThat(first).hasValue(1);
             assertThat(second).hasValue(0);
 
-            shown.onTick(inSeconds(PATIENCE_SECONDS + 1));
+            visibility.onTick(inSeconds(TIMEOUT_SECONDS + 1));
             assertThat(first).hasValue(1);
             assertThat(second).as("end that readers ask others for by then").hasValue(2);
         }

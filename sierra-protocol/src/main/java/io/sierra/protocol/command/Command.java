@@ -9,21 +9,18 @@ import java.util.List;
 import java.util.Map;
 import java.util.stream.IntStream;
 
-/** A command that adds or follows events, checked for everything that needs no state. */
+/** A parsed command that appends or consumes events, and has passed all stateless validation. */
 public sealed interface Command {
 
-    /** A command that adds events: one transaction, all or nothing. */
+    /** A command that appends events as one atomic transaction. */
     sealed interface Write extends Command {
-        /** Key of all the transaction's streams. */
+        /** Returns the partition key that all streams of the transaction share. */
         PartitionKey partitionKey();
 
-        /**
-         * At least one, in the order in which they get their sequences. A part of a transaction may
-         * have none.
-         */
+        /** Returns the events in sequence order. Only a fragment of a transaction may have none. */
         List<NewEvent> events();
 
-        /** Conditions on streams, in the order in which they are judged. */
+        /** Returns the conditions on streams, in the order in which they are validated. */
         default List<StreamCheck> checks() {
             return List.of();
         }
@@ -49,7 +46,7 @@ public sealed interface Command {
      */
     record AppendMany(PartitionKey partitionKey, List<NewEvent> events, List<StreamCheck> checks)
             implements Write {
-        /** Events without conditions but their expected versions. */
+        /** Creates an append whose only conditions are the events' expected versions. */
         public AppendMany(PartitionKey partitionKey, List<NewEvent> events) {
             this(partitionKey, events, List.of());
         }
@@ -57,13 +54,13 @@ public sealed interface Command {
 
     /** A command that starts a subscription. */
     sealed interface Subscribe extends Command {
-        /** Window if the client names none. */
+        /** The window that applies if the client specifies none. */
         long DEFAULT_WINDOW = 1000;
 
-        /** Number of events sent beyond the last acknowledged one, at least 1. */
+        /** Returns the maximum number of unacknowledged events, at least 1. */
         long window();
 
-        /** Options that SierraDB does not have. */
+        /** Returns the {@code WITH} options, which the original Rust server does not have. */
         SubscriptionOptions options();
     }
 
@@ -101,15 +98,15 @@ public sealed interface Command {
         }
     }
 
-    /** A read that may wait for the first event. */
+    /** A long poll: a read that may block until an event is available. */
     sealed interface Poll extends Command {
-        /** Most events for each stream or partition, at least 1. */
+        /** Returns the maximum number of events per stream or partition, at least 1. */
         long count();
 
-        /** Longest wait while there is nothing; 0: as long as the server allows. */
+        /** Returns the maximum wait for an event; 0 means as long as the server allows. */
         long blockMillis();
 
-        /** Partitions to look at, in the order asked, with repetition; some may not exist. */
+        /** Returns the partitions to read, in command order; they may repeat or not exist. */
         IntStream partitionsIn(Partitioning partitioning);
 
         /** {@link #blockMillis} of a read that does not wait. */
@@ -151,58 +148,56 @@ public sealed interface Command {
         }
     }
 
-    /** A stream and the version that is wanted first. */
+    /** A stream and the position from which to read it. */
     record StreamStart(StreamId streamId, PartitionKey partitionKey, Start start) {}
 
-    /** A partition and the sequence that is wanted first. */
+    /** A partition and the position from which to read it. */
     record PartitionStart(PartitionSelector partition, Start start) {}
 
-    /** Beginning of a subscription. */
+    /** The position at which a subscription or poll starts. */
     sealed interface Start {
-        /** The first event that is confirmed after the command was accepted. */
+        /** Starts at the first event that is committed after the command was accepted. */
         record Latest() implements Start {}
 
-        /** This version or sequence, inclusive; it need not exist yet. Cut to 2^63 - 1. */
+        /** Starts at this version or sequence, which need not exist yet. Capped at 2^63 - 1. */
         record At(long position) implements Start {}
 
         /**
-         * The first event, by its position, whose time is this or later; if there is none, as
-         * {@link Latest}. Only subscriptions begin so.
-         *
-         * @param millis since 1970
+         * Starts at the first event, in log order, with a timestamp of at least {@code millis}
+         * since 1970; like {@link Latest} if there is none. Only for subscriptions.
          */
         record AtTime(long millis) implements Start {}
     }
 
     /** Partitions that a subscription covers. */
     sealed interface PartitionSet {
-        /** {@code *}. */
+        /** All partitions, written as {@code *}. */
         record All() implements PartitionSet {}
 
-        /** Named partitions, at least one; some may not exist. */
+        /** A non-empty list of partitions, some of which may not exist. */
         record Some(List<PartitionSelector> partitions) implements PartitionSet {
             public Some {
                 partitions = List.copyOf(partitions);
             }
         }
 
-        /** Ids {@code first} to {@code last}, both inclusive; there may be no such partition. */
+        /** The ids from {@code first} to {@code last} inclusive, some of which may not exist. */
         record Span(int first, int last) implements PartitionSet {}
     }
 
-    /** A partition, named by its id or by a key that falls into it. */
+    /** Identifies a partition by its id or by a partition key that maps to it. */
     sealed interface PartitionSelector {
-        /** The partition's id; there may be no such partition. */
+        /** Returns the id of the selected partition, which may not exist. */
         default int idIn(Partitioning partitioning) {
             return this instanceof ById byId
                     ? byId.partitionId()
                     : partitioning.partitionOf(((ByKey) this).partitionKey());
         }
 
-        /** By id, 0 to 65535; there may be no such partition. */
+        /** Selects a partition by id, 0 to 65535; the partition may not exist. */
         record ById(int partitionId) implements PartitionSelector {}
 
-        /** By key. */
+        /** Selects the partition to which a key maps. */
         record ByKey(PartitionKey partitionKey) implements PartitionSelector {}
     }
 }

@@ -4,17 +4,14 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Options of a subscription, after the word {@code WITH}. A client that asks for none sees nothing
- * of them.
+ * The options of a subscription that follow the keyword {@code WITH}. All are opt-in.
  *
- * @param caughtUp {@code CAUGHTUP}: tell each time the end of what is confirmed is reached
- * @param heartbeatMillis {@code HEARTBEAT <ms>}: tell the positions after so long without a push; 0
- *     if not asked for
- * @param names {@code NAMES <n> <event name> …} in UTF-8: only events of these names; empty: all
- * @param streamPrefix {@code STREAMPREFIX <prefix>} in UTF-8: only events of streams whose id
- *     begins so; empty: all
- * @param json {@code FORMAT JSON}: an event is one bulk string that holds a JSON object
- * @param pushKind {@code PUSH <kind>}: pushes of this kind, without maps and without confirmation
+ * @param caughtUp {@code CAUGHTUP}: notify whenever all committed events have been delivered
+ * @param heartbeatMillis {@code HEARTBEAT <ms>}: send the positions after this idle time; 0 if off
+ * @param names {@code NAMES <n> <event name> …} in UTF-8: only these event names; empty for all
+ * @param streamPrefix {@code STREAMPREFIX <prefix>} in UTF-8: only matching streams; empty for all
+ * @param json {@code FORMAT JSON}: send each event as a JSON object in one bulk string
+ * @param pushKind {@code PUSH <kind>}: send pushes of this kind, without maps or a confirmation
  */
 public record SubscriptionOptions(
         boolean caughtUp,
@@ -23,7 +20,6 @@ public record SubscriptionOptions(
         byte[] streamPrefix,
         boolean json,
         @Nullable String pushKind) {
-    /** Nothing asked for. */
     public static final SubscriptionOptions NONE =
             new SubscriptionOptions(false, 0, List.of(), new byte[0], false, null);
 

@@ -1,4 +1,4 @@
-/** The commands on events, one record each, as the front end hands them on. */
+/** Parsed commands that append, subscribe or poll, one record each. Start with {@link Command}. */
 @NullMarked
 package io.sierra.protocol.command;
 

@@ -1,13 +1,13 @@
 package io.sierra.protocol.event;
 
-/** Grouping of events that are counted. */
+/** How events are grouped when they are counted. */
 public enum EventGrouping {
-    /** All together. */
+    /** One total for all events. */
     NONE,
 
-    /** By their name. */
+    /** One count per event name. */
     NAME,
 
-    /** By the day of their time, in UTC. */
+    /** One count per UTC day of the event timestamp. */
     DAY
 }

@@ -3,15 +3,15 @@ package io.sierra.protocol.event;
 import java.util.List;
 
 /**
- * Selection of events by what they are, not by where they stand.
+ * A filter on the timestamp, name and contents of events.
  *
- * @param fromMillis time of an event since 1970, inclusive
- * @param toMillis exclusive
- * @param names in UTF-8; empty: all
- * @param text that name, stream id, event id, payload or metadata contain, in any case; empty: all
+ * @param fromMillis earliest timestamp since 1970, inclusive
+ * @param toMillis end of the timestamp range, exclusive
+ * @param names accepted event names in UTF-8; empty for all
+ * @param text case-insensitive text that the name, stream id, event id, payload or metadata must
+ *     contain; empty for all
  */
 public record EventSelection(long fromMillis, long toMillis, List<byte[]> names, String text) {
-    /** Every event. */
     public static final EventSelection ALL =
             new EventSelection(Long.MIN_VALUE, Long.MAX_VALUE, List.of());
 
@@ -19,27 +19,26 @@ public record EventSelection(long fromMillis, long toMillis, List<byte[]> names,
         names = List.copyOf(names);
     }
 
-    /** Events of a time and of these names, whatever they contain. */
+    /** Creates a filter on timestamp and event name. */
     public EventSelection(long fromMillis, long toMillis, List<byte[]> names) {
         this(fromMillis, toMillis, names, "");
     }
 
-    /** Events of a time, whatever their name. */
+    /** Creates a filter on timestamp only. */
     public EventSelection(long fromMillis, long toMillis) {
         this(fromMillis, toMillis, List.of());
     }
 
-    /** The same with another text. */
+    /** Returns a copy of this filter that searches for the given text. */
     public EventSelection containing(String newText) {
         return new EventSelection(fromMillis, toMillis, names, newText);
     }
 
-    /** Whether it looks for a text. */
     public boolean hasText() {
         return !text.isEmpty();
     }
 
-    /** Whether it leaves no event out. */
+    /** Returns true if this filter matches every event. */
     public boolean isEverything() {
         return fromMillis == Long.MIN_VALUE
                 && toMillis == Long.MAX_VALUE

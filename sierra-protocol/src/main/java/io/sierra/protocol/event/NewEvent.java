@@ -6,10 +6,10 @@ import io.sierra.protocol.version.ExpectedVersion;
 import org.jspecify.annotations.Nullable;
 
 /**
- * An event as its writer gives it.
+ * An event to be appended, as supplied by the client.
  *
  * @param name UTF-8, 0 to 255 bytes
- * @param id null: the server generates one
+ * @param id null to let the server generate the event id
  * @param timestampMillis since the Unix epoch, {@link #NOW}, or an {@link OrderedTime}
  * @param payload empty if there is none
  * @param metadata empty if there is none
@@ -22,9 +22,8 @@ public record NewEvent(
         long timestampMillis,
         byte[] payload,
         byte[] metadata) {
-    /** The server's clock at the time of the append. */
+    /** Timestamp value that stands for the server's clock at the time of the append. */
     public static final long NOW = -1;
 
-    /** Longest event name in bytes. */
     public static final int MAX_NAME_LENGTH_BYTES = 255;
 }

@@ -3,9 +3,9 @@ package io.sierra.protocol.event;
 import io.sierra.protocol.reply.Failure;
 
 /**
- * Values for {@link NewEvent#timestampMillis} by which the times of a stream do not descend. Only
- * the leader knows the last event, so it decides them. They are far below all other times, and
- * nodes pass them on as they are.
+ * Special values of {@link NewEvent#timestampMillis} that keep a stream's timestamps monotonic.
+ * Only the leader knows the last event, so other nodes forward these values unresolved. They are
+ * encoded far below all real timestamps.
  */
 public final class OrderedTime {
     private static final long ZERO = -(1L << 62);
@@ -14,7 +14,7 @@ public final class OrderedTime {
     /** The leader's clock, or the time of the stream's last event if that is later. */
     public static final long NOW = ZERO + NewEvent.NOW;
 
-    /** Refusal of an event whose time is given by {@link #at}. */
+    /** The rejection of an {@link #at} timestamp that precedes the stream's last event. */
     public static final Failure TOO_EARLY =
             new Failure.InvalidArgument(
                     "timestamp is earlier than the timestamp of the last event in the stream");
@@ -22,7 +22,7 @@ public final class OrderedTime {
     private OrderedTime() {}
 
     /**
-     * This time, unless the stream's last event is later: the append is refused then.
+     * Encodes a timestamp that is rejected if the stream's last event is later.
      *
      * @param millis since the Unix epoch, up to the year 2262
      */
@@ -34,12 +34,12 @@ public final class OrderedTime {
         return ZERO + millis;
     }
 
-    /** Whether the time of a new event is one of these. */
+    /** Returns true if a timestamp is one of the special values of this class. */
     public static boolean is(long timestampMillis) {
         return NOW <= timestampMillis && timestampMillis <= ZERO + LAST_MILLIS;
     }
 
-    /** The time of a new event without its order: milliseconds, or {@link NewEvent#NOW}. */
+    /** Decodes a special value to milliseconds or {@link NewEvent#NOW}; keeps plain timestamps. */
     public static long plain(long timestampMillis) {
         return is(timestampMillis) ? timestampMillis - ZERO : timestampMillis;
     }

@@ -4,10 +4,10 @@ import io.sierra.protocol.id.StreamId;
 import io.sierra.protocol.version.ExpectedVersion;
 
 /**
- * A condition of a transaction on a stream that it need not write to: {@code ECHECK <stream_id>
+ * A transaction's precondition on a stream that it need not write to: {@code ECHECK <stream_id>
  * <version|exists|empty>}.
  *
- * @param eventsBefore number of the transaction's events that come before the condition: it is
- *     judged as if they were stored
+ * @param eventsBefore number of the transaction's events that precede the check, which is validated
+ *     as if those events were stored
  */
 public record StreamCheck(StreamId streamId, ExpectedVersion expectedVersion, int eventsBefore) {}

@@ -1,4 +1,4 @@
-/** An event before it is stored. */
+/** Inputs of appends and reads: new events, preconditions and filters. See {@link NewEvent}. */
 @NullMarked
 package io.sierra.protocol.event;
 

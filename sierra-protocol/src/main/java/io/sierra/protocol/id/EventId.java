@@ -4,7 +4,7 @@ import java.nio.ByteBuffer;
 import java.util.UUID;
 import java.util.random.RandomGenerator;
 
-/** UUID of an event. Clients may choose any; ids that we generate carry the partition's hash. */
+/** The UUID of an event. Clients may choose any UUID; generated ids embed the partition hash. */
 public record EventId(long mostSignificantBits, long leastSignificantBits) {
     private static final long VERSION_MASK = 0xF000L;
     private static final long VERSION_7 = 0x7000L;
@@ -13,7 +13,6 @@ public record EventId(long mostSignificantBits, long leastSignificantBits) {
     private static final long LOW_MASK = (1L << 46) - 1;
     private static final long RANDOM_HIGH_MASK = 0xFFFL;
 
-    /** The id with the bits of {@code uuid}. */
     public static EventId of(UUID uuid) {
         return new EventId(uuid.getMostSignificantBits(), uuid.getLeastSignificantBits());
     }
@@ -32,9 +31,9 @@ public record EventId(long mostSignificantBits, long leastSignificantBits) {
     }
 
     /**
-     * An id that is always the same for the same content. It has the layout of RFC 9562 version 8,
-     * and the partition's hash where {@link #generate} puts it, so the server finds the event in
-     * the first place where it looks.
+     * Derives a deterministic id from a content digest, in the layout of RFC 9562 version 8. The
+     * partition hash is placed as in {@link #generate}, so the server searches the right partition
+     * first.
      *
      * @param digest of the content; at least 16 bytes
      * @param partitionHash 0 to 65535
@@ -46,12 +45,11 @@ public record EventId(long mostSignificantBits, long leastSignificantBits) {
         return new EventId(high, PartitionHash.with(low, partitionHash));
     }
 
-    /** The partition hash that this id carries, if the server generated it; 0 to 65535. */
+    /** Returns the embedded partition hash, 0 to 65535; meaningful only for generated ids. */
     public int hash() {
         return PartitionHash.of(leastSignificantBits);
     }
 
-    /** This id as a UUID. */
     public UUID toUuid() {
         return new UUID(mostSignificantBits, leastSignificantBits);
     }

@@ -2,39 +2,36 @@ package io.sierra.protocol.id;
 
 import org.jspecify.annotations.Nullable;
 
-/**
- * Rule by which a stream has its partition key if nobody names one. A store keeps the rule that it
- * was made with.
- */
+/** How a stream's default partition key is derived from its id. Fixed when a store is created. */
 public enum KeyRule {
-    /** The key is that of the name, and every stream can be given another one. */
+    /** The default key is derived from the whole stream id, and clients may override it. */
     NAME,
 
     /**
-     * A name with a tag has the key of the tag, and no other. The tag is found as in Redis: from
-     * the first <code>{</code> to the next <code>}</code>, if there is anything between them. For
-     * example, {@code order-1}, <code>{order-1}</code> and <code>{order-1}:payment</code> have one
-     * key. All other names are as with {@link #NAME}.
+     * A stream id with a hash tag always has the key of that tag. As in Redis, the tag is the
+     * non-empty text between the first <code>{</code> and the next <code>}</code>. For example,
+     * {@code order-1}, <code>{order-1}</code> and <code>{order-1}:payment</code> share one key. Ids
+     * without a tag behave as under {@link #NAME}.
      */
     TAG,
 
-    /** Not known yet whether it is {@link #NAME} or {@link #TAG}. */
+    /** The rule is either {@link #NAME} or {@link #TAG}, but is not known yet. */
     UNKNOWN;
 
-    /** The key of a stream for which nobody names one. */
+    /** Returns the partition key of a stream for which the client specifies none. */
     public PartitionKey keyOf(StreamId streamId) {
         PartitionKey ofTag = this == TAG ? keyOfTag(streamId) : null;
         return ofTag == null ? streamId.defaultPartitionKey() : ofTag;
     }
 
-    /** Whether {@link #keyOf} is right for this stream. */
+    /** Returns true if {@link #keyOf} is reliable for this stream. */
     public boolean isKnownFor(StreamId streamId) {
         return this != UNKNOWN || keyOfTag(streamId) == null;
     }
 
     /**
-     * Reason why a stream cannot have the key that is named for it; null if it can. The stream of a
-     * group has the key of its name, tag or not.
+     * Returns an error if an explicit key contradicts the stream's tag; otherwise null. A consumer
+     * group's system stream is exempt, because its key is always derived from its whole id.
      */
     public @Nullable String problemWith(StreamId streamId, PartitionKey named) {
         PartitionKey ofTag = this == TAG ? keyOfTag(streamId) : null;

@@ -21,16 +21,16 @@ final class NameUuid {
         LONG.set(NAMESPACE, 8, 0x9e2beabe_5d9120ccL);
     }
 
-    /** Every event loop digests one name for each append; a lookup of the provider costs more. */
+    /** Cached per thread, because looking up the provider costs more than hashing a name. */
     private static final ThreadLocal<MessageDigest> SHA_1 =
             ThreadLocal.withInitial(NameUuid::newSha1);
 
     private NameUuid() {}
 
-    /** UUID of the bytes from {@code start} to {@code end}, exclusive. */
+    /** Returns the UUID of the bytes from {@code start} to {@code end}, exclusive. */
     static PartitionKey of(byte[] name, int start, int end) {
         MessageDigest sha1 = SHA_1.get();
-        sha1.reset(); // the last name may have met a full heap or the end of the stack
+        sha1.reset(); // the previous use may have been aborted by an Error
         sha1.update(NAMESPACE);
         sha1.update(name, start, end - start);
         byte[] digest = sha1.digest();

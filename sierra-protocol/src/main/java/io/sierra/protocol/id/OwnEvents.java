@@ -5,30 +5,26 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
 
-/** Events of {@link OwnStreams} that no client may append. */
+/** Protects system streams ({@link OwnStreams}) from events that only the server may append. */
 public final class OwnEvents {
-    /** Name of an event with the state of a group. */
+    /** Name of the event that stores the state of a consumer group. */
     public static final String GROUP_CHANGED = "GroupChanged";
 
-    /** Name of an event after which there is no group. */
+    /** Name of the event that marks a consumer group as deleted. */
     public static final String GROUP_DELETED = "GroupDeleted";
 
-    /** Metadata of positions that an import has set. Groups and processors store none. */
+    /** Metadata that marks checkpoints set by an import. Groups and processors store none. */
     public static final String BY_IMPORT = "{\"by\":\"import\"}";
 
-    /** Reason why a client may not append to {@link OwnStreams#RETENTION}. */
+    /** Error message for a client's append to {@link OwnStreams#RETENTION}. */
     public static final String USE_ERETAIN = "stream $retention is a system stream: use ERETAIN";
 
-    /** Beginning of each state that a server has written. */
-    private static final byte[] STATE = "{\"names\":".getBytes(UTF_8);
+    /** Prefix of every group state payload that a server writes. */
+    private static final byte[] STATE_PREFIX = "{\"names\":".getBytes(UTF_8);
 
     private OwnEvents() {}
 
-    /**
-     * Reason why a client may not append an event; null if it may.
-     *
-     * @param isCopy whether it comes with its id and its time
-     */
+    /** Returns why a client may not append an event, or null. Copies bring their id and time. */
     public static @Nullable String problemWith(
             StreamId stream,
             PartitionKey key,
@@ -72,15 +68,15 @@ public final class OwnEvents {
     }
 
     /**
-     * Whether a state comes from {@code import}. That of earlier releases has no mark: it copies
-     * what another server has written, with id and time.
+     * Returns true if a group state comes from {@code import}. Older releases' imports set no
+     * marker, and are recognised by copying the event id and timestamp.
      */
     private static boolean isImported(
             String name, byte[] payload, byte[] metadata, boolean isCopy) {
         boolean isWellFormed =
                 name.equals(GROUP_DELETED)
                         ? payload.length == 0
-                        : Arrays.equals(Arrays.copyOf(payload, STATE.length), STATE);
+                        : Arrays.equals(Arrays.copyOf(payload, STATE_PREFIX.length), STATE_PREFIX);
         return isWellFormed && (isCopy || Arrays.equals(metadata, BY_IMPORT.getBytes(UTF_8)));
     }
 }

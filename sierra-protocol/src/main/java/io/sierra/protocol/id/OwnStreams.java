@@ -5,41 +5,41 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import java.util.Arrays;
 
 /**
- * Streams that the server keeps for itself, and the partition keys that it gives them.
+ * The system streams, which the server maintains, and their partition keys.
  *
- * <p>Every other stream has the key of its first event in a partition. Earlier releases let anybody
- * begin one of these with a <em>stray</em> key, too, which shut the server out. So the server's key
- * takes such a stream over: its events follow the stray ones, with the next versions, and each key
- * shows its own events.
+ * <p>Any other stream belongs to the key of its first event in a partition. Older releases let
+ * clients create a system stream under a <em>stray</em> key, which locked the server out. The
+ * server's key therefore takes such a stream over: its events continue the versions of the stray
+ * events, and each key sees only its own events.
  */
 public final class OwnStreams {
-    /** Stream with the orders to erase events; each partition has one. */
+    /** The stream of tombstones; each partition has its own. */
     public static final StreamId ERASED = StreamId.of("$erased");
 
-    /** Stream with the users. */
+    /** The stream that stores the users. */
     public static final StreamId USERS = StreamId.of("$users");
 
-    /** Stream with the rules for how long events stay, under {@link #KEY_OF_RULES}. */
+    /** The stream that stores the retention policies, under {@link #KEY_OF_RULES}. */
     public static final StreamId RETENTION = StreamId.of("$retention");
 
-    /** Key that no name has: earlier releases let clients have a stream {@link #RETENTION}. */
+    /** A key that no stream id maps to, since older releases let clients use {@link #RETENTION}. */
     public static final PartitionKey KEY_OF_RULES =
             new PartitionKey(0x7265_7461_696e_8000L, Long.MIN_VALUE);
 
-    /** Beginning of the name of each group's stream. */
+    /** Prefix of the stream id of each partition consumer group. */
     public static final String GROUP_PREFIX = "$group-";
 
     private static final byte[] GROUP_PREFIX_UTF8 = GROUP_PREFIX.getBytes(UTF_8);
 
-    /** Version and variant of a UUID that is made by a rule of its own. */
-    private static final long ORDERS_HIGH = 0x6572_6173_6564_8000L;
+    /** Upper half of the tombstone keys: "erased" in ASCII, then UUID version 8. */
+    private static final long TOMBSTONES_HIGH = 0x6572_6173_6564_8000L;
 
-    private static final long ORDERS_LOW = Long.MIN_VALUE;
+    private static final long TOMBSTONES_LOW = Long.MIN_VALUE;
     private static final int HASH_SHIFT = 46;
 
     private OwnStreams() {}
 
-    /** Whether this is one of them. */
+    /** Returns true if the stream is a system stream. */
     public static boolean contains(StreamId stream) {
         return stream.utf8()[0] == '$'
                 && (stream.equals(ERASED)
@@ -48,14 +48,14 @@ public final class OwnStreams {
                         || isOfGroup(stream));
     }
 
-    /** Whether this is the stream of a group. */
+    /** Returns true if the stream stores the state of a partition consumer group. */
     public static boolean isOfGroup(StreamId stream) {
         int length = GROUP_PREFIX_UTF8.length;
         return stream.lengthBytes() > length
                 && Arrays.equals(stream.utf8(), 0, length, GROUP_PREFIX_UTF8, 0, length);
     }
 
-    /** Whether this is one of them, with the key that the server gives it. */
+    /** Returns true if the stream is a system stream and the key is the server's key for it. */
     public static boolean isOwnKey(StreamId stream, PartitionKey key) {
         return contains(stream)
                 && (stream.equals(ERASED)
@@ -66,23 +66,23 @@ public final class OwnStreams {
                                         : stream.defaultPartitionKey()));
     }
 
-    /** Whether this is the stream of the rules, and not one of a client with that name. */
+    /** Returns true for the retention policy stream, but not for a client's stream of that name. */
     public static boolean isOfRules(StreamId stream, PartitionKey key) {
         return key.equals(KEY_OF_RULES) && stream.equals(RETENTION);
     }
 
-    /** Whether this is one of them, with another key than the server gives it. */
+    /** Returns true if the stream is a system stream and the key is not the server's key for it. */
     public static boolean isStrayKey(StreamId stream, PartitionKey key) {
         return contains(stream) && !isOwnKey(stream, key);
     }
 
-    /** Key of {@link #ERASED} in a partition, with the partition as its hash. */
+    /** Returns the key of a partition's tombstone stream; the key's hash is the partition id. */
     public static PartitionKey keyOfOrders(int partitionId) {
-        return new PartitionKey(ORDERS_HIGH, ORDERS_LOW | (long) partitionId << HASH_SHIFT);
+        return new PartitionKey(TOMBSTONES_HIGH, TOMBSTONES_LOW | (long) partitionId << HASH_SHIFT);
     }
 
-    /** Whether this is the key of {@link #ERASED} in some partition. */
+    /** Returns true if this is the key of any partition's tombstone stream. */
     public static boolean isKeyOfOrders(PartitionKey key) {
-        return key.mostSignificantBits() == ORDERS_HIGH;
+        return key.mostSignificantBits() == TOMBSTONES_HIGH;
     }
 }

@@ -1,9 +1,8 @@
 package io.sierra.protocol.id;
 
 /**
- * The 16 bits of a UUID that name a partition: bits 61 to 46 of its 128, the ones right after the
- * two variant bits of RFC 9562. They are the same in a partition key and in the ids that the server
- * generates for its events, whatever the UUID's version.
+ * The 16 bits of a UUID that select a partition: bits 61 to 46, right after the RFC 9562 variant. A
+ * partition key and the event ids generated for it share these bits, in any UUID version.
  */
 final class PartitionHash {
     private static final int SHIFT = 46;
@@ -11,12 +10,12 @@ final class PartitionHash {
 
     private PartitionHash() {}
 
-    /** Hash of the UUID with these low 64 bits, 0 to 65535. */
+    /** Extracts the hash, 0 to 65535, from the low 64 bits of a UUID. */
     static int of(long leastSignificantBits) {
         return (int) ((leastSignificantBits & MASK) >>> SHIFT);
     }
 
-    /** The low 64 bits with their hash replaced. */
+    /** Returns the low 64 bits of a UUID with the hash replaced. */
     static long with(long leastSignificantBits, int hash) {
         return (leastSignificantBits & ~MASK) | ((long) hash << SHIFT);
     }

@@ -5,7 +5,6 @@ import java.util.UUID;
 /** UUID that decides the partition of a stream. Any version and variant is legal. */
 public record PartitionKey(long mostSignificantBits, long leastSignificantBits) {
 
-    /** The key with the bits of {@code uuid}. */
     public static PartitionKey of(UUID uuid) {
         return new PartitionKey(uuid.getMostSignificantBits(), uuid.getLeastSignificantBits());
     }
@@ -15,7 +14,6 @@ public record PartitionKey(long mostSignificantBits, long leastSignificantBits) 
         return PartitionHash.of(leastSignificantBits);
     }
 
-    /** This key as a UUID. */
     public UUID toUuid() {
         return new UUID(mostSignificantBits, leastSignificantBits);
     }

@@ -3,10 +3,7 @@ package io.sierra.protocol.id;
 import java.util.List;
 import java.util.stream.IntStream;
 
-/**
- * Numbers of partitions and buckets of a store; fixed for its life. A partition id is 0 to {@code
- * partitionCount - 1}, a bucket id 0 to {@code bucketCount - 1}.
- */
+/** The partition and bucket counts of a store, which never change. Ids of both start at 0. */
 public record Partitioning(int partitionCount, int bucketCount) {
     /** Ids are u16 on the wire and on disk. */
     public static final int MAX_COUNT = 65_535;
@@ -25,12 +22,12 @@ public record Partitioning(int partitionCount, int bucketCount) {
         }
     }
 
-    /** Partition of all streams with this key. */
+    /** Returns the id of the partition that holds all streams with this key. */
     public int partitionOf(PartitionKey key) {
         return key.hash() % partitionCount;
     }
 
-    /** Partition that the hash in a generated id names. A client's own id may lie elsewhere. */
+    /** Returns the partition of a generated event id; only a guess for a client-chosen id. */
     public int partitionNamedBy(EventId id) {
         return id.hash() % partitionCount;
     }
@@ -40,14 +37,13 @@ public record Partitioning(int partitionCount, int bucketCount) {
         return partitionId % bucketCount;
     }
 
-    /** Partitions whose events are in the files of this bucket, ascending. */
+    /** Returns the ids of the partitions in a bucket, in ascending order. */
     public List<Integer> partitionsOf(int bucketId) {
         return IntStream.iterate(bucketId, id -> id < partitionCount, id -> id + bucketCount)
                 .boxed()
                 .toList();
     }
 
-    /** Whether there is such a partition. */
     public boolean hasPartition(int partitionId) {
         return partitionId >= 0 && partitionId < partitionCount;
     }

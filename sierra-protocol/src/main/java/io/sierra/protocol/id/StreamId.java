@@ -5,42 +5,31 @@ import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Name of a stream: 1 to {@value #MAX_LENGTH_BYTES} bytes of UTF-8 without a zero byte.
- *
- * <p>The name's version 5 UUID is computed here, when somebody first needs it: the indexes know the
- * stream by it, and it is the partition key of most streams, see {@link KeyRule}.
+ * The name of a stream: 1 to {@value #MAX_LENGTH_BYTES} bytes of UTF-8 without a zero byte. Its
+ * lazily computed version 5 UUID is the index key and usually the partition key ({@link KeyRule}).
  */
 public final class StreamId {
     /** Longest name, in bytes of UTF-8. */
     public static final int MAX_LENGTH_BYTES = 255;
 
-    /** Longest name, in bytes, for releases that read no list of features. */
+    /** Maximum length in bytes for releases that predate store features. */
     public static final int MAX_SHORT_LENGTH_BYTES = 64;
 
     private final byte[] utf8;
 
-    /** Null until it is asked for; threads that compute it at the same time get the same. */
+    /** Computed lazily; the race is benign, because all threads compute the same value. */
     private @Nullable PartitionKey defaultPartitionKey;
 
     private StreamId(byte[] utf8) {
         this.utf8 = utf8;
     }
 
-    /**
-     * The stream of this name.
-     *
-     * @throws IllegalArgumentException if {@link #problemWith} finds one
-     */
+    /** Creates a stream id; throws {@link IllegalArgumentException} if the name is invalid. */
     public static StreamId of(String name) {
         return ofUtf8(name.getBytes(StandardCharsets.UTF_8));
     }
 
-    /**
-     * The stream with this name in UTF-8. The caller leaves the array as it is from then on and has
-     * checked that it is UTF-8.
-     *
-     * @throws IllegalArgumentException if {@link #problemWith} finds one
-     */
+    /** Wraps valid UTF-8, which must not be modified later; throws if the id is invalid. */
     public static StreamId ofUtf8(byte[] utf8) {
         String problem = problemWith(utf8);
         if (problem != null) {
@@ -49,7 +38,7 @@ public final class StreamId {
         return new StreamId(utf8);
     }
 
-    /** Problem of these bytes as a stream id, in the words that clients know; null if none. */
+    /** Returns the error message for clients if the bytes are not a valid stream id; else null. */
     public static @Nullable String problemWith(byte[] utf8) {
         if (utf8.length < 1 || utf8.length > MAX_LENGTH_BYTES) {
             return "stream id must be between 1 and 255 bytes in length, but got "
@@ -71,19 +60,19 @@ public final class StreamId {
         return utf8.length;
     }
 
-    /** Whether a store with this stream has a feature that older releases do not know. */
+    /** Returns true if this id is too long for older releases, and so needs a store feature. */
     public boolean isLong() {
         return utf8.length > MAX_SHORT_LENGTH_BYTES;
     }
 
-    /** The name's bytes; not a copy, not to be changed. */
+    /** Returns the internal array of UTF-8 bytes, which must not be modified. */
     public byte[] utf8() {
         return utf8;
     }
 
     /**
-     * The name's version 5 UUID. It is the partition key of the stream unless its writer names
-     * another or the name has a tag: a store tells the key by its {@link KeyRule}.
+     * Returns the version 5 UUID of the name. This is the stream's partition key unless the client
+     * specifies another key or the name has a tag; see {@link KeyRule}.
      */
     public PartitionKey defaultPartitionKey() {
         PartitionKey known = defaultPartitionKey;

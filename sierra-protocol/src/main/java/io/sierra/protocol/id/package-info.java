@@ -1,7 +1,4 @@
-/**
- * Identifiers and the way from one to the next: stream id, default partition key, 16-bit hash,
- * partition, bucket.
- */
+/** Identifiers, and the mapping from {@link StreamId} to partition key, partition and bucket. */
 @NullMarked
 package io.sierra.protocol.id;
 

@@ -7,9 +7,9 @@ import java.util.List;
 public sealed interface AppendResult {
 
     /**
-     * The events are confirmed: durable on a quorum and visible to readers.
+     * The events are committed: durable on a quorum and visible to readers.
      *
-     * @param firstPartitionSequence sequence of the first event; the others follow without a gap
+     * @param firstPartitionSequence sequence of the first event; the rest follow without gaps
      * @param events in the order of the command
      */
     record Appended(
@@ -19,7 +19,7 @@ public sealed interface AppendResult {
             List<AppendedEvent> events)
             implements AppendResult {
 
-        /** The same for {@code count} of the events, from the one at {@code first} on. */
+        /** Returns the result for {@code count} events, starting at index {@code first}. */
         public Appended part(int first, int count) {
             return new Appended(
                     partitionKey,
@@ -29,6 +29,6 @@ public sealed interface AppendResult {
         }
     }
 
-    /** The append was refused or failed. */
+    /** The append was rejected or failed. */
     record Refused(Failure failure) implements AppendResult {}
 }

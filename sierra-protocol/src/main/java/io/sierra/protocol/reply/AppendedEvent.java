@@ -3,11 +3,6 @@ package io.sierra.protocol.reply;
 import io.sierra.protocol.id.EventId;
 import io.sierra.protocol.id.StreamId;
 
-/**
- * Place of an appended event.
- *
- * @param streamVersion 0-based, gapless in the stream
- * @param timestampMillis since the Unix epoch
- */
+/** The id, 0-based stream version and timestamp (since the Unix epoch) of an appended event. */
 public record AppendedEvent(
         EventId id, StreamId streamId, long streamVersion, long timestampMillis) {}

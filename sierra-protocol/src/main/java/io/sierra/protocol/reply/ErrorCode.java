@@ -2,46 +2,43 @@ package io.sierra.protocol.reply;
 
 import java.util.Set;
 
-/**
- * First word of an error reply. A name never changes once it is released: clients decide by it
- * whether to try again.
- */
+/** The first word of an error reply. Clients base retries on it, so released names never change. */
 public enum ErrorCode {
-    /** An argument is wrong; the text names it and what was expected. */
+    /** An argument is invalid; the message names it and says what was expected. */
     INVALIDARG,
     /** The stream is not at the expected version. */
     WRONGVER,
-    /** The event id is taken by an event with other content. */
+    /** The event id already belongs to an event with different contents. */
     IDCONFLICT,
-    /** The thing that was named does not exist. */
+    /** The requested object does not exist. */
     NOTFOUND,
-    /** The storage engine refused the append; nothing was written. */
+    /** The storage engine rejected the append; nothing was written. */
     DBOPFAILED,
-    /** The partition's queue is full; nothing was done, try again. */
+    /** The bucket's queue is full; the command had no effect and can be retried. */
     MAILBOXFULL,
-    /** The outcome is unknown; repeating with the same EVENT_ID is safe. */
+    /** The command timed out with an unknown outcome; a retry with the same EVENT_ID is safe. */
     TIMEOUT,
     /** Too few replicas are alive to write. */
     INSUFFICIENTREPLICAS,
-    /** The outcome is unknown, the quorum did not confirm in time. */
+    /** The outcome is unknown, because a quorum did not acknowledge the append in time. */
     QUORUMFAILED,
     /** Stored data could not be read. */
     READERR,
-    /** Writing failed; the outcome of the append is unknown, the bucket takes no more writes. */
+    /** A write failed: the append's outcome is unknown, and the bucket accepts no more writes. */
     WRITEERR,
-    /** The outcome of an append is unknown; repeating it with the same EVENT_ID is safe. */
+    /** The outcome of an append is unknown; a retry with the same EVENT_ID is safe. */
     UNKNOWN,
-    /** The partition is not served yet; nothing was done, try again. */
+    /** The partition is not available yet; the command had no effect and can be retried. */
     TRYAGAIN,
-    /** The partition has no node that could answer. */
+    /** No replica of the partition is reachable. */
     CLUSTERDOWN,
     /** The server is shutting down. */
     ACTORSTOPPED,
-    /** EXEC did nothing; the error that was the reason follows. */
+    /** EXEC had no effect; the error that caused the abort follows. */
     EXECABORT,
     /** The command needs RESP3. */
     NOPROTO,
-    /** Errors that Redis itself knows and clients look for by text. */
+    /** A generic error, with the same text as in Redis because clients match on that text. */
     ERR;
 
     private static final Set<String> TEMPORARY =
@@ -55,17 +52,12 @@ public enum ErrorCode {
     private static final Set<String> UNKNOWN_OUTCOME =
             Set.of(TIMEOUT.name(), QUORUMFAILED.name(), WRITEERR.name(), UNKNOWN.name());
 
-    /**
-     * Whether nothing was done after an error with this code, and the command may succeed later.
-     */
+    /** Returns true if the code means that the command had no effect and may succeed on retry. */
     public static boolean isTemporary(String code) {
         return TEMPORARY.contains(code);
     }
 
-    /**
-     * Whether an append may be stored although it was answered with this code. Repeating it with
-     * the same EVENT_ID tells, and is safe.
-     */
+    /** Returns true if the append may have been stored; a retry with its EVENT_ID is safe. */
     public static boolean isOutcomeUnknown(String code) {
         return UNKNOWN_OUTCOME.contains(code);
     }

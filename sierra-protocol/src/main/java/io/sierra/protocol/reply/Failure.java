@@ -7,24 +7,22 @@ import io.sierra.protocol.version.CurrentVersion;
 import io.sierra.protocol.version.ExpectedVersion;
 
 /**
- * Reason why a command was refused or could not be carried out. Small and expected, never thrown.
- *
- * <p>Later versions add kinds. A program outside of this project that switches over them needs a
- * {@code default}.
+ * Why a command was rejected or failed. Failures are expected, and are returned instead of thrown.
+ * Later releases add subtypes, so an application's {@code switch} needs a {@code default}.
  */
 public sealed interface Failure {
 
-    /** Whether nobody knows if the events were or will be stored. */
+    /** Returns true if it is unknown whether the events were or will be stored. */
     default boolean isOutcomeUnknown() {
         return this instanceof WriteFailed
                 || this instanceof WriteDelayed
                 || this instanceof OutcomeUnknown;
     }
 
-    /** An argument is wrong. {@code problem} names it and says what was expected. */
+    /** An argument is invalid; {@code problem} names it and says what was expected. */
     record InvalidArgument(String problem) implements Failure {}
 
-    /** The stream is not where the writer expected it. */
+    /** An optimistic concurrency conflict: the stream is not at the expected version. */
     record WrongExpectedVersion(
             StreamId streamId,
             PartitionKey partitionKey,
@@ -32,39 +30,33 @@ public sealed interface Failure {
             CurrentVersion actual)
             implements Failure {}
 
-    /** The id belongs to a stored event with other content, or to another transaction. */
+    /** The event id belongs to a stored event with different contents or in another transaction. */
     record EventIdConflict(EventId id, StreamId streamId, long streamVersion) implements Failure {}
 
-    /** The stream exists in this partition under another key. */
+    /** The stream already exists in this partition under a different partition key. */
     record PartitionKeyConflict(PartitionKey expected, PartitionKey actual) implements Failure {}
 
     /** The transaction is larger than a segment can hold. */
     record TransactionTooLarge(long lengthBytes, long maxLengthBytes) implements Failure {}
 
-    /** Nothing was written because there is no room; appends resume when there is. */
+    /** Nothing was written because the disk is full; appends resume once space is freed. */
     record DiskFull(long usableBytes) implements Failure {
-        /** For a log. */
         @Override
         public String toString() {
             return "disk full, " + usableBytes + " bytes are left";
         }
     }
 
-    /** Nothing was written: the disk gave no room, for another reason than that it is full. */
+    /** Nothing was written because allocating disk space failed, although the disk is not full. */
     record AllocationFailed(int bucketId, String reason) implements Failure {
-        /** For a log. */
         @Override
         public String toString() {
             return "cannot allocate disk space: " + reason;
         }
     }
 
-    /**
-     * Nothing was written because the indexes of older segments cannot be, and no more of them fit
-     * into memory; appends resume when they can.
-     */
+    /** Nothing was written: indexes cannot be saved and their memory is full. Temporary. */
     record IndexingFailed(int bucketId, String reason) implements Failure {
-        /** For a log. */
         @Override
         public String toString() {
             return "cannot write indexes: " + reason;
@@ -72,71 +64,58 @@ public sealed interface Failure {
     }
 
     /**
-     * The command needs more memory than is left of what all clients together may hold; nothing was
-     * done. It passes by itself unless the command alone needs more than all of that.
+     * The command exceeds what is left of the memory limit for all clients, and had no effect. The
+     * condition is temporary unless the command alone exceeds the limit.
      */
     record MemoryFull(long neededBytes, long limitBytes) implements Failure {}
 
-    /** The bucket's queue is full; nothing was done. */
+    /** The bucket's queue is full; the command had no effect. */
     record MailboxFull(int bucketId) implements Failure {}
 
-    /** There is no such partition. */
+    /** The partition id is out of range. */
     record NoSuchPartition(int partitionId, int partitionCount) implements Failure {}
 
-    /** The partition is out of service until its operator acts, because of {@code reason}. */
+    /** The partition is offline because of {@code reason}, until an operator repairs it. */
     record PartitionFailed(int partitionId, String reason) implements Failure {}
 
-    /**
-     * Partitions of the bucket are not served yet: indexes are being rebuilt, and {@code percent}
-     * of that is done, 0 to 99. Nothing was done; it passes by itself.
-     */
+    /** Temporary, no effect: the bucket's indexes are being rebuilt, 0 to 99 percent complete. */
     record PartitionLoading(int bucketId, int percent) implements Failure {}
 
-    /**
-     * The streams of the bucket cannot be listed yet: {@code segmentsLeft} segments are still to be
-     * read, which is being done. It passes by itself.
-     */
+    /** Temporary: the bucket's stream catalogue still lacks {@code segmentsLeft} segments. */
     record ListIncomplete(int bucketId, int segmentsLeft) implements Failure {}
 
-    /**
-     * The write may or may not survive: the disk reported an error while it was made durable.
-     * Repeating it with the same event id after a restart is safe.
-     */
+    /** A disk error left the write's outcome unknown. After a restart, retry with the event id. */
     record WriteFailed(int bucketId, String reason) implements Failure {}
 
     /**
-     * The disk had no room left for the write: it is made when there is some, or may be lost if the
-     * process ends before. Repeating it with the same event id is safe.
+     * The disk filled up during the write, which completes once space is freed and may be lost if
+     * the process exits first. A retry with the same event id is safe.
      */
     record WriteDelayed(int bucketId) implements Failure {}
 
-    /**
-     * No node leads the partition, because too few of its nodes are there or have agreed yet.
-     * Nothing was done.
-     */
+    /** The partition lacks a quorum or is electing a leader; the command had no effect. */
     record NoLeader(int partitionId) implements Failure {}
 
-    /** The partition is on other nodes, and none of them answers. Nothing was done. */
+    /** No remote replica of the partition responds; the command had no effect. */
     record PartitionUnreachable(int partitionId) implements Failure {}
 
     /**
-     * The partition's leader was lost before it had an answer: the events may be stored or not.
-     * Repeating the append with the same event ids is safe and shows which.
+     * The leader was lost before it replied, so the events may or may not be stored. A retry with
+     * the same event ids is safe, and settles the outcome.
      */
     record OutcomeUnknown(int partitionId) implements Failure {}
 
-    /** Stored bytes could not be read or do not verify. */
+    /** Stored data could not be read or is corrupt. */
     record ReadFailed(String reason) implements Failure {}
 
-    /** There is no subscription of this id, or it has ended. */
+    /** The subscription id is unknown, or the subscription has ended. */
     record NoSuchSubscription() implements Failure {}
 
-    /** All subscriptions together have reached the limit of streams and partitions. */
+    /** The node's limit on the total number of subscribed streams and partitions is reached. */
     record TooManySubscriptions(int maxSources) implements Failure {}
 
-    /** The server is shutting down, or the store of a program is closed; nothing was done. */
+    /** The server is shutting down or the embedded store is closed; the command had no effect. */
     record ShuttingDown() implements Failure {
-        /** For a log. */
         @Override
         public String toString() {
             return "the store is closed";

@@ -1,4 +1,4 @@
-/** Answers to a command: a reply, or a failure with its code. */
+/** The results of commands: {@link AppendResult}, {@link Failure} and {@link ErrorCode}. */
 @NullMarked
 package io.sierra.protocol.reply;
 

@@ -1,12 +1,8 @@
 package io.sierra.protocol.version;
 
-/**
- * Version of the last event of a stream.
- *
- * @param streamVersion 0-based, or -1 for a stream without events
- */
+/** The 0-based version of a stream's last event, or -1 for a stream without events. */
 public record CurrentVersion(long streamVersion) {
-    /** A stream without events. */
+    /** The version of a stream without events. */
     public static final CurrentVersion EMPTY = new CurrentVersion(-1);
 
     public CurrentVersion {
@@ -15,7 +11,6 @@ public record CurrentVersion(long streamVersion) {
         }
     }
 
-    /** Whether the stream has no events. */
     public boolean isEmpty() {
         return streamVersion == -1;
     }

@@ -1,8 +1,8 @@
 package io.sierra.protocol.version;
 
-/** A writer's expectation of a stream before the event. */
+/** An append's precondition on the current version of a stream, for optimistic concurrency. */
 public sealed interface ExpectedVersion {
-    /** No expectation. */
+    /** Accepts any state of the stream. */
     record Any() implements ExpectedVersion {
         @Override
         public String toString() {
@@ -10,7 +10,7 @@ public sealed interface ExpectedVersion {
         }
     }
 
-    /** The stream has at least one event. */
+    /** Requires the stream to have at least one event. */
     record Exists() implements ExpectedVersion {
         @Override
         public String toString() {
@@ -18,7 +18,7 @@ public sealed interface ExpectedVersion {
         }
     }
 
-    /** The stream has no event. */
+    /** Requires the stream to have no events. */
     record Empty() implements ExpectedVersion {
         @Override
         public String toString() {
@@ -26,7 +26,7 @@ public sealed interface ExpectedVersion {
         }
     }
 
-    /** The stream's last event has exactly this version; u64. */
+    /** Requires the stream's last event to have this version, an unsigned 64-bit number. */
     record Exactly(long streamVersion) implements ExpectedVersion {
         @Override
         public String toString() {
@@ -34,27 +34,27 @@ public sealed interface ExpectedVersion {
         }
     }
 
-    /** No expectation. */
+    /** Returns a precondition that accepts any state of the stream. */
     static ExpectedVersion any() {
         return new Any();
     }
 
-    /** The stream has at least one event. */
+    /** Returns a precondition that the stream has at least one event. */
     static ExpectedVersion exists() {
         return new Exists();
     }
 
-    /** The stream has no event. */
+    /** Returns a precondition that the stream has no events. */
     static ExpectedVersion empty() {
         return new Empty();
     }
 
-    /** The stream's last event has exactly this version. */
+    /** Returns a precondition that the stream's last event has exactly this version. */
     static ExpectedVersion at(long streamVersion) {
         return new Exactly(streamVersion);
     }
 
-    /** Whether a stream that stands at {@code current} meets this expectation. */
+    /** Returns true if a stream at version {@code current} satisfies this precondition. */
     default boolean isMetBy(CurrentVersion current) {
         if (this instanceof Exactly exactly) {
             return !current.isEmpty() && current.streamVersion() == exactly.streamVersion();

@@ -1,4 +1,4 @@
-/** A writer's expected version of a stream, and its current one. */
+/** Optimistic concurrency: a stream's {@link ExpectedVersion} and its {@link CurrentVersion}. */
 @NullMarked
 package io.sierra.protocol.version;
 

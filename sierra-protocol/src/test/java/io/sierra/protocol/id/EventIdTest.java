@@ -22,7 +22,7 @@ class EventIdTest {
         "ffffffff-ffff-ffff-ffff-ffffffffffff, 65535",
         "018bcfe5-687b-abc7-bb95-4123456789ab, 61013"
     })
-    void hash_isTheSixteenBitsBehindTheVariant(UUID uuid, int hash) {
+    void hash_isTheSixteenBitsAfterTheUuidVariant(UUID uuid, int hash) {
         assertThat(EventId.of(uuid).hash()).isEqualTo(hash);
         assertThat(PartitionKey.of(uuid).hash()).isEqualTo(hash);
     }

@@ -8,7 +8,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 final class KeyRuleTest {
-    /** Clients compute keys on their side, so these were computed independently. */
+    /** The expected keys were computed independently, because clients derive the same keys. */
     @ParameterizedTest
     @CsvSource({
         "{order-1}, ed389b27-52a3-5d70-9099-7a11547b8e8c",
@@ -18,7 +18,7 @@ final class KeyRuleTest {
         "订单{客户}, 41cfd689-c3b6-564d-b9d2-f39ff8d4d5a2",
         "{{order-1}}, f4cd1627-d3f0-585d-ad2a-ac2952f1f6e6"
     })
-    void keyOf_nameWithTag_isThatOfTheTag(String name, UUID key) {
+    void keyOf_streamIdWithTag_isDerivedFromTheTag(String name, UUID key) {
         StreamId stream = StreamId.of(name);
         PartitionKey ofTag = PartitionKey.of(key);
 
@@ -50,7 +50,7 @@ final class KeyRuleTest {
                 "｛order-1｝",
                 "(order-1)"
             })
-    void keyOf_nameWithoutTag_isThatOfTheName(String name) {
+    void keyOf_streamIdWithoutTag_isDerivedFromTheWholeId(String name) {
         StreamId stream = StreamId.of(name);
 
         assertThat(KeyRule.TAG.keyOf(stream)).isSameAs(stream.defaultPartitionKey());

@@ -9,9 +9,9 @@ final class NameUuidTest {
 
     private int overflows;
 
-    /** A program may catch the error and go on: the name under way must not leak into the next. */
+    /** An application may catch the error, and the aborted hash must not affect the next one. */
     @Test
-    void of_afterStackOverflowsWithinNames_isThatOfTheNameAlone() throws InterruptedException {
+    void hash_afterStackOverflowDuringEarlierHash_isUnaffected() throws InterruptedException {
         PartitionKey expected = ORDER.defaultPartitionKey();
         PartitionKey[] found = new PartitionKey[1];
         Thread thread =
@@ -30,12 +30,12 @@ final class NameUuidTest {
         assertThat(found[0]).isEqualTo(expected);
     }
 
-    @SuppressWarnings("InfiniteRecursion") // until the stack is full
+    @SuppressWarnings("InfiniteRecursion") // overflows on purpose
     private void hashAtEachDepth() {
         try {
             hashAtEachDepth();
         } catch (StackOverflowError _) {
-            // the caller tries with a little more stack
+            // continue on the way back up, with slightly more stack each time
         }
         if (overflows < 200) {
             try {

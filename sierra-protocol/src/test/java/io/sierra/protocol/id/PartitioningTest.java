@@ -10,7 +10,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 
 class PartitioningTest {
     @Test
-    void partitionOf_hashModuloCountUnsigned() {
+    void partitionOf_isUnsignedHashModuloPartitionCount() {
         UUID largestHash = new UUID(0, -1);
 
         assertThat(new Partitioning(32, 4).partitionOf(PartitionKey.of(largestHash))).isEqualTo(31);
@@ -20,7 +20,7 @@ class PartitioningTest {
     }
 
     @Test
-    void bucketOf_partitionModuloCount() {
+    void bucketOf_isPartitionModuloBucketCount() {
         Partitioning partitioning = new Partitioning(32, 4);
 
         assertThat(partitioning.bucketOf(0)).isZero();
@@ -39,7 +39,7 @@ class PartitioningTest {
 
     @ParameterizedTest
     @CsvSource({"0, 1", "65536, 1", "4, 0", "4, 5", "-1, -1"})
-    void counts_outOfRange_areRefused(int partitionCount, int bucketCount) {
+    void counts_outOfRange_areRejected(int partitionCount, int bucketCount) {
         assertThatThrownBy(() -> new Partitioning(partitionCount, bucketCount))
                 .isInstanceOf(IllegalArgumentException.class);
     }

@@ -10,7 +10,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 class StreamIdTest {
-    /** Clients compute keys on their side, so these were computed independently. */
+    /** The expected keys were computed independently, because clients derive the same keys. */
     @ParameterizedTest
     @CsvSource({
         "test-stream, f3a6a672-d89e-53bd-89ac-7dddd5c04a94, 9905, 17, 689",
@@ -35,7 +35,7 @@ class StreamIdTest {
     }
 
     @Test
-    void of_lengthIsInBytes() {
+    void of_limitsLengthInBytesNotCharacters() {
         assertThat(StreamId.of("é".repeat(127) + "x").lengthBytes()).isEqualTo(255);
         assertThatThrownBy(() -> StreamId.of("é".repeat(128)))
                 .isInstanceOf(IllegalArgumentException.class)
@@ -46,7 +46,7 @@ class StreamIdTest {
     }
 
     @Test
-    void of_emptyOrWithZeroByte_isRefused() {
+    void of_emptyOrWithZeroByte_isRejected() {
         assertThatThrownBy(() -> StreamId.of(""))
                 .isInstanceOf(IllegalArgumentException.class)
                 .hasMessage(
@@ -58,12 +58,12 @@ class StreamIdTest {
     }
 
     @Test
-    void of_everythingElseIsLegal() {
+    void of_punctuationAndWhitespace_areAccepted() {
         assertThat(StreamId.of(" =,*\r\n\t")).hasToString(" =,*\r\n\t");
     }
 
     @Test
-    void equals_isByName() {
+    void equals_comparesNamesCaseSensitively() {
         StreamId fromBytes = StreamId.ofUtf8("orders".getBytes(StandardCharsets.UTF_8));
 
         assertThat(fromBytes).isEqualTo(StreamId.of("orders"));

@@ -4,10 +4,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import org.junit.jupiter.api.Test;
 
-/** Log texts of refusals that a server logs by itself. */
+/** Tests the texts with which the server logs failures. */
 final class FailureTest {
     @Test
-    void refusalsForTheDisk_areWords() {
+    void diskFailures_haveReadableToString() {
         assertThat(new Failure.DiskFull(34_193_408))
                 .hasToString("disk full, 34193408 bytes are left");
         assertThat(new Failure.AllocationFailed(0, "quota"))

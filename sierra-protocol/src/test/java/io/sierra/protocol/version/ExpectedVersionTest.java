@@ -9,7 +9,7 @@ class ExpectedVersionTest {
     private static final CurrentVersion AT_5 = new CurrentVersion(5);
 
     @Test
-    void isMetBy_emptyStream() {
+    void isMetBy_emptyStream_satisfiesOnlyAnyAndEmpty() {
         assertThat(new ExpectedVersion.Any().isMetBy(CurrentVersion.EMPTY)).isTrue();
         assertThat(new ExpectedVersion.Exists().isMetBy(CurrentVersion.EMPTY)).isFalse();
         assertThat(new ExpectedVersion.Empty().isMetBy(CurrentVersion.EMPTY)).isTrue();
@@ -17,7 +17,7 @@ class ExpectedVersionTest {
     }
 
     @Test
-    void isMetBy_streamWithEvents() {
+    void isMetBy_streamWithEvents_satisfiesAnyExistsAndItsExactVersion() {
         assertThat(new ExpectedVersion.Any().isMetBy(AT_5)).isTrue();
         assertThat(new ExpectedVersion.Exists().isMetBy(AT_5)).isTrue();
         assertThat(new ExpectedVersion.Empty().isMetBy(AT_5)).isFalse();
@@ -27,7 +27,7 @@ class ExpectedVersionTest {
     }
 
     @Test
-    void exactly_largestUnsignedNumber_isNoEmptyStream() {
+    void exactly_largestUnsignedVersion_doesNotMatchEmptyStream() {
         ExpectedVersion largest = new ExpectedVersion.Exactly(-1);
 
         assertThat(largest.isMetBy(CurrentVersion.EMPTY)).isFalse();
@@ -35,7 +35,7 @@ class ExpectedVersionTest {
     }
 
     @Test
-    void factories_makeEachExpectation() {
+    void factoryMethods_equalTheirRecords() {
         assertThat(ExpectedVersion.any()).isEqualTo(new ExpectedVersion.Any());
         assertThat(ExpectedVersion.exists()).isEqualTo(new ExpectedVersion.Exists());
         assertThat(ExpectedVersion.empty()).isEqualTo(new ExpectedVersion.Empty());
@@ -43,7 +43,7 @@ class ExpectedVersionTest {
     }
 
     @Test
-    void toString_isWhatErrorRepliesSay() {
+    void toString_matchesTheTextInErrorReplies() {
         assertThat(new ExpectedVersion.Any()).hasToString("any");
         assertThat(new ExpectedVersion.Exists()).hasToString("exists");
         assertThat(new ExpectedVersion.Empty()).hasToString("empty");
@@ -53,7 +53,7 @@ class ExpectedVersionTest {
     }
 
     @Test
-    void currentVersion_belowEmpty_isRefused() {
+    void currentVersion_belowMinusOne_isRejected() {
         assertThatThrownBy(() -> new CurrentVersion(-2))
                 .isInstanceOf(IllegalArgumentException.class);
     }

@@ -1,0 +1,290 @@
+package io.sierra.cluster;
+
+import io.sierra.storage.EventStore;
+import io.sierra.storage.bucket.Bucket;
+import io.sierra.storage.check.CheckCounts;
+import io.sierra.storage.check.CheckListener;
+import io.sierra.storage.check.Finding;
+import io.sierra.storage.check.Finding.Kind;
+import io.sierra.storage.check.Finding.Loss;
+import io.sierra.storage.check.StoreCheck;
+import io.sierra.storage.check.StoreFiles;
+import io.sierra.storage.concurrent.Published;
+import io.sierra.storage.index.FrameLocation;
+import io.sierra.storage.segment.SegmentId;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Set;
+import java.util.concurrent.BlockingQueue;
+import java.util.concurrent.CancellationException;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.LinkedBlockingQueue;
+import java.util.concurrent.TimeUnit;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Periodically rereads sealed segments at a limited rate, on its own thread. Rebuilds corrupt
+ * indexes, and takes a partition offline if two checks find that it has lost acknowledged entries.
+ *
+ * <p>A segment in which a read or a pass hits corruption is checked immediately, because a pass may
+ * reach it days later and reports losses only at the end of a bucket. The check reads the disk,
+ * whereas the original read saw the page cache.
+ */
+final class SegmentScrubber {
+    private static final Logger LOG = LoggerFactory.getLogger(SegmentScrubber.class);
+
+    /** Maximum number of corrupt frames to check immediately; the rest wait for the next pass. */
+    private static final int MAX_SUSPECTS = 1_000;
+
+    private static final long NANOS_PER_SECOND = 1_000_000_000;
+
+    private final Path directory;
+    private final EventStore store;
+    private final ScrubOptions options;
+    private final Set<String> knownProblems = new HashSet<>();
+
+    /** Frames reported as corrupt; {@link #waiting} holds the frames not yet checked. */
+    private final Set<SuspectFrame> suspects = ConcurrentHashMap.newKeySet();
+
+    private final BlockingQueue<SuspectFrame> waiting = new LinkedBlockingQueue<>();
+    private final CountDownLatch closing = new CountDownLatch(1);
+    private final Thread thread;
+    @Published private volatile ScrubStatus status;
+
+    private record SuspectFrame(int bucketId, long frameLocation) {
+        /** Sentinel that only wakes the scrub thread. */
+        static final SuspectFrame WAKE_UP = new SuspectFrame(-1, FrameLocation.NONE);
+    }
+
+    /** Starts the scrub thread. The first pass, if enabled, begins after the configured delay. */
+    SegmentScrubber(Path directory, EventStore store, ScrubOptions options) {
+        this.directory = directory;
+        this.store = store;
+        this.options = options;
+        this.status = options.bytesPerSecond() > 0 ? ScrubStatus.WAITING : ScrubStatus.OFF;
+        this.thread =
+                Thread.ofPlatform().daemon().name("sierra-scrub").start(this::scrubUntilClosed);
+    }
+
+    ScrubStatus status() {
+        return status;
+    }
+
+    /** Queues an immediate check of a frame that was reported as corrupt. Thread-safe. */
+    void onDamagedFrame(int bucketId, long frameLocation) {
+        SuspectFrame suspect = new SuspectFrame(bucketId, frameLocation);
+        if (suspects.size() < MAX_SUSPECTS && suspects.add(suspect)) {
+            waiting.add(suspect);
+        }
+    }
+
+    private void scrubUntilClosed() {
+        try {
+            idle(options.delay().toNanos());
+            while (true) {
+                if (options.bytesPerSecond() > 0) {
+                    scrubOnce();
+                }
+                idle(options.interval().toNanos());
+            }
+        } catch (CancellationException _) {
+            return;
+        }
+    }
+
+    /** Checks reported frames while waiting; throws {@link CancellationException} once stopped. */
+    private void idle(long nanos) {
+        long start = System.nanoTime();
+        try {
+            for (long left = nanos; left > 0; left = nanos - (System.nanoTime() - start)) {
+                requireOpen();
+                SuspectFrame suspect = waiting.poll(left, TimeUnit.NANOSECONDS);
+                if (suspect != null && !suspect.equals(SuspectFrame.WAKE_UP)) {
+                    checkSuspect(suspect);
+                }
+            }
+        } catch (InterruptedException _) {
+            Thread.currentThread().interrupt();
+            throw new CancellationException();
+        }
+        requireOpen();
+    }
+
+    private void requireOpen() {
+        if (closing.getCount() == 0) {
+            throw new CancellationException();
+        }
+    }
+
+    private void checkSuspect(SuspectFrame suspect) {
+        int segmentNumber = FrameLocation.segmentNumber(suspect.frameLocation());
+        try (StoreFiles files = StoreFiles.open(directory)) {
+            checkTwice(
+                    files,
+                    /* isThrottled= */ false,
+                    check -> check.scrub(suspect.bucketId(), segmentNumber));
+        } catch (CancellationException e) {
+            throw e;
+        } catch (IOException | RuntimeException e) {
+            LOG.warn(
+                    "cannot read segment {} of bucket {} to check it for corruption: {}",
+                    segmentNumber,
+                    suspect.bucketId(),
+                    e.toString());
+            suspects.remove(suspect); // the next read of the frame triggers another check
+        }
+    }
+
+    private void scrubOnce() {
+        suspects.clear(); // frames that passed may be corrupt by now
+        try (StoreFiles files = StoreFiles.open(directory)) {
+            status = status.withPassStarted(StoreCheck.bytesToScrub(files));
+            for (Bucket bucket : store.buckets()) {
+                awaitLoaded(bucket);
+                if (bucket.state() instanceof Bucket.Open) {
+                    checkTwice(
+                            files,
+                            /* isThrottled= */ true,
+                            check -> check.scrub(bucket.bucketId()));
+                }
+            }
+            status =
+                    status.withPassEnded(
+                            "waiting", System.currentTimeMillis(), status.lastFinding());
+        } catch (CancellationException e) {
+            throw e;
+        } catch (IOException | RuntimeException e) {
+            LOG.warn("scrub failed and will be retried in {}", options.interval(), e);
+            status = status.withPassEnded("failed", System.currentTimeMillis(), e.toString());
+        }
+    }
+
+    private void awaitLoaded(Bucket bucket) {
+        while (bucket.state() instanceof Bucket.Loading) {
+            idle(NANOS_PER_SECOND);
+        }
+    }
+
+    private interface Scrub {
+        CheckCounts run(StoreCheck check) throws IOException;
+    }
+
+    /** Checks twice, to ignore transient read errors. */
+    private void checkTwice(StoreFiles files, boolean isThrottled, Scrub scrub) throws IOException {
+        List<Finding> first = checkOnce(files, isThrottled, scrub);
+        if (first.isEmpty()) {
+            return;
+        }
+        awaitRecheck();
+        Set<Finding> again = new HashSet<>(checkOnce(files, isThrottled, scrub));
+        for (Finding finding : first) {
+            if (again.contains(finding)) {
+                takeOffline(finding);
+            }
+        }
+    }
+
+    private void awaitRecheck() {
+        try {
+            if (closing.await(options.doubt().toNanos(), TimeUnit.NANOSECONDS)) {
+                throw new CancellationException();
+            }
+        } catch (InterruptedException _) {
+            Thread.currentThread().interrupt();
+            throw new CancellationException();
+        }
+    }
+
+    /** Returns the corrupt frames found, and rebuilds corrupt indexes along the way. */
+    private List<Finding> checkOnce(StoreFiles files, boolean isThrottled, Scrub scrub)
+            throws IOException {
+        FindingCollector pass = new FindingCollector(isThrottled);
+        scrub.run(new StoreCheck(files, pass));
+        return pass.corruptions;
+    }
+
+    private void takeOffline(Finding finding) throws IOException {
+        if (isNew(finding)) {
+            LOG.error("scrub found corruption: {}; lost: {}", finding.problem(), finding.losses());
+        }
+        for (Loss loss : finding.losses()) {
+            store.reportDamage(loss.partitionId(), finding.problem());
+        }
+    }
+
+    private boolean isNew(Finding finding) {
+        if (!knownProblems.add(finding.problem())) {
+            return false;
+        }
+        status = status.withFindings(knownProblems.size(), finding.problem());
+        return true;
+    }
+
+    /** Collects the findings of one check of a bucket or segment. */
+    private final class FindingCollector implements CheckListener {
+        final List<Finding> corruptions = new ArrayList<>();
+        private final boolean isThrottled;
+
+        FindingCollector(boolean isThrottled) {
+            this.isThrottled = isThrottled;
+        }
+
+        @Override
+        public void read(long lengthBytes) {
+            if (isThrottled) {
+                status = status.withBytesRead(lengthBytes);
+                idle(lengthBytes * NANOS_PER_SECOND / options.bytesPerSecond());
+            } else {
+                requireOpen();
+            }
+        }
+
+        @Override
+        public void found(Finding finding) {
+            if (finding.kind() == Kind.DATA) {
+                corruptions.add(finding);
+            } else if (finding.kind() == Kind.INDEX && isNew(finding)) {
+                LOG.warn("scrub: {}", finding.problem());
+            }
+        }
+
+        @Override
+        public void metDamage(SegmentId segment, long fileOffset) {
+            if (isThrottled) {
+                int segmentNumber = segment.segmentNumber();
+                onDamagedFrame(segment.bucketId(), FrameLocation.pack(segmentNumber, fileOffset));
+            }
+        }
+
+        @Override
+        public void badIndex(int bucketId, int firstSegment, int lastSegment) {
+            try {
+                store.bucket(bucketId).rebuildIndex(firstSegment, lastSegment);
+                LOG.info(
+                        "rebuilt the index of segments {} to {} of bucket {}",
+                        firstSegment,
+                        lastSegment,
+                        bucketId);
+            } catch (IOException e) {
+                LOG.warn("failed to rebuild an index: {}", e.toString());
+            }
+        }
+
+        @Override
+        public void noted(String note) {
+            LOG.debug("scrub: {}", note);
+        }
+    }
+
+    /** Stops the scrub thread after its current read. */
+    void stop() throws InterruptedException {
+        closing.countDown();
+        waiting.add(SuspectFrame.WAKE_UP);
+        thread.join();
+    }
+}

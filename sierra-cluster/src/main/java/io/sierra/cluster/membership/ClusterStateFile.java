@@ -1,0 +1,31 @@
+package io.sierra.cluster.membership;
+
+import com.fasterxml.jackson.core.JsonProcessingException;
+import com.fasterxml.jackson.databind.ObjectMapper;
+import io.sierra.storage.io.AtomicFile;
+import io.sierra.storage.io.Device;
+import java.io.IOException;
+
+/** Reads and writes JSON files of cluster-wide state, which other nodes can resend if lost. */
+final class ClusterStateFile {
+    private static final ObjectMapper JSON = new ObjectMapper();
+
+    private ClusterStateFile() {}
+
+    static <T> T read(Device device, String path, Class<T> type) throws IOException {
+        try {
+            return JSON.readValue(AtomicFile.read(device, path), type);
+        } catch (JsonProcessingException e) {
+            throw new IOException(
+                    device.describe(path)
+                            + " is corrupt: delete the file, and the node will fetch its contents"
+                            + " from the other nodes",
+                    e);
+        }
+    }
+
+    static void write(Device device, String path, Object content) throws IOException {
+        AtomicFile.write(
+                device, path, JSON.writerWithDefaultPrettyPrinter().writeValueAsBytes(content));
+    }
+}

@@ -1,0 +1,259 @@
+package io.sierra.cluster.partition;
+
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.Comparator;
+import java.util.Deque;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Set;
+import org.jspecify.annotations.Nullable;
+
+/** The state of a leader during its term, including each member's replication progress. */
+final class LeaderState implements ReplicaRole {
+    /** Initial and minimum flow-control window: about one message. */
+    private static final long FIRST_WINDOW_BYTES = 1 << 15;
+
+    private static final long MAX_WINDOW_BYTES = 1 << 20;
+
+    /** Index of this term's START entry. Clients are served once that entry is committed. */
+    final long startIndex;
+
+    /** Durable end of the leader's own log, which counts like any other replica (rule K1). */
+    long ownMatch;
+
+    /** The last round of APPEND messages sent. */
+    Message.Round round;
+
+    long checkedAtMillis = Long.MIN_VALUE / 2;
+
+    /** Earliest time at which the preferred leader is asked to take over. */
+    long nextHandOver;
+
+    /** Target of a leadership transfer, during which new appends are held back; else null. */
+    @Nullable Member successor;
+
+    /** Time until which appends are held back for the leadership transfer. */
+    long heldUntil;
+
+    /** Whether a request needs a new round to verify the leadership (rule C5). */
+    boolean isRoundWanted;
+
+    /** Progress of all members except the leader, ordered by node index. */
+    private List<MemberProgress> members = List.of();
+
+    private final Set<Member> membersWithDataLoss = new HashSet<>();
+
+    static final class MemberProgress {
+        final Member member;
+
+        /** Index up to which the member's durable log equals the leader's. */
+        long match;
+
+        /** Number of the last round that started before the leader learned of {@link #match}. */
+        long matchRound;
+
+        /** Index of the entry to be sent next; runs ahead of {@link #match}. */
+        long next;
+
+        /** The commit index last sent to the member. */
+        long sentCommitIndex = -1;
+
+        /** The last round that the member has acknowledged. */
+        Message.Round echoed;
+
+        /** Number of the last round sent to the member. */
+        private long sentRound;
+
+        /** Send time of the first message after the member had acknowledged all earlier rounds. */
+        private long waitingSinceMillis;
+
+        /** Round in which {@link #next} was last rewound; earlier rejections are stale. */
+        long rewindRound;
+
+        /** Index to which {@link #next} was last rewound; a repeat means nothing was stored. */
+        long rewindIndex;
+
+        /** Time until which the member is sent only heartbeats. */
+        long throttledUntil = Long.MIN_VALUE;
+
+        /** Whether the member lost acknowledged entries, which ends its incarnation (rule A8). */
+        boolean hasLostData;
+
+        /** Unacknowledged messages with entries, oldest first. */
+        private final Deque<InFlightBatch> sent = new ArrayDeque<>();
+
+        private long sentBytes;
+
+        /** Limit on bytes in flight; grows only on prompt ACKs, to keep backlogs short. */
+        private long windowBytes = FIRST_WINDOW_BYTES;
+
+        private record InFlightBatch(long lastIndex, long bytes) {}
+
+        /** Records that the member is sent a message in the given round. */
+        void onRoundSent(long round, long nowMillis) {
+            if (echoed.number() >= sentRound) {
+                waitingSinceMillis = nowMillis;
+            }
+            sentRound = round;
+        }
+
+        /** Returns true if the member has owed a response since before the given time. */
+        boolean isSilentSince(long millis) {
+            return echoed.number() < sentRound
+                    && Math.max(waitingSinceMillis, echoed.sentAtMillis()) < millis;
+        }
+
+        /** Returns true if the member has all entries and has been sent the commit index. */
+        boolean isUpToDate(long lastIndex, long commitIndex) {
+            return match == lastIndex && sentCommitIndex == commitIndex;
+        }
+
+        /** Records the entries as in flight. */
+        void sent(List<ReplicaLog.Entry> entries) {
+            if (!entries.isEmpty()) {
+                long bytes = 0;
+                for (ReplicaLog.Entry entry : entries) {
+                    next += entry.span(); // a run spans several indexes (X5)
+                    bytes += entry.lengthBytes();
+                }
+                sent.addLast(new InFlightBatch(next - 1, bytes));
+                sentBytes += bytes;
+            }
+        }
+
+        /** Drops the in-flight messages up to {@link #match} and adapts the window. */
+        void received(boolean isPrompt) {
+            while (!sent.isEmpty() && sent.getFirst().lastIndex <= match) {
+                long bytes = sent.removeFirst().bytes;
+                sentBytes -= bytes;
+                windowBytes += isPrompt ? bytes : -bytes / 2;
+            }
+            windowBytes = Math.clamp(windowBytes, FIRST_WINDOW_BYTES, MAX_WINDOW_BYTES);
+            next = Math.max(next, match + 1);
+        }
+
+        /** Rewinds, so that all entries from {@code index} are resent. */
+        void rewindTo(long index) {
+            next = index;
+            sent.clear();
+            sentBytes = 0;
+        }
+
+        boolean isWindowFull() {
+            return sentBytes >= windowBytes;
+        }
+
+        MemberProgress(Member member, long next, Message.Round echoed) {
+            this.member = member;
+            this.next = next;
+            this.echoed = echoed;
+        }
+    }
+
+    LeaderState(long startIndex, long nowMillis) {
+        this.startIndex = startIndex;
+        this.round = new Message.Round(0, nowMillis);
+    }
+
+    /** Returns the members to which the log is replicated, in a fixed order. */
+    List<MemberProgress> members() {
+        return members;
+    }
+
+    @Nullable MemberProgress of(Member member) {
+        for (MemberProgress progress : members) { // a linear search suffices for so few members
+            if (progress.member.equals(member)) {
+                return progress;
+            }
+        }
+        return null;
+    }
+
+    /** Sets the members to which the log is replicated, keeping any known progress. */
+    void setMembers(List<Member> wanted, long next) {
+        List<MemberProgress> changed = new ArrayList<>();
+        for (Member member : wanted) {
+            MemberProgress known = of(member);
+            MemberProgress progress =
+                    known == null ? new MemberProgress(member, next, round) : known;
+            progress.hasLostData = membersWithDataLoss.contains(member);
+            changed.add(progress);
+        }
+        changed.sort(Comparator.comparingInt(progress -> progress.member.node()));
+        members = List.copyOf(changed);
+    }
+
+    void onLostData(MemberProgress progress) {
+        progress.hasLostData = true;
+        membersWithDataLoss.add(progress.member);
+    }
+
+    boolean hasAnyLostData() {
+        for (MemberProgress progress : members) {
+            if (progress.hasLostData) {
+                return true;
+            }
+        }
+        return false;
+    }
+
+    void beginRound(long nowMillis) {
+        round = new Message.Round(round.number() + 1, nowMillis);
+        isRoundWanted = false;
+    }
+
+    /** Returns the last index that a quorum has on disk. */
+    long majorityIndex(Configuration configuration, Member self) {
+        long[] matches = new long[configuration.voters().size()];
+        for (int i = 0; i < matches.length; i++) {
+            matches[i] = matchOf(configuration.voters().get(i), self);
+        }
+        Arrays.sort(matches);
+        return matches[matches.length - configuration.majority()];
+    }
+
+    /** Returns the last index that all members are known to have. */
+    long sharedIndex() {
+        long shared = Long.MAX_VALUE;
+        for (MemberProgress progress : members) {
+            shared = Math.min(shared, progress.match);
+        }
+        return shared;
+    }
+
+    private long matchOf(Member voter, Member self) {
+        if (voter.equals(self)) {
+            return ownMatch;
+        }
+        MemberProgress progress = of(voter);
+        return progress == null || progress.hasLostData ? 0 : progress.match;
+    }
+
+    /** Returns true if a quorum has no response outstanding from before the given time. */
+    boolean hearsMajority(long millis, Configuration configuration, Member self) {
+        int hearing = 0;
+        for (Member voter : configuration.voters()) {
+            MemberProgress progress = of(voter);
+            boolean isHeard =
+                    voter.equals(self) || (progress != null && !progress.isSilentSince(millis));
+            hearing += isHeard ? 1 : 0;
+        }
+        return hearing >= configuration.majority();
+    }
+
+    /** Returns true if a quorum has acknowledged the given round or a later round. */
+    boolean isEchoed(long roundNumber, Configuration configuration, Member self) {
+        int echoing = 0;
+        for (Member voter : configuration.voters()) {
+            echoing += voter.equals(self) || hasEchoed(voter, roundNumber) ? 1 : 0;
+        }
+        return echoing >= configuration.majority();
+    }
+
+    private boolean hasEchoed(Member voter, long roundNumber) {
+        MemberProgress progress = of(voter);
+        return progress != null && progress.echoed.number() >= roundNumber;
+    }
+}

@@ -1,0 +1,49 @@
+package io.sierra.cluster.partition;
+
+/** A leader's permit to copy its log to joining members. A node has only a few such permits. */
+final class LogCopyPermit {
+    /** Time without progress after which a leader releases its permit and backs off as long. */
+    private static final long STALL_TIMEOUT_MILLIS = 10_000;
+
+    private static final long NEVER = Long.MIN_VALUE / 2;
+
+    private final CopyLimits limits;
+    private boolean isHeld;
+    private boolean isCounted;
+    private long copied;
+    private long changedAt;
+    private long nextAt = NEVER;
+
+    LogCopyPermit(CopyLimits limits) {
+        this.limits = limits;
+    }
+
+    /**
+     * Acquires or keeps the permit; returns true if the leader holds it.
+     *
+     * @param isShort whether the log is short enough to be exempt from the limit
+     * @param copiedEntries total entries on the joining members, used to detect progress
+     */
+    boolean take(long nowMillis, boolean isShort, long copiedEntries) {
+        if (!isHeld) {
+            isCounted = !isShort;
+            isHeld = isShort || (nowMillis >= nextAt && limits.tryBegin());
+            changedAt = nowMillis;
+        } else if (copiedEntries != copied) {
+            changedAt = nowMillis;
+        } else if (isCounted && nowMillis - changedAt > STALL_TIMEOUT_MILLIS) {
+            end();
+            nextAt = nowMillis + STALL_TIMEOUT_MILLIS;
+        }
+        copied = copiedEntries;
+        return isHeld;
+    }
+
+    /** Releases the permit, when no member is joining or the leadership has ended. */
+    void end() {
+        if (isHeld && isCounted) {
+            limits.end();
+        }
+        isHeld = false;
+    }
+}

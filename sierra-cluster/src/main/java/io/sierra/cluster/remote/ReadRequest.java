@@ -1,0 +1,403 @@
+package io.sierra.cluster.remote;
+
+import io.sierra.cluster.membership.Capability;
+import io.sierra.cluster.routing.MessageReader;
+import io.sierra.cluster.routing.MessageWriter;
+import io.sierra.protocol.event.EventGrouping;
+import io.sierra.protocol.event.EventSelection;
+import io.sierra.protocol.id.EventId;
+import io.sierra.protocol.id.PartitionKey;
+import io.sierra.protocol.id.StreamId;
+import io.sierra.storage.read.ScanRange;
+import io.sierra.storage.read.StreamRange;
+import java.util.ArrayList;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/** A request to read from another node's store. */
+sealed interface ReadRequest {
+    int SCAN_STREAM = 1;
+    int SCAN_PARTITION = 2;
+    int LAST_VERSION = 3;
+    int FIND_EVENT = 4;
+    int FIND_STREAM = 5;
+    int STREAM_EVENTS = 6;
+    int PARTITION_EVENTS = 7;
+    int LIST_STREAMS = 8;
+    int COUNT_EVENTS = 9;
+    int EXPIRED_RANGE = 25;
+    int ERASURES = 10;
+    int SHOW = 15;
+    int COUNT_PREFIX = 16;
+    int GENERATION_START = 24;
+    int AGED_END = 20;
+    int TRIM_HISTORY = 26;
+    int CLOCK_JUMP = 27;
+
+    /**
+     * Codes of {@link StreamEvents} and {@link PartitionEvents} with a text filter. They need their
+     * own codes because an older release would misread the extra field as the count.
+     */
+    int SEARCH_STREAM = 11;
+
+    int SEARCH_PARTITION = 12;
+
+    /** Returns the partitions to read. A node that lacks any of them up to its end declines. */
+    List<PartitionBound> parts();
+
+    /** Returns the capability that the receiver needs; null if all releases support the request. */
+    default @Nullable Capability needs() {
+        return null;
+    }
+
+    /** A partition, and the exclusive end sequence up to which to read it. */
+    record PartitionBound(int partitionId, long end) {}
+
+    /** A stream scan over an inclusive version range, sent only by older releases. */
+    record OldScanStream(
+            PartitionBound part,
+            StreamId streamId,
+            PartitionKey key,
+            long first,
+            long last,
+            long count)
+            implements ReadRequest {
+        @Override
+        public List<PartitionBound> parts() {
+            return List.of(part);
+        }
+    }
+
+    /** A partition scan over an inclusive sequence range, sent only by older releases. */
+    record OldScanPartition(PartitionBound part, long first, long last, long count)
+            implements ReadRequest {
+        @Override
+        public List<PartitionBound> parts() {
+            return List.of(part);
+        }
+    }
+
+    /** Requests the events of a stream in a range of versions. */
+    record StreamEvents(
+            PartitionBound part, StreamId streamId, PartitionKey key, ScanRange range, long count)
+            implements ReadRequest {
+        @Override
+        public @Nullable Capability needs() {
+            return range.selection().hasText() ? Capability.SEARCH : null;
+        }
+
+        @Override
+        public List<PartitionBound> parts() {
+            return List.of(part);
+        }
+    }
+
+    /** Requests the events of a partition in a range of sequences. */
+    record PartitionEvents(PartitionBound part, ScanRange range, long count)
+            implements ReadRequest {
+        @Override
+        public @Nullable Capability needs() {
+            return range.selection().hasText() ? Capability.SEARCH : null;
+        }
+
+        @Override
+        public List<PartitionBound> parts() {
+            return List.of(part);
+        }
+    }
+
+    /** Requests the version of a stream's last event. */
+    record LastVersion(PartitionBound part, StreamId streamId, PartitionKey key)
+            implements ReadRequest {
+        @Override
+        public List<PartitionBound> parts() {
+            return List.of(part);
+        }
+    }
+
+    /** Requests what has expired in a range of sequences; see {@link ExpiredRangeCodec}. */
+    record ExpiredEvents(PartitionBound part, long first, long end) implements ReadRequest {
+        @Override
+        public List<PartitionBound> parts() {
+            return List.of(part);
+        }
+    }
+
+    /** Requests the version at which a stream's current generation starts. */
+    record GenerationStart(PartitionBound part, StreamId streamId, PartitionKey key)
+            implements ReadRequest {
+        @Override
+        public List<PartitionBound> parts() {
+            return List.of(part);
+        }
+
+        @Override
+        public Capability needs() {
+            return Capability.LIVES;
+        }
+    }
+
+    /** Requests the number of a stream's previous trim tombstone and its latest trimmed time. */
+    record TrimHistory(PartitionBound part, StreamId streamId, PartitionKey key)
+            implements ReadRequest {
+        @Override
+        public List<PartitionBound> parts() {
+            return List.of(part);
+        }
+
+        @Override
+        public Capability needs() {
+            return Capability.TRIM_TIMES;
+        }
+    }
+
+    /** Requests an event by id; a match outside {@code parts} is also returned. */
+    record FindEvent(List<PartitionBound> parts, EventId id) implements ReadRequest {}
+
+    /** Asks whether a stream exists under any partition key. */
+    record FindStream(List<PartitionBound> parts, StreamId streamId) implements ReadRequest {}
+
+    /** Requests about {@code count} streams in id order; see {@link StreamPageCodec}. */
+    record ListStreams(List<PartitionBound> parts, StreamRange range, int count)
+            implements ReadRequest {}
+
+    /** Requests event counts; see {@link EventCountsCodec} for the response. */
+    record CountEvents(List<PartitionBound> parts, EventGrouping by) implements ReadRequest {}
+
+    /** Requests the number of streams with a prefix, and their total number of events. */
+    @SuppressWarnings("ArrayRecordComponent") // never compared
+    record CountPrefix(List<PartitionBound> parts, byte[] prefix) implements ReadRequest {
+        @Override
+        public Capability needs() {
+            return Capability.PREFIX_COUNTS;
+        }
+    }
+
+    /** Requests a node's erasure progress for one stream, or for all streams if the id is null. */
+    record ErasureProgress(List<PartitionBound> parts, @Nullable StreamId streamId)
+            implements ReadRequest {
+        @Override
+        public Capability needs() {
+            return Capability.ERASE_STATUS;
+        }
+    }
+
+    /** Asks a node to make a partition visible to its readers up to the given end. */
+    record MakeVisible(PartitionBound part) implements ReadRequest {
+        @Override
+        public List<PartitionBound> parts() {
+            return List.of(part);
+        }
+
+        @Override
+        public Capability needs() {
+            return Capability.SHOW;
+        }
+    }
+
+    /**
+     * Requests the end of the sequences that a node has stored for {@code ageMillis}, by its own
+     * clock. Needs no capability, as older releases cannot open a store with retention policies.
+     */
+    record AgedEnd(int partitionId, long ageMillis) implements ReadRequest {
+        @Override
+        public List<PartitionBound> parts() {
+            return List.of();
+        }
+    }
+
+    /** Requests a node's unconfirmed clock jump in milliseconds; 0 if there is none. */
+    record ClockJump() implements ReadRequest {
+        @Override
+        public List<PartitionBound> parts() {
+            return List.of();
+        }
+
+        @Override
+        public Capability needs() {
+            return Capability.CLOCK_JUMPS;
+        }
+    }
+
+    default void write(MessageWriter out) {
+        switch (this) {
+            case ClockJump _ -> out.code(CLOCK_JUMP);
+            case AgedEnd(int partitionId, long ageMillis) ->
+                    out.code(AGED_END).number(partitionId).number(ageMillis);
+            case MakeVisible(PartitionBound part) -> write(out.code(SHOW), part);
+            case OldScanStream scan -> {
+                write(out.code(SCAN_STREAM), scan.part);
+                out.streamId(scan.streamId).partitionKey(scan.key);
+                out.number(scan.first).number(scan.last).number(scan.count);
+            }
+            case OldScanPartition scan -> {
+                write(out.code(SCAN_PARTITION), scan.part);
+                out.number(scan.first).number(scan.last).number(scan.count);
+            }
+            case StreamEvents request -> {
+                write(
+                        out.code(
+                                request.range.selection().hasText()
+                                        ? SEARCH_STREAM
+                                        : STREAM_EVENTS),
+                        request.part);
+                out.streamId(request.streamId).partitionKey(request.key);
+                write(out, request.range);
+                out.number(request.count);
+            }
+            case PartitionEvents request -> {
+                write(
+                        out.code(
+                                request.range.selection().hasText()
+                                        ? SEARCH_PARTITION
+                                        : PARTITION_EVENTS),
+                        request.part);
+                write(out, request.range);
+                out.number(request.count);
+            }
+            case LastVersion request -> {
+                write(out.code(LAST_VERSION), request.part);
+                out.streamId(request.streamId).partitionKey(request.key);
+            }
+            case GenerationStart request -> {
+                write(out.code(GENERATION_START), request.part);
+                out.streamId(request.streamId).partitionKey(request.key);
+            }
+            case TrimHistory request -> {
+                write(out.code(TRIM_HISTORY), request.part);
+                out.streamId(request.streamId).partitionKey(request.key);
+            }
+            case ExpiredEvents expired -> {
+                write(out.code(EXPIRED_RANGE), expired.part);
+                out.number(expired.first).number(expired.end);
+            }
+            case FindEvent find -> write(out.code(FIND_EVENT).eventId(find.id), find.parts);
+            case FindStream find ->
+                    write(out.code(FIND_STREAM).streamId(find.streamId), find.parts);
+            case ListStreams list -> {
+                out.code(LIST_STREAMS).bytes(list.range.prefix()).bytes(list.range.after());
+                write(out.number(list.count), list.parts);
+            }
+            case CountEvents count ->
+                    write(out.code(COUNT_EVENTS).text(count.by.name()), count.parts);
+            case CountPrefix count ->
+                    write(out.code(COUNT_PREFIX).bytes(count.prefix), count.parts);
+            case ErasureProgress(var parts, var streamId) ->
+                    write(
+                            out.code(ERASURES)
+                                    .bytes(streamId == null ? new byte[0] : streamId.utf8()),
+                            parts);
+        }
+    }
+
+    private static void write(MessageWriter out, PartitionBound part) {
+        out.number(part.partitionId).number(part.end);
+    }
+
+    private static void write(MessageWriter out, ScanRange range) {
+        EventSelection selection = range.selection();
+        out.number(range.first()).number(range.last()).code(range.isBackwards() ? 1 : 0);
+        out.number(selection.fromMillis()).number(selection.toMillis());
+        out.number(selection.names().size());
+        selection.names().forEach(out::bytes);
+        if (selection.hasText()) {
+            out.text(selection.text());
+        }
+    }
+
+    private static void write(MessageWriter out, List<PartitionBound> parts) {
+        out.number(parts.size());
+        parts.forEach(part -> write(out, part));
+    }
+
+    /** Decodes a request; throws a {@link RuntimeException} if it is malformed or unknown. */
+    static ReadRequest read(MessageReader in) {
+        int code = in.code();
+        return switch (code) {
+            case SCAN_STREAM ->
+                    new OldScanStream(
+                            part(in),
+                            in.streamId(),
+                            in.partitionKey(),
+                            in.number(),
+                            in.number(),
+                            in.number());
+            case SCAN_PARTITION ->
+                    new OldScanPartition(part(in), in.number(), in.number(), in.number());
+            case STREAM_EVENTS, SEARCH_STREAM ->
+                    new StreamEvents(
+                            part(in),
+                            in.streamId(),
+                            in.partitionKey(),
+                            range(in, code),
+                            in.number());
+            case PARTITION_EVENTS, SEARCH_PARTITION ->
+                    new PartitionEvents(part(in), range(in, code), in.number());
+            case LAST_VERSION -> new LastVersion(part(in), in.streamId(), in.partitionKey());
+            case GENERATION_START ->
+                    new GenerationStart(part(in), in.streamId(), in.partitionKey());
+            case TRIM_HISTORY -> new TrimHistory(part(in), in.streamId(), in.partitionKey());
+            case EXPIRED_RANGE -> new ExpiredEvents(part(in), in.number(), in.number());
+            case FIND_EVENT -> {
+                EventId id = in.eventId();
+                yield new FindEvent(parts(in), id);
+            }
+            case FIND_STREAM -> {
+                StreamId streamId = in.streamId();
+                yield new FindStream(parts(in), streamId);
+            }
+            case LIST_STREAMS -> {
+                StreamRange range = new StreamRange(in.bytes(), in.bytes());
+                int count = in.smallNumber();
+                yield new ListStreams(parts(in), range, count);
+            }
+            case COUNT_EVENTS -> {
+                EventGrouping by = EventGrouping.valueOf(in.text());
+                yield new CountEvents(parts(in), by);
+            }
+            case COUNT_PREFIX -> {
+                byte[] prefix = in.bytes();
+                yield new CountPrefix(parts(in), prefix);
+            }
+            case ERASURES -> {
+                byte[] streamId = in.bytes();
+                yield new ErasureProgress(
+                        parts(in), streamId.length == 0 ? null : StreamId.ofUtf8(streamId));
+            }
+            case SHOW -> new MakeVisible(part(in));
+            case CLOCK_JUMP -> new ClockJump();
+            case AGED_END -> new AgedEnd(in.smallNumber(), in.number());
+            default -> throw MessageReader.unknown("question", code);
+        };
+    }
+
+    private static PartitionBound part(MessageReader in) {
+        return new PartitionBound(in.smallNumber(), in.number());
+    }
+
+    private static ScanRange range(MessageReader in, int code) {
+        return new ScanRange(
+                in.number(), in.number(), /* isBackwards= */ in.code() != 0, selection(in, code));
+    }
+
+    private static EventSelection selection(MessageReader in, int code) {
+        long fromMillis = in.number();
+        long toMillis = in.number();
+        int count = in.count();
+        List<byte[]> names = new ArrayList<>(count);
+        for (int i = 0; i < count; i++) {
+            names.add(in.bytes());
+        }
+        boolean hasText = code == SEARCH_STREAM || code == SEARCH_PARTITION;
+        return new EventSelection(fromMillis, toMillis, names, hasText ? in.text() : "");
+    }
+
+    private static List<PartitionBound> parts(MessageReader in) {
+        int count = in.count();
+        List<PartitionBound> parts = new ArrayList<>(count);
+        for (int i = 0; i < count; i++) {
+            parts.add(part(in));
+        }
+        return parts;
+    }
+}

@@ -1,0 +1,46 @@
+package io.sierra.cluster.remote;
+
+import io.sierra.cluster.routing.MessageReader;
+import io.sierra.cluster.routing.MessageWriter;
+import java.nio.ByteBuffer;
+
+/** Another node's response to a {@link ReadRequest}. */
+sealed interface ReadResponse {
+    int FOUND = 1;
+    int UNAVAILABLE = 2;
+
+    /**
+     * A successful read.
+     *
+     * @param value depends on the request: for a scan, the position at which to continue; for a
+     *     search, 1 if found and else 0; for a version lookup, the last version or -1
+     * @param events the encoded result, usually an {@link EventPage}
+     */
+    record Found(long value, ByteBuffer events) implements ReadResponse {}
+
+    /** The node cannot serve the read, at least not yet; {@code reason} is for display. */
+    record Unavailable(String reason) implements ReadResponse {}
+
+    /** Completes a {@link Found} response whose code and events are already written. */
+    static void endFound(MessageWriter out, long value) {
+        out.int64(value);
+    }
+
+    static void writeUnavailable(MessageWriter out, String reason) {
+        out.code(UNAVAILABLE).text(reason);
+    }
+
+    /** Decodes a response without copying its events; throws if it is malformed. */
+    static ReadResponse read(MessageReader in) {
+        int code = in.code();
+        return switch (code) {
+            case FOUND -> {
+                ByteBuffer rest = in.rest();
+                int end = rest.remaining() - Long.BYTES;
+                yield new Found(rest.getLong(end), rest.slice(0, end));
+            }
+            case UNAVAILABLE -> new Unavailable(in.text());
+            default -> throw MessageReader.unknown("answer", code);
+        };
+    }
+}

@@ -1,0 +1,289 @@
+package io.sierra.cluster.remote;
+
+import io.sierra.cluster.MessageKinds;
+import io.sierra.cluster.membership.Capability;
+import io.sierra.cluster.membership.Releases;
+import io.sierra.cluster.routing.MessageReader;
+import io.sierra.cluster.routing.MessageWriter;
+import io.sierra.cluster.routing.Sender;
+import io.sierra.storage.concurrent.Published;
+import io.sierra.storage.read.PartitionUnreachableException;
+import java.io.IOException;
+import java.io.InterruptedIOException;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.Semaphore;
+import java.util.concurrent.ThreadLocalRandom;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.Predicate;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Sends read requests to remote replicas, trying each until one responds. Blocking and thread-safe.
+ * All replicas give the same result, because a request names the end up to which to read.
+ */
+final class RemoteReadClient implements AutoCloseable {
+    private static final Logger LOG = LoggerFactory.getLogger(RemoteReadClient.class);
+
+    /** Time without a response after which the next replica is tried. */
+    private static final long RESPONSE_TIMEOUT_NANOS = TimeUnit.SECONDS.toNanos(1);
+
+    /** How long a node that timed out is tried only after all other replicas. */
+    private static final long PENALTY_NANOS = TimeUnit.SECONDS.toNanos(5);
+
+    /** Pause before all replicas are tried again. */
+    private static final long PAUSE_MILLIS = 20;
+
+    /** Limit on in-flight requests per node, so that responses do not delay replication. */
+    private static final int MAX_IN_FLIGHT = 32;
+
+    private static final int EXPECTED_BYTES = 128;
+
+    /** Sentinel node index: no replica of the partition is known. */
+    private static final int NOBODY = -1;
+
+    private final KnownPartitions known;
+    private final Releases releases;
+    private final Sender sender;
+    private final AtomicLong lastNumber = new AtomicLong(ThreadLocalRandom.current().nextLong());
+    private final Map<Long, InFlightRequest> inFlight = new ConcurrentHashMap<>();
+    private final Map<Integer, Semaphore> permitsByNode = new ConcurrentHashMap<>();
+
+    /** By node index: the {@link System#nanoTime} until which that node is tried last. */
+    private final Map<Integer, Long> penalizedUntil = new ConcurrentHashMap<>();
+
+    @Published private volatile boolean closed;
+
+    private record InFlightRequest(int node, CompletableFuture<ReadResponse> answer) {}
+
+    RemoteReadClient(KnownPartitions known, Releases releases, Sender sender) {
+        this.releases = releases;
+        this.known = known;
+        this.sender = sender;
+    }
+
+    /** Builds the request for a subset of partitions. */
+    interface RequestFactory {
+        ReadRequest about(List<ReadRequest.PartitionBound> parts);
+    }
+
+    /**
+     * Sends a request for one partition, trying each replica at least once before timing out.
+     *
+     * @throws PartitionUnreachableException if no replica responds
+     * @throws OlderReleaseException if no replica supports the request
+     */
+    ReadResponse.Found ask(ReadRequest request, Duration timeout) throws IOException {
+        return search(request.parts(), _ -> request, timeout);
+    }
+
+    /** Searches partitions; returns the first response with a match, or else the last response. */
+    ReadResponse.Found search(
+            List<ReadRequest.PartitionBound> parts, RequestFactory search, Duration timeout)
+            throws IOException {
+        return ask(parts, search, timeout, found -> found.value() > 0).getLast();
+    }
+
+    /** Queries all the given partitions, grouped by node, and returns every response. */
+    List<ReadResponse.Found> askAll(
+            List<ReadRequest.PartitionBound> parts, RequestFactory search, Duration timeout)
+            throws IOException {
+        return ask(parts, search, timeout, _ -> false);
+    }
+
+    /** Sends requests until all partitions are covered or a response satisfies {@code isEnough}. */
+    private List<ReadResponse.Found> ask(
+            List<ReadRequest.PartitionBound> parts,
+            RequestFactory search,
+            Duration timeout,
+            Predicate<ReadResponse.Found> isEnough)
+            throws IOException {
+        long start = System.nanoTime();
+        List<ReadRequest.PartitionBound> left = parts;
+        List<ReadResponse.Found> answers = new ArrayList<>();
+        String reason = "";
+        for (int attempt = 0; !left.isEmpty(); attempt++) {
+            List<ReadRequest.PartitionBound> unanswered = new ArrayList<>();
+            Capability needed = search.about(left).needs();
+            for (Map.Entry<Integer, List<ReadRequest.PartitionBound>> asked :
+                    byNode(left, needed, attempt).entrySet()) {
+                switch (ask(asked.getKey(), search.about(asked.getValue()))) {
+                    case ReadResponse.Found found -> {
+                        answers.add(found);
+                        if (isEnough.test(found)) {
+                            return answers;
+                        }
+                    }
+                    case ReadResponse.Unavailable(String why) -> {
+                        reason = why;
+                        unanswered.addAll(asked.getValue());
+                    }
+                }
+            }
+            left = unanswered;
+            if (!left.isEmpty()) {
+                pauseOrThrow(left.getFirst().partitionId(), attempt, start, timeout, reason);
+            }
+        }
+        if (answers.isEmpty()) {
+            throw new IllegalArgumentException("no partition to read from");
+        }
+        return answers;
+    }
+
+    private void pauseOrThrow(
+            int partitionId, int attempt, long startNanos, Duration timeout, String reason)
+            throws IOException {
+        if (closed) {
+            throw new PartitionUnreachableException(partitionId, "this node is shutting down");
+        }
+        int holders = known.holdersOf(partitionId).size();
+        boolean isOver = System.nanoTime() - startNanos >= timeout.toNanos();
+        if (isOver && attempt + 1 >= holders) {
+            throw new PartitionUnreachableException(
+                    partitionId,
+                    "none of the nodes %s responded within %d ms: %s"
+                            .formatted(known.holdersOf(partitionId), timeout.toMillis(), reason));
+        }
+        if (holders == 0 || (attempt + 1) % holders == 0) {
+            try {
+                Thread.sleep(PAUSE_MILLIS);
+            } catch (InterruptedException _) {
+                Thread.currentThread().interrupt();
+                throw new InterruptedIOException("interrupted while reading from another node");
+            }
+        }
+    }
+
+    /** Groups partitions by the node to query, trying leaders first since followers may lag. */
+    private Map<Integer, List<ReadRequest.PartitionBound>> byNode(
+            List<ReadRequest.PartitionBound> parts, @Nullable Capability needed, int attempt)
+            throws OlderReleaseException {
+        Map<Integer, List<ReadRequest.PartitionBound>> byNode = new HashMap<>();
+        for (ReadRequest.PartitionBound part : parts) {
+            byNode.computeIfAbsent(
+                            holderOf(part.partitionId(), needed, attempt), _ -> new ArrayList<>())
+                    .add(part);
+        }
+        return byNode;
+    }
+
+    private int holderOf(int partitionId, @Nullable Capability needed, int attempt)
+            throws OlderReleaseException {
+        List<Integer> all = known.holdersOf(partitionId);
+        if (all.isEmpty()) {
+            return NOBODY;
+        }
+        List<Integer> holders =
+                all.stream().filter(node -> refusalOf(needed, node) == null).toList();
+        if (holders.stream().allMatch(known::isGone)) {
+            for (int node : all) {
+                require(needed, node);
+            }
+            holders = all;
+        }
+        long now = System.nanoTime();
+        List<Integer> inOrder = new ArrayList<>();
+        holders.stream().filter(node -> !isPenalized(node, now)).forEach(inOrder::add);
+        holders.stream().filter(node -> isPenalized(node, now)).forEach(inOrder::add);
+        return inOrder.get(attempt % inOrder.size());
+    }
+
+    private @Nullable String refusalOf(@Nullable Capability needed, int node) {
+        return needed == null ? null : releases.refusalOf(needed, node);
+    }
+
+    private void require(@Nullable Capability needed, int node) throws OlderReleaseException {
+        String refusal = refusalOf(needed, node);
+        if (refusal != null) {
+            throw new OlderReleaseException(refusal);
+        }
+    }
+
+    private boolean isPenalized(int node, long nowNanos) {
+        Long until = penalizedUntil.get(node);
+        return until != null && until - nowNanos > 0;
+    }
+
+    /** Sends one request to one node; throws {@link OlderReleaseException} if it is unsupported. */
+    ReadResponse ask(int node, ReadRequest request) throws IOException {
+        if (node == NOBODY) {
+            return new ReadResponse.Unavailable("no node is known to have a replica");
+        }
+        require(request.needs(), node);
+        Semaphore permits = permitsByNode.computeIfAbsent(node, _ -> new Semaphore(MAX_IN_FLIGHT));
+        try {
+            if (!permits.tryAcquire(RESPONSE_TIMEOUT_NANOS, TimeUnit.NANOSECONDS)) {
+                return new ReadResponse.Unavailable("node " + node + " has too many pending reads");
+            }
+            try {
+                return sendAndWait(node, request);
+            } finally {
+                permits.release();
+            }
+        } catch (InterruptedException _) {
+            Thread.currentThread().interrupt();
+            throw new InterruptedIOException("interrupted while reading from another node");
+        }
+    }
+
+    private ReadResponse sendAndWait(int node, ReadRequest request) throws InterruptedException {
+        long number = lastNumber.incrementAndGet();
+        InFlightRequest asked = new InFlightRequest(node, new CompletableFuture<>());
+        inFlight.put(number, asked);
+        try {
+            MessageWriter out = new MessageWriter(EXPECTED_BYTES);
+            request.write(out.code(MessageKinds.READ).int64(number));
+            if (closed || !sender.send(node, out.toBytes())) {
+                return new ReadResponse.Unavailable("node " + node + " is unavailable");
+            }
+            return asked.answer.get(RESPONSE_TIMEOUT_NANOS, TimeUnit.NANOSECONDS);
+        } catch (TimeoutException _) {
+            penalizedUntil.put(node, System.nanoTime() + PENALTY_NANOS);
+            return new ReadResponse.Unavailable("node " + node + " is not responding");
+        } catch (ExecutionException e) {
+            throw new IllegalStateException(e); // never completed exceptionally
+        } finally {
+            inFlight.remove(number);
+        }
+    }
+
+    /** Handles a response whose type byte has already been read. */
+    void onResponse(int node, MessageReader in) {
+        InFlightRequest asked = inFlight.get(in.int64());
+        if (asked != null && asked.node == node) {
+            asked.answer.complete(ReadResponse.read(in));
+        }
+    }
+
+    /** Fails all requests in flight to a node. */
+    void onGone(int node) {
+        inFlight.values().stream()
+                .filter(asked -> asked.node == node)
+                .forEach(RemoteReadClient::fail);
+    }
+
+    private static void fail(InFlightRequest asked) {
+        if (asked.answer.complete(
+                new ReadResponse.Unavailable("node " + asked.node + " has disconnected"))) {
+            LOG.debug("a read goes on without node {}", asked.node);
+        }
+    }
+
+    /** Fails all requests in flight. */
+    @Override
+    public void close() {
+        closed = true;
+        inFlight.values().forEach(RemoteReadClient::fail);
+    }
+}

@@ -1,0 +1,380 @@
+package io.sierra.cluster.remote;
+
+import io.sierra.cluster.MessageKinds;
+import io.sierra.cluster.remote.RemotePartitions.ErasuresHere;
+import io.sierra.cluster.remote.RemotePartitions.ShowHere;
+import io.sierra.cluster.routing.MessageReader;
+import io.sierra.cluster.routing.MessageWriter;
+import io.sierra.cluster.routing.Sender;
+import io.sierra.protocol.event.EventGrouping;
+import io.sierra.protocol.id.StreamId;
+import io.sierra.protocol.reply.Failure;
+import io.sierra.storage.bucket.EraseStatus;
+import io.sierra.storage.internal.TrimDetails;
+import io.sierra.storage.read.EventReader;
+import io.sierra.storage.read.EventView;
+import io.sierra.storage.read.EventVisitor;
+import io.sierra.storage.read.ListIncompleteException;
+import io.sierra.storage.read.SharedThreads;
+import java.io.IOException;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+import java.util.concurrent.ArrayBlockingQueue;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
+import java.util.concurrent.RejectedExecutionException;
+import java.util.concurrent.ThreadPoolExecutor;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Function;
+import java.util.function.IntFunction;
+import java.util.function.LongSupplier;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** Serves other nodes' read requests from the local store, on threads that never read remotely. */
+final class RemoteReadService implements AutoCloseable {
+    private static final Logger LOG = LoggerFactory.getLogger(RemoteReadService.class);
+
+    /** Approximate size limit of the events in a response; a single event may exceed it. */
+    static final int PAGE_BYTES = 100_000;
+
+    /** Number of reader threads, which may block on the disk. */
+    private static final int THREADS = 4;
+
+    /** Maximum number of queued requests; each takes a few hundred bytes. */
+    private static final int MAX_WAITING = 1_000;
+
+    private static final int EXPECTED_BYTES = 1 << 10;
+
+    /** Maximum number of streams per response, which amounts to about {@link #PAGE_BYTES}. */
+    private static final int MAX_LISTED = 1_000;
+
+    private static final byte[] NO_PREFIX = {};
+
+    private final EventReader store;
+    private final IntFunction<@Nullable Failure> failures;
+    private final Sender sender;
+    private final int partitionCount;
+    private final ThreadPoolExecutor threads;
+    private final ExecutorService archiveThreads =
+            SharedThreads.newArchiveThreads(
+                    Thread.ofPlatform().daemon().name("sierra-archive-remote-read-", 0).factory(),
+                    MAX_WAITING);
+
+    /** Runs requests that wait for other nodes, so that they do not occupy reader threads. */
+    private final ExecutorService blockingThreads = Executors.newVirtualThreadPerTaskExecutor();
+
+    /** This handler and those below are set before the transport starts its threads. */
+    private ErasuresHere erasures;
+
+    private ShowHere show = (_, _) -> {};
+    private RemotePartitions.AgesHere ages = (_, _) -> 0;
+    private LongSupplier clockJump = () -> 0;
+
+    /** Creates the service; {@code failures} returns why a partition is unavailable, or null. */
+    RemoteReadService(
+            EventReader store,
+            IntFunction<@Nullable Failure> failures,
+            Function<@Nullable StreamId, EraseStatus> erasures,
+            int partitionCount,
+            Sender sender) {
+        this.store = store;
+        this.failures = failures;
+        this.erasures = (_, streamId) -> erasures.apply(streamId);
+        this.partitionCount = partitionCount;
+        this.sender = sender;
+        this.threads =
+                new ThreadPoolExecutor(
+                        THREADS,
+                        THREADS,
+                        10,
+                        TimeUnit.SECONDS,
+                        new ArrayBlockingQueue<>(MAX_WAITING),
+                        Thread.ofPlatform().daemon().name("sierra-remote-read-", 0).factory());
+        this.threads.allowCoreThreadTimeOut(true);
+    }
+
+    void answerErasuresBy(ErasuresHere newErasures) {
+        erasures = newErasures;
+    }
+
+    void answerAgesBy(RemotePartitions.AgesHere newAges) {
+        ages = newAges;
+    }
+
+    void answerClockJumpBy(LongSupplier jumpMillis) {
+        clockJump = jumpMillis;
+    }
+
+    void showBy(ShowHere newShow) {
+        show = newShow;
+    }
+
+    /** Queues a request whose type byte has already been read. Never blocks. */
+    void onRequest(int node, MessageReader in) {
+        long number = in.int64();
+        try {
+            threads.execute(() -> answer(node, number, in));
+        } catch (RejectedExecutionException _) {
+            send(node, unavailable(number, "the node has too many pending reads"));
+        }
+    }
+
+    private void answer(int node, long number, MessageReader in) {
+        ReadRequest request;
+        try {
+            request = ReadRequest.read(in);
+        } catch (RuntimeException e) {
+            LOG.warn("cannot decode a read request from node {}: {}", node, e.toString());
+            send(node, unavailable(number, e.toString()));
+            return;
+        }
+        if (request instanceof ReadRequest.ErasureProgress
+                || request instanceof ReadRequest.MakeVisible
+                || request instanceof ReadRequest.AgedEnd) {
+            answerLater(node, number, request);
+            return;
+        }
+        SharedThreads.run(() -> answer(node, number, request));
+    }
+
+    private void answer(int node, long number, ReadRequest request) {
+        MessageWriter out;
+        try {
+            out = buildResponse(request, number);
+        } catch (SharedThreads.InArchiveException _) {
+            answerFromArchive(node, number, request);
+            return;
+        } catch (IOException e) {
+            LOG.warn("a read request from node {} failed: {}", node, e.toString());
+            out = unavailable(number, String.valueOf(e.getMessage()));
+        } catch (RuntimeException | Error e) {
+            LOG.warn("a read request from node {} failed", node, e);
+            out = unavailable(number, e.toString());
+        }
+        send(node, out);
+    }
+
+    private void answerFromArchive(int node, long number, ReadRequest request) {
+        try {
+            archiveThreads.execute(() -> answer(node, number, request));
+        } catch (RejectedExecutionException _) {
+            send(
+                    node,
+                    unavailable(number, "the node has too many pending reads from cold storage"));
+        }
+    }
+
+    private void answerLater(int node, long number, ReadRequest request) {
+        try {
+            blockingThreads.execute(() -> send(node, answerAfterWaiting(request, number)));
+        } catch (RejectedExecutionException _) {
+            send(node, unavailable(number, "the node is shutting down"));
+        }
+    }
+
+    /** Serves a request from this node itself, as if it came from another node. */
+    ReadResponse serveLocally(ReadRequest request) {
+        MessageReader in =
+                new MessageReader(answerAfterWaiting(request, /* number= */ 0).toBytes());
+        var _ = in.code();
+        var _ = in.int64();
+        return ReadResponse.read(in);
+    }
+
+    /** Serves a request that does not require the local partitions to be caught up. */
+    private MessageWriter answerAfterWaiting(ReadRequest request, long number) {
+        MessageWriter out = begin(number).code(ReadResponse.FOUND);
+        try {
+            ReadResponse.endFound(out, executeRead(request, out));
+            return out;
+        } catch (IOException e) {
+            return unavailable(number, String.valueOf(e.getMessage()));
+        } catch (RuntimeException e) {
+            LOG.warn("failed to respond to a read request from another node: {}", request, e);
+            return unavailable(number, e.toString());
+        }
+    }
+
+    /** Sends a response; if the response is lost, the requesting node retries. */
+    private void send(int node, MessageWriter out) {
+        var _ = sender.send(node, out.toBytes());
+    }
+
+    private static MessageWriter begin(long number) {
+        return new MessageWriter(EXPECTED_BYTES).code(MessageKinds.READ_ANSWER).int64(number);
+    }
+
+    private static MessageWriter unavailable(long number, String reason) {
+        MessageWriter out = begin(number);
+        ReadResponse.writeUnavailable(out, reason);
+        return out;
+    }
+
+    private MessageWriter buildResponse(ReadRequest request, long number) throws IOException {
+        String reason = unavailableReason(request);
+        if (reason != null) {
+            return unavailable(number, reason);
+        }
+        MessageWriter out = begin(number).code(ReadResponse.FOUND);
+        ReadResponse.endFound(out, executeRead(request, out));
+        // Check again: this read may have discovered corruption, and so be incomplete.
+        reason = unavailableReason(request);
+        return reason == null ? out : unavailable(number, reason);
+    }
+
+    /** Returns why this node cannot serve the request, or null if it can. */
+    private @Nullable String unavailableReason(ReadRequest request) {
+        for (ReadRequest.PartitionBound part : request.parts()) {
+            int id = part.partitionId();
+            if (failures.apply(id) != null) {
+                return "partition " + id + " is offline or still loading on that node";
+            }
+            if (store.watermark(id) < part.end()) {
+                return "partition " + id + " has not caught up on that node";
+            }
+        }
+        return null;
+    }
+
+    private long executeRead(ReadRequest request, MessageWriter out) throws IOException {
+        return switch (request) {
+            case ReadRequest.OldScanStream scan ->
+                    asNumber(
+                            store.scanStream(
+                                    scan.streamId(),
+                                    scan.key(),
+                                    scan.first(),
+                                    scan.last(),
+                                    scan.count(),
+                                    scan.part().end(),
+                                    page(out)));
+            case ReadRequest.OldScanPartition scan ->
+                    asNumber(
+                            store.scanPartition(
+                                    scan.part().partitionId(),
+                                    scan.first(),
+                                    scan.last(),
+                                    scan.count(),
+                                    scan.part().end(),
+                                    page(out)));
+            case ReadRequest.StreamEvents asked ->
+                    store.scanStream(
+                            asked.streamId(),
+                            asked.key(),
+                            asked.range(),
+                            asked.count(),
+                            asked.part().end(),
+                            page(out));
+            case ReadRequest.PartitionEvents asked ->
+                    store.scanPartition(
+                            asked.part().partitionId(),
+                            asked.range(),
+                            asked.count(),
+                            asked.part().end(),
+                            page(out));
+            case ReadRequest.LastVersion asked ->
+                    store.streamVersion(asked.streamId(), asked.key(), asked.part().end());
+            case ReadRequest.GenerationStart asked ->
+                    store.lifeStart(asked.streamId(), asked.key(), asked.part().end());
+            case ReadRequest.TrimHistory asked -> {
+                TrimDetails history =
+                        store.trimHistory(asked.streamId(), asked.key(), asked.part().end());
+                out.int64(history.previousNumber());
+                yield history.latestMillis();
+            }
+            case ReadRequest.ExpiredEvents(
+                            ReadRequest.PartitionBound part,
+                            long first,
+                            long end) -> {
+                ExpiredRangeCodec.write(store.expiredRange(part.partitionId(), first, end), out);
+                yield 0;
+            }
+            case ReadRequest.FindEvent find -> asNumber(store.get(find.id(), page(out)));
+            case ReadRequest.FindStream find ->
+                    asNumber(store.hasStream(find.streamId(), endsOf(find.parts())));
+            case ReadRequest.ListStreams list -> listStreams(list, out);
+            case ReadRequest.CountEvents count ->
+                    countEvents(NO_PREFIX, count.by(), count.parts(), out);
+            case ReadRequest.CountPrefix count ->
+                    countEvents(count.prefix(), EventGrouping.NONE, count.parts(), out);
+            case ReadRequest.AgedEnd(int partitionId, long ageMillis) ->
+                    failures.apply(partitionId) == null
+                            ? ages.agedEnd(partitionId, Duration.ofMillis(ageMillis))
+                            : 0;
+            case ReadRequest.ClockJump _ -> clockJump.getAsLong();
+            case ReadRequest.MakeVisible(ReadRequest.PartitionBound part) -> {
+                show.upTo(part.partitionId(), part.end());
+                yield 0;
+            }
+            case ReadRequest.ErasureProgress(var parts, var streamId) -> {
+                Map<Integer, Long> ends = new TreeMap<>();
+                parts.forEach(part -> ends.put(part.partitionId(), part.end()));
+                EraseStatusCodec.write(erasures.status(ends, streamId), out);
+                yield 0;
+            }
+        };
+    }
+
+    private long[] endsOf(List<ReadRequest.PartitionBound> parts) {
+        long[] ends = new long[partitionCount];
+        parts.forEach(part -> ends[part.partitionId()] = part.end());
+        return ends;
+    }
+
+    /** Writes a page of streams; returns 0, or minus the number of segments not yet catalogued. */
+    private long listStreams(ReadRequest.ListStreams list, MessageWriter out) throws IOException {
+        int count = Math.clamp(list.count(), 1, MAX_LISTED);
+        try {
+            StreamPageCodec.write(
+                    store.listStreams(list.range(), count, endsOf(list.parts())), out);
+            return 0;
+        } catch (ListIncompleteException e) {
+            return -Math.max(1, e.segmentsLeft());
+        }
+    }
+
+    /** Writes event counts; the result has the same meaning as in {@link #listStreams}. */
+    private long countEvents(
+            byte[] prefix,
+            EventGrouping by,
+            List<ReadRequest.PartitionBound> parts,
+            MessageWriter out)
+            throws IOException {
+        try {
+            EventCountsCodec.write(store.countEvents(prefix, by, endsOf(parts)), out);
+            return 0;
+        } catch (ListIncompleteException e) {
+            return -Math.max(1, e.segmentsLeft());
+        }
+    }
+
+    private static long asNumber(boolean value) {
+        return value ? 1 : 0;
+    }
+
+    private static EventVisitor page(MessageWriter out) {
+        return (EventView event) -> {
+            EventPage.write(event, out);
+            return out.lengthBytes() < PAGE_BYTES;
+        };
+    }
+
+    /** Finishes running reads: the store may be closed then. */
+    @Override
+    public void close() {
+        threads.shutdown();
+        blockingThreads.shutdown();
+        archiveThreads.shutdown();
+        try {
+            var _ = threads.awaitTermination(Long.MAX_VALUE, TimeUnit.NANOSECONDS);
+            var _ = archiveThreads.awaitTermination(Long.MAX_VALUE, TimeUnit.NANOSECONDS);
+            var _ = blockingThreads.awaitTermination(Long.MAX_VALUE, TimeUnit.NANOSECONDS);
+        } catch (InterruptedException _) {
+            Thread.currentThread().interrupt();
+        }
+    }
+}

@@ -1,0 +1,472 @@
+package io.sierra.cluster.replica;
+
+import io.sierra.cluster.ClusterStatus.Conflict;
+import io.sierra.cluster.partition.Configuration;
+import io.sierra.cluster.partition.Member;
+import io.sierra.cluster.partition.Message;
+import io.sierra.cluster.partition.PartitionReplica;
+import io.sierra.cluster.partition.ReplicaActions;
+import io.sierra.protocol.reply.AppendResult;
+import io.sierra.protocol.reply.Failure;
+import io.sierra.storage.agent.AppendRequest;
+import io.sierra.storage.bucket.BucketStore;
+import io.sierra.storage.concurrent.OwnedBy;
+import java.util.ArrayDeque;
+import java.util.Collections;
+import java.util.Deque;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.function.LongConsumer;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * The local replica of a partition: connects the protocol state machine to the store and to pending
+ * client requests. Parameters named {@code time} are monotonic milliseconds.
+ */
+@OwnedBy(OwnedBy.Role.BUCKET)
+final class LocalReplica implements ReplicaActions {
+    private static final Logger LOG = LoggerFactory.getLogger(LocalReplica.class);
+
+    private final int partitionId;
+    private final Member self;
+    private final BucketStore store;
+    private final StoreBackedLog log;
+    private final MessageBatcher messages;
+    private final AppendResultHandler answers;
+    private final LongConsumer onForgotten;
+    private final long maxPendingBytes;
+    private final PartitionReplica protocol;
+
+    /** Validated appends whose replies wait for a commit or a leadership check. */
+    private final Deque<PendingReply> pendingReplies = new ArrayDeque<>();
+
+    private final Deque<ReadIndexRequest> readIndexRequests = new ArrayDeque<>();
+
+    /** Appends held back by back-pressure, a cold storage read or a leadership change. */
+    private final Deque<AppendRequest> held = new ArrayDeque<>();
+
+    /** Whether the first of {@link #held} waits for a frame from cold storage. */
+    private boolean waitsForArchive;
+
+    /** Total size of the log entries of the appends in {@link #pendingReplies}. */
+    private long pendingBytes;
+
+    /** Term for which the store's cached stream versions are valid; 0 after losing leadership. */
+    private long cachedTerm;
+
+    /** A promised term that has not been written to disk yet; 0 if there is none. */
+    private long unwrittenPromise;
+
+    /** Whether the last attempt to write {@link #unwrittenPromise} found the disk full. */
+    private boolean lacksRoom;
+
+    /** Number of the last write submitted to the disk. */
+    private long submittedWrite;
+
+    /** Number of the last write that is durable. */
+    private long syncedWrite;
+
+    /** Whether this replica has input that its {@link ReplicaAgent} has yet to process. */
+    boolean isDirty;
+
+    /** The log divergence found by the last check, or null. */
+    private @Nullable Conflict conflict;
+
+    private @Nullable Conflict loggedConflict;
+
+    /** Free bytes of the nodes whose disks are full, by node index. */
+    private Map<Integer, Long> fullNodes = Map.of();
+
+    private boolean hasAppended;
+    private boolean hasFailed;
+    private @Nullable Member lastLeader;
+    private long leaderChanges;
+
+    /**
+     * A validated append whose reply is pending.
+     *
+     * @param logIndex the commit index required before replying
+     * @param round the round that a quorum must acknowledge before replying; 0 if none
+     * @param lengthBytes size of the log entry that the append added
+     */
+    private record PendingReply(
+            long logIndex,
+            long round,
+            long lengthBytes,
+            AppendRequest request,
+            AppendResult result) {}
+
+    /** A read-index request, answered with {@code end} once a quorum acknowledges {@code round}. */
+    private record ReadIndexRequest(long round, long end, LongConsumer receiver) {}
+
+    LocalReplica(
+            int partitionId,
+            BucketStore store,
+            ReplicaContext context,
+            MessageBatcher messages,
+            AppendResultHandler answers,
+            long time) {
+        this.partitionId = partitionId;
+        this.self = context.self();
+        this.store = store;
+        this.log = new StoreBackedLog(partitionId, store, context.limits().recentBytes());
+        this.messages = messages;
+        this.answers = answers;
+        this.onForgotten = context.onForgotten();
+        this.maxPendingBytes = context.limits().pendingBytes();
+        this.protocol =
+                new PartitionReplica(
+                        self,
+                        log,
+                        this,
+                        context.times(),
+                        context.random(),
+                        context.copyLimits(),
+                        store.replicatedLogs().promised(partitionId),
+                        store.confirmedLogIndex(partitionId),
+                        time);
+    }
+
+    int partitionId() {
+        return partitionId;
+    }
+
+    StoreBackedLog log() {
+        return log;
+    }
+
+    PartitionView view() {
+        return new PartitionView(
+                protocol.heardLeader(),
+                protocol.term(),
+                log.configurationIndex(),
+                protocol.watermark(),
+                store.lastLogIndex(partitionId),
+                log.configuration().voters(),
+                leaderChanges,
+                protocol.lag(),
+                log.conflictFrom(protocol.divergedFrom()));
+    }
+
+    /** Marks a log inherited from the previous incarnation as possibly unsynced. */
+    void takeOver(long time) {
+        protocol.onAppended(time);
+    }
+
+    /** Records the current leader; returns true if it has changed since the last call. */
+    boolean noteLeader() {
+        Member leader = protocol.leader();
+        if (Objects.equals(leader, lastLeader)) {
+            return false;
+        }
+        lastLeader = leader;
+        leaderChanges += leader == null ? 0 : 1;
+        return true;
+    }
+
+    /** Returns the leader as of the last {@link #noteLeader}. */
+    @Nullable Member leader() {
+        return lastLeader;
+    }
+
+    /** Bootstraps the partition with this node as its only voter, unless it is a voter already. */
+    void bootstrap(int serveFrom) {
+        if (!log.configuration().voters().contains(self)) {
+            var _ =
+                    log.writeConfiguration(
+                            log.end().term(), new Configuration(List.of(self), serveFrom));
+        }
+    }
+
+    // ---- Inputs
+
+    void onMessage(long time, Member from, Message message) {
+        protocol.onMessage(time, from, message);
+    }
+
+    /** Returns true if nothing is pending but timers, as is usual for an idle partition. */
+    boolean isQuiet() {
+        return pendingReplies.isEmpty()
+                && readIndexRequests.isEmpty()
+                && held.isEmpty()
+                && !log.hasCommitted()
+                && !isUnsynced()
+                && !protocol.hasNews()
+                && Objects.equals(protocol.leader(), lastLeader);
+    }
+
+    /** Returns when {@link #onTick} is next due, unless another input arrives first. */
+    long dueAt() {
+        return waitsForArchive ? Long.MIN_VALUE : protocol.dueAt();
+    }
+
+    void onTick(long time) {
+        protocol.onTick(time);
+    }
+
+    /** Stops replicating if the disk has failed or the log is corrupt. */
+    void checkDisk(long time) {
+        if (!hasFailed && log.failure() != null) {
+            hasFailed = true;
+            protocol.onDiskFailed(time);
+        }
+        checkForConflict();
+    }
+
+    /** Logs a divergence once two checks agree, since a minority-backed leader is short-lived. */
+    private void checkForConflict() {
+        Conflict now = log.conflictFrom(protocol.divergedFrom());
+        if (now != null && now.equals(conflict) && !now.equals(loggedConflict)) {
+            loggedConflict = now;
+            LOG.warn(
+                    "partition {}: {}. This replica has stopped replicating; no data was deleted",
+                    partitionId,
+                    describe(now));
+        }
+        conflict = now;
+    }
+
+    private static String describe(Conflict found) {
+        return found.firstSequence() == found.endSequence()
+                ? "the log of this replica has diverged from the other nodes, but has the same"
+                        + " events"
+                : ("the other nodes lack the acknowledged events %d to %d, which this replica has:"
+                       + " export them with `sierradb dump --partition %d --from %d --for-import`")
+                        .formatted(
+                                found.firstSequence(),
+                                found.endSequence() - 1,
+                                found.partition(),
+                                found.firstSequence());
+    }
+
+    void onNodeGone(long time, int node) {
+        protocol.onNodeGone(time, node);
+    }
+
+    void onLeftOut(long configurationIndex) {
+        protocol.onLeftOut(configurationIndex);
+    }
+
+    void setResting(boolean allowed) {
+        protocol.setResting(allowed);
+    }
+
+    void setFullNodes(long time, Map<Integer, Long> usableBytes) {
+        fullNodes = usableBytes;
+        protocol.setFullNodes(time, usableBytes.keySet());
+        log.setMajorityFull(protocol.isMajorityFull());
+    }
+
+    void setTarget(List<Member> members) {
+        protocol.setTarget(members);
+    }
+
+    /** Starts a leadership transfer; returns true if this node is still the leader. */
+    boolean handOver(long time) {
+        if (protocol.isLeading()) {
+            protocol.handOver(time);
+        }
+        return protocol.isLeading();
+    }
+
+    // ---- Appends
+
+    /** Validates and stages an append, or holds it back until that is possible. */
+    void append(AppendRequest request, long nowMillis) {
+        boolean isServing = protocol.isServing();
+        if (!isServing && !protocol.isChangingHands()) {
+            answers.complete(request, noLeaderResult());
+        } else if (!isServing || pendingBytes >= maxPendingBytes || !held.isEmpty()) {
+            held.addLast(request);
+            if (waitsForArchive && isServing) {
+                store.readAheadFor(request, nowMillis);
+            }
+        } else {
+            validateAndStage(request, nowMillis);
+        }
+    }
+
+    private void validateAndStage(AppendRequest request, long nowMillis) {
+        if (cachedTerm != protocol.term()) {
+            store.forgetAppends(partitionId);
+            cachedTerm = protocol.term();
+        }
+        long before = store.lastLogIndex(partitionId);
+        Failure diskFull = protocol.isMajorityFull() ? fullDisk() : null;
+        AppendResult result =
+                store.stage(request, new BucketStore.Leader(protocol.term(), nowMillis, diskFull));
+        waitsForArchive = BucketStore.waitsForArchive(result);
+        if (waitsForArchive) {
+            held.addFirst(request);
+            return;
+        }
+        boolean needsCheck = needsLeadershipCheck(result);
+        if (result instanceof AppendResult.Refused && !needsCheck) {
+            boolean isRetriable = result instanceof AppendResult.Refused(Failure.NoLeader _);
+            answers.complete(
+                    request,
+                    isRetriable || isRetriableElsewhere(result) ? noLeaderResult() : result);
+            return; // the rejection depends on no log entry
+        }
+        long index = store.lastLogIndex(partitionId);
+        long length = index > before ? log.lastLengthBytes() : 0;
+        hasAppended |= index > before;
+        pendingBytes += length;
+        long round = needsCheck ? protocol.nextRound() : 0;
+        pendingReplies.addLast(new PendingReply(index, round, length, request, result));
+    }
+
+    /** Returns the failure for a quorum without disk space, citing the fullest disk (rule S4). */
+    private Failure fullDisk() {
+        return new Failure.DiskFull(Collections.min(fullNodes.values()));
+    }
+
+    /** Returns true if a failure is local, so that the next leader could accept the append (S3). */
+    private boolean isRetriableElsewhere(AppendResult result) {
+        return result instanceof AppendResult.Refused(Failure failure)
+                && (failure instanceof Failure.DiskFull
+                        || failure instanceof Failure.AllocationFailed
+                        || failure instanceof Failure.IndexingFailed)
+                && protocol.hearsVoterWithRoom()
+                && !protocol.isMajorityFull();
+    }
+
+    /** Returns true if the result is valid only once a quorum confirms the leadership (C5). */
+    private static boolean needsLeadershipCheck(AppendResult result) {
+        return result instanceof AppendResult.Refused(Failure failure)
+                && (failure instanceof Failure.WrongExpectedVersion
+                        || failure instanceof Failure.EventIdConflict
+                        || failure instanceof Failure.PartitionKeyConflict);
+    }
+
+    void findEnd(LongConsumer receiver) {
+        if (isServing()) {
+            readIndexRequests.addLast(
+                    new ReadIndexRequest(protocol.nextRound(), confirmedEnd(), receiver));
+        } else {
+            receiver.accept(Replicas.NO_END);
+        }
+    }
+
+    /** Returns true if this replica believes that it leads and can serve clients. */
+    boolean isServing() {
+        return protocol.isServing();
+    }
+
+    /** Returns the exclusive end of the sequences known to be committed. */
+    long confirmedEnd() {
+        return store.watermark(partitionId).end();
+    }
+
+    private AppendResult noLeaderResult() {
+        return new AppendResult.Refused(new Failure.NoLeader(partitionId));
+    }
+
+    /** Sends messages to other replicas, so that they write new entries in parallel. */
+    void flush(long time) {
+        if (hasAppended) {
+            hasAppended = false;
+            protocol.onAppended(time);
+        }
+        protocol.flush(time);
+    }
+
+    /** Sends the replies that have become final, and processes appends that were held back. */
+    void answer(long nowMillis) {
+        while (!pendingReplies.isEmpty() && isFinal(pendingReplies.getFirst())) {
+            PendingReply first = pendingReplies.removeFirst();
+            pendingBytes -= first.lengthBytes;
+            answers.complete(first.request, first.result);
+        }
+        while (!readIndexRequests.isEmpty()
+                && protocol.isEchoed(readIndexRequests.getFirst().round)) {
+            ReadIndexRequest first = readIndexRequests.removeFirst();
+            first.receiver.accept(first.end);
+        }
+        while (!held.isEmpty() && pendingBytes < maxPendingBytes && protocol.isServing()) {
+            validateAndStage(held.removeFirst(), nowMillis);
+            if (waitsForArchive) {
+                break; // retried at the next tick
+            }
+        }
+    }
+
+    private boolean isFinal(PendingReply first) {
+        return first.logIndex <= protocol.watermark()
+                && (first.round == 0 || protocol.isEchoed(first.round));
+    }
+
+    // ---- Disk
+
+    /** Returns true if a promise or log entry is not durable yet. */
+    boolean isUnsynced() {
+        return unwrittenPromise != 0 || protocol.writes() > syncedWrite;
+    }
+
+    /** Adds any pending promise to the next disk write, and records what that write covers. */
+    void beforeWrite() {
+        if (unwrittenPromise != 0
+                && store.replicatedLogs().promise(partitionId, unwrittenPromise)) {
+            unwrittenPromise = 0;
+        }
+        lacksRoom = unwrittenPromise != 0;
+        if (!lacksRoom) {
+            submittedWrite = protocol.writes();
+        }
+    }
+
+    /** Returns true if a write failed for lack of disk space and must be retried. */
+    boolean lacksRoom() {
+        return lacksRoom;
+    }
+
+    /** Records that everything up to the last {@link #beforeWrite} is durable. */
+    void onSynced(long time) {
+        log.onWritten(protocol.sharedIndex());
+        syncedWrite = submittedWrite;
+        protocol.onSynced(time, submittedWrite);
+    }
+
+    // ---- ReplicaActions
+
+    @Override
+    public void send(Member to, Message message) {
+        messages.add(
+                to.node(),
+                new MessageCodec.Envelope(
+                        partitionId, self.incarnation(), to.incarnation(), message));
+    }
+
+    @Override
+    public void writePromise(long promised) {
+        unwrittenPromise = promised;
+    }
+
+    @Override
+    public void onForgotten() {
+        onForgotten.accept(self.incarnation());
+    }
+
+    /** Fails pending requests; the next leader decides the outcome of accepted appends (S1). */
+    @Override
+    public void onStoppedLeading() {
+        for (PendingReply pending : pendingReplies) {
+            answers.complete(
+                    pending.request,
+                    pending.result instanceof AppendResult.Appended
+                            ? new AppendResult.Refused(new Failure.OutcomeUnknown(partitionId))
+                            : noLeaderResult());
+        }
+        pendingReplies.clear();
+        pendingBytes = 0;
+        held.forEach(request -> answers.complete(request, noLeaderResult()));
+        held.clear();
+        waitsForArchive = false;
+        readIndexRequests.forEach(request -> request.receiver.accept(Replicas.NO_END));
+        readIndexRequests.clear();
+        cachedTerm = 0;
+    }
+}

@@ -1,0 +1,340 @@
+package io.sierra.cluster.replica;
+
+import io.sierra.cluster.ClusterStatus.Conflict;
+import io.sierra.cluster.partition.Configuration;
+import io.sierra.cluster.partition.LogPoint;
+import io.sierra.cluster.partition.ReplicaLog;
+import io.sierra.storage.bucket.BucketStore;
+import io.sierra.storage.bucket.ReplicatedLogs;
+import io.sierra.storage.concurrent.OwnedBy;
+import io.sierra.storage.io.UnreachableException;
+import io.sierra.storage.log.UnconfirmedEntry;
+import io.sierra.storage.segment.EncodedEntry;
+import io.sierra.storage.segment.FrameKind;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** Implements a partition's {@link ReplicaLog} on top of the local store. */
+@OwnedBy(OwnedBy.Role.BUCKET)
+final class StoreBackedLog implements ReplicaLog {
+    /** Maximum size of the entries in one message; a larger entry is sent alone. */
+    private static final int MESSAGE_BYTES = 40_000;
+
+    /** Sentinel term for an entry that cannot be read. */
+    private static final long UNKNOWN_TERM = -1;
+
+    /** Result of {@link #write} for entries that do not chain to the local log. */
+    private static final int MISFIT = -1;
+
+    private static final byte[] NOTHING = {};
+
+    private static final Logger LOG = LoggerFactory.getLogger(StoreBackedLog.class);
+
+    private final int partitionId;
+    private final BucketStore store;
+    private final ReplicatedLogs logs;
+    private final LogTailCache recent;
+    private final LogTermCache terms = new LogTermCache();
+
+    /** Cached in decoded form, because the protocol reads it constantly. */
+    private Configuration configuration;
+
+    private long configurationIndex;
+
+    /** Cached, because the protocol reads it constantly. */
+    private LogPoint end;
+
+    /** End of the last expired run received from another node; local runs are already committed. */
+    private long lastGoneIndex;
+
+    private int lastLengthBytes;
+
+    private @Nullable String readFailure;
+
+    /** Cached result of {@link #conflictFrom} for {@link #conflictIndex}. */
+    private @Nullable Conflict conflict;
+
+    private long conflictIndex;
+
+    /** Number of erasures that have been applied to {@link #recent}. */
+    private int erasuresAdded;
+
+    /** Whether entries were committed since the last {@link #takeCommitted}. */
+    private boolean hasCommitted;
+
+    private boolean isMajorityFull;
+
+    StoreBackedLog(int partitionId, BucketStore store, long recentBytes) {
+        this.partitionId = partitionId;
+        this.store = store;
+        this.logs = store.replicatedLogs();
+        this.recent = new LogTailCache(recentBytes);
+        this.configurationIndex = logs.configurationIndex(partitionId);
+        this.configuration = decodeConfiguration();
+        this.end = new LogPoint(logs.lastTerm(partitionId), store.lastLogIndex(partitionId));
+        terms.note(store.confirmedLogIndex(partitionId), logs.confirmedTerm(partitionId));
+        for (UnconfirmedEntry entry : logs.unconfirmed(partitionId)) {
+            terms.note(entry.logIndex(), entry.term());
+            terms.note(entry.lastLogIndex(), entry.term());
+            if (entry.lost() != null) {
+                lastGoneIndex = entry.lastLogIndex();
+            }
+        }
+        terms.note(end.index(), end.term());
+    }
+
+    private Configuration decodeConfiguration() {
+        return ConfigurationCodec.decode(ByteBuffer.wrap(logs.configuration(partitionId)));
+    }
+
+    @Override
+    public LogPoint end() {
+        return end;
+    }
+
+    @Override
+    public long lastGoneIndex() {
+        return lastGoneIndex;
+    }
+
+    @Override
+    public long knownTermAt(long index) {
+        if (index == 0) {
+            return 0;
+        }
+        return index == end.index() ? end.term() : terms.termAt(index);
+    }
+
+    @Override
+    public long termAt(long index) {
+        long known = knownTermAt(index);
+        if (known >= 0) {
+            return known;
+        }
+        List<EncodedEntry> read = read(index, /* maxBytes= */ 0);
+        return read.isEmpty() ? UNKNOWN_TERM : read.getFirst().term();
+    }
+
+    @Override
+    public boolean isAtHand(long index) {
+        return recent.has(index)
+                || index > end.index()
+                || readFailure != null
+                || logs.isAtHand(partitionId, index);
+    }
+
+    @Override
+    public boolean isTermAtHand(long index) {
+        if (knownTermAt(index) >= 0) {
+            return true;
+        }
+        if (!isAtHand(index)) {
+            return false;
+        }
+        // Reading caches the term, which then survives the eviction of its segment.
+        return !readToSend(index, /* maxBytes= */ 0).isEmpty()
+                || index > end.index()
+                || readFailure != null;
+    }
+
+    @Override
+    public List<Entry> entriesFrom(long index) {
+        List<Entry> entries =
+                recent.has(index)
+                        ? recent.from(index, MESSAGE_BYTES)
+                        : readToSend(index, MESSAGE_BYTES).stream()
+                                .map(entry -> entry.logIndex() < index ? entry.from(index) : entry)
+                                .<Entry>map(ReplicatedEntry::new)
+                                .toList();
+        return logs.hasErasures()
+                ? entries.stream().<Entry>map(this::withoutErased).toList()
+                : entries;
+    }
+
+    /** Strips contents that await erasure, so that they are never replicated (rule X2). */
+    private ReplicatedEntry withoutErased(Entry entry) {
+        return new ReplicatedEntry(logs.withoutErased(((ReplicatedEntry) entry).encoded()));
+    }
+
+    /** Reads entries that the protocol needs now; unavailable cold storage fails the replica. */
+    private List<EncodedEntry> read(long index, int maxBytes) {
+        try {
+            return readOrThrow(index, maxBytes);
+        } catch (UnreachableException e) {
+            return fail(index, e.toString());
+        }
+    }
+
+    /** Reads entries for a follower; returns none while cold storage is unavailable. */
+    private List<EncodedEntry> readToSend(long index, int maxBytes) {
+        try {
+            return readOrThrow(index, maxBytes);
+        } catch (UnreachableException e) {
+            LOG.debug("partition {}: entry {} cannot be read now", partitionId, index, e);
+            return List.of();
+        }
+    }
+
+    /** Takes the replica out of replication, because it cannot read its own log. */
+    private List<EncodedEntry> fail(long index, String reason) {
+        readFailure = "entry %d cannot be read: %s".formatted(index, reason);
+        LOG.error(
+                "partition {} has stopped replicating on this node: {}", partitionId, readFailure);
+        return List.of();
+    }
+
+    private List<EncodedEntry> readOrThrow(long index, int maxBytes) throws UnreachableException {
+        if (readFailure != null || index > end.index()) {
+            return List.of();
+        }
+        List<EncodedEntry> read;
+        try {
+            read = logs.read(partitionId, index, maxBytes);
+        } catch (UnreachableException e) {
+            throw e;
+        } catch (IOException e) {
+            return fail(index, e.toString());
+        }
+        if (read.isEmpty()) {
+            return fail(index, "the entry is a placeholder for lost entries");
+        }
+        terms.note(index, read.getFirst().term());
+        terms.note(read.getLast().lastLogIndex(), read.getLast().term());
+        return read;
+    }
+
+    @Override
+    public int write(long index, List<Entry> entries) {
+        int written = 0;
+        for (Entry entry : entries) {
+            ReplicatedEntry replicated = (ReplicatedEntry) entry;
+            try {
+                if (!logs.append(replicated.encoded(), isMajorityFull)) {
+                    break;
+                }
+            } catch (ReplicatedLogs.MisfitException e) {
+                LOG.error(
+                        "partition {}: an entry from the leader does not match the local log",
+                        partitionId,
+                        e);
+                return MISFIT;
+            }
+            noteAdded(replicated.encoded());
+            written++;
+        }
+        return written;
+    }
+
+    void setMajorityFull(boolean isFull) {
+        isMajorityFull = isFull;
+    }
+
+    @Override
+    public boolean hasRoomToLead() {
+        return logs.hasRoomToLead();
+    }
+
+    @Override
+    public boolean writeStart(long term) {
+        return add(FrameKind.TERM_START, term, NOTHING);
+    }
+
+    @Override
+    public boolean writeConfiguration(long term, Configuration wanted) {
+        return add(FrameKind.CONFIGURATION, term, ConfigurationCodec.encode(wanted));
+    }
+
+    private boolean add(FrameKind kind, long term, byte[] body) {
+        EncodedEntry entry = logs.add(partitionId, kind, term, body);
+        if (entry != null) {
+            noteAdded(entry);
+        }
+        return entry != null;
+    }
+
+    /** Updates the caches for an entry added to the log, as leader or as follower. */
+    void noteAdded(EncodedEntry entry) {
+        if (entry.logIndex() <= end.index()) {
+            terms.dropFrom(entry.logIndex());
+        }
+        terms.note(entry.logIndex(), entry.term());
+        if (entry.kind() == FrameKind.GONE) {
+            lastGoneIndex = entry.lastLogIndex();
+            terms.note(lastGoneIndex, entry.term());
+            recent.clear(); // the cache cannot hold an entry that spans several indexes
+        } else {
+            recent.put(entry.logIndex(), new ReplicatedEntry(entry));
+        }
+        end = new LogPoint(entry.term(), entry.lastLogIndex());
+        lastLengthBytes = entry.lengthBytes();
+        long index = logs.configurationIndex(partitionId);
+        if (index != configurationIndex || entry.kind() == FrameKind.CONFIGURATION) {
+            configurationIndex = index;
+            configuration = decodeConfiguration();
+        }
+    }
+
+    @Override
+    public Configuration configuration() {
+        return configuration;
+    }
+
+    @Override
+    public long configurationIndex() {
+        return configurationIndex;
+    }
+
+    @Override
+    public void confirm(long index) {
+        store.confirm(partitionId, index);
+        hasCommitted = true;
+        if (erasuresAdded != logs.erasuresAdded()) {
+            // Cached entries can outlive the tombstone, so erase their contents now.
+            erasuresAdded = logs.erasuresAdded();
+            recent.replaceAll(this::withoutErased);
+        }
+    }
+
+    /** Returns the committed events from a diverged index on; null if {@code index} is 0. */
+    @Nullable Conflict conflictFrom(long index) {
+        if (index != conflictIndex) {
+            conflictIndex = index;
+            List<EncodedEntry> read = index == 0 ? List.of() : read(index, /* maxBytes= */ 0);
+            long first = read.isEmpty() ? 0 : read.getFirst().firstSequence();
+            long end = store.watermark(partitionId).end();
+            conflict = index == 0 ? null : new Conflict(partitionId, first, end);
+        }
+        return conflict;
+    }
+
+    int lastLengthBytes() {
+        return lastLengthBytes;
+    }
+
+    /** Records that all entries are on disk; no replica needs those up to {@code sharedIndex}. */
+    void onWritten(long sharedIndex) {
+        recent.onWritten(sharedIndex);
+    }
+
+    boolean hasCommitted() {
+        return hasCommitted;
+    }
+
+    /** Returns true if entries were committed since the last call. */
+    boolean takeCommitted() {
+        boolean committed = hasCommitted;
+        hasCommitted = false;
+        return committed;
+    }
+
+    /** Returns why this log cannot be used, or null. */
+    @Nullable String failure() {
+        String failure = store.failure();
+        String corruption = failure == null ? store.damageOf(partitionId) : failure;
+        return corruption == null ? readFailure : corruption;
+    }
+}

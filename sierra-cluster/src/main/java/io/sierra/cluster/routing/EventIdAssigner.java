@@ -1,0 +1,51 @@
+package io.sierra.cluster.routing;
+
+import io.sierra.protocol.command.Command;
+import io.sierra.protocol.event.NewEvent;
+import io.sierra.protocol.id.EventId;
+import io.sierra.protocol.id.PartitionKey;
+import io.sierra.storage.agent.AppendRequest;
+import java.time.InstantSource;
+import java.util.List;
+import java.util.function.Supplier;
+import java.util.random.RandomGenerator;
+
+/**
+ * Assigns missing event ids and timestamps, so that the leader can deduplicate retries. An {@link
+ * io.sierra.protocol.event.OrderedTime} is left for the leader to resolve.
+ */
+final class EventIdAssigner {
+    private final InstantSource clock;
+    private final Supplier<RandomGenerator> random;
+
+    EventIdAssigner(InstantSource clock, Supplier<RandomGenerator> random) {
+        this.clock = clock;
+        this.random = random;
+    }
+
+    /** Converts a request to a command in which every event has an id and a timestamp. */
+    Command.Write stamp(AppendRequest request) {
+        long nowMillis = clock.millis();
+        PartitionKey key = request.partitionKey();
+        List<NewEvent> events = request.events();
+        return events.size() == 1 && request.checks().isEmpty()
+                ? new Command.Append(key, stamp(events.getFirst(), key, nowMillis))
+                : new Command.AppendMany(
+                        key,
+                        events.stream().map(event -> stamp(event, key, nowMillis)).toList(),
+                        request.checks());
+    }
+
+    private NewEvent stamp(NewEvent event, PartitionKey key, long nowMillis) {
+        EventId id = event.id();
+        long timestampMillis = event.timestampMillis();
+        return new NewEvent(
+                event.streamId(),
+                event.name(),
+                id != null ? id : EventId.generate(nowMillis, key.hash(), random.get()),
+                event.expectedVersion(),
+                timestampMillis == NewEvent.NOW ? nowMillis : timestampMillis,
+                event.payload(),
+                event.metadata());
+    }
+}

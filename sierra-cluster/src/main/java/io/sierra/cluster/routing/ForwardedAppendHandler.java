@@ -1,0 +1,140 @@
+package io.sierra.cluster.routing;
+
+import io.sierra.cluster.MessageKinds;
+import io.sierra.protocol.id.Partitioning;
+import io.sierra.protocol.reply.AppendResult;
+import io.sierra.protocol.reply.AppendResult.Appended;
+import io.sierra.protocol.reply.AppendResult.Refused;
+import io.sierra.protocol.reply.Failure;
+import io.sierra.storage.agent.AppendRequest;
+import io.sierra.storage.agent.AppendSink;
+import org.jspecify.annotations.Nullable;
+
+/** Handles the appends that one other node forwards to this node, and batches the responses. */
+final class ForwardedAppendHandler implements AppendSink {
+    /** Size at which buffered responses are sent without waiting for a flush. */
+    private static final int MAX_WAITING_BYTES = 1 << 16;
+
+    private static final int EXPECTED_BYTES = 1 << 10;
+
+    private final int node;
+    private final Partitioning partitioning;
+    private final LocalAppends localAppends;
+    private final Sender sender;
+    private final Visibility visibility;
+    private final AppendOrderGuard order;
+
+    /** Responses buffered until the next flush, or null; guarded by {@code this}. */
+    private @Nullable MessageWriter answers;
+
+    ForwardedAppendHandler(
+            int node,
+            Partitioning partitioning,
+            LocalAppends localAppends,
+            Sender sender,
+            Visibility visibility) {
+        this.node = node;
+        this.partitioning = partitioning;
+        this.localAppends = localAppends;
+        this.sender = sender;
+        this.visibility = visibility;
+        this.order = new AppendOrderGuard(partitioning.partitionCount());
+    }
+
+    private static final class ForwardedAppend extends AppendRequest {
+        final int partitionId;
+        final long series;
+        final long number;
+        private final boolean reportsIdConflictLast;
+
+        ForwardedAppend(RouterMessage.Append append, int partitionId, AppendSink sink) {
+            super(
+                    append.command().partitionKey(),
+                    append.command().events(),
+                    append.command().checks(),
+                    sink);
+            this.partitionId = partitionId;
+            this.series = append.series();
+            this.number = append.number();
+            this.reportsIdConflictLast = append.reportsIdConflictLast();
+        }
+
+        @Override
+        public boolean reportsIdConflictLast() {
+            return reportsIdConflictLast;
+        }
+    }
+
+    /** Passes an append to the local replica. A forwarded append is never forwarded again. */
+    void onAppend(RouterMessage.Append append) {
+        int partitionId = partitioning.partitionOf(append.command().partitionKey());
+        ForwardedAppend request = new ForwardedAppend(append, partitionId, this);
+        Failure rejection =
+                switch (order.arrive(partitionId, append.series(), append.step())) {
+                    case NEXT -> localAppends.offer(request);
+                    case AFTER_GAP -> new Failure.NoLeader(partitionId);
+                    case PAST -> null; // a duplicate: the original gets the response
+                };
+        if (rejection != null) {
+            completed(request, new Refused(rejection));
+            flush();
+        }
+    }
+
+    @Override
+    public void completed(AppendRequest request, AppendResult result) {
+        ForwardedAppend append = (ForwardedAppend) request;
+        int partitionId = append.partitionId;
+        AppendResult response =
+                result instanceof Refused(Failure.ShuttingDown _)
+                        ? new Refused(new Failure.NoLeader(partitionId)) // so the sender retries
+                        : result;
+        if (RetryDecision.of(response) != RetryDecision.DECIDED) {
+            order.end(partitionId, append.series); // the append may be resent
+        }
+        long revealedEnd = revealedEnd(partitionId, response);
+        if (add(
+                new RouterMessage.Response(
+                        partitionId, append.series, append.number, revealedEnd, response))) {
+            flush();
+        }
+    }
+
+    /** Returns the end that must be visible on the sender before it replies to its client. */
+    private long revealedEnd(int partitionId, AppendResult result) {
+        return switch (result) {
+            case Appended appended -> appended.firstPartitionSequence() + appended.events().size();
+            case Refused(Failure.WrongExpectedVersion _),
+                    Refused(Failure.EventIdConflict _),
+                    Refused(Failure.PartitionKeyConflict _) ->
+                    visibility.confirmedEnd(partitionId);
+            case Refused _ -> 0;
+        };
+    }
+
+    /** Buffers a response; returns true if the buffer should be sent now. */
+    private synchronized boolean add(RouterMessage.Response answer) {
+        MessageWriter out = answers;
+        if (out == null) {
+            out = new MessageWriter(EXPECTED_BYTES).code(MessageKinds.APPEND_ANSWERS);
+            answers = out;
+        }
+        answer.write(out);
+        return out.lengthBytes() >= MAX_WAITING_BYTES;
+    }
+
+    private synchronized @Nullable MessageWriter takeAnswers() {
+        MessageWriter taken = answers;
+        answers = null;
+        return taken;
+    }
+
+    /** Sends the buffered responses. If they are lost, the other node resends the appends. */
+    @Override
+    public void flush() {
+        MessageWriter message = takeAnswers();
+        if (message != null) {
+            var _ = sender.send(node, message.toBytes());
+        }
+    }
+}

@@ -1,0 +1,40 @@
+package io.sierra.cluster.subscription;
+
+import java.util.concurrent.atomic.AtomicLong;
+
+/**
+ * Flow control that limits a subscription's unacknowledged events. Cursors number the events from
+ * 0. Initially cursors below {@code width} may be sent; acknowledging {@code a} allows up to {@code
+ * a + width}.
+ */
+final class DeliveryWindow {
+    private final long width;
+    private final AtomicLong acknowledgedEnd;
+
+    /** Creates a window in which the cursors below {@code acknowledgedEnd} are acknowledged. */
+    DeliveryWindow(long width, long acknowledgedEnd) {
+        this.width = width;
+        this.acknowledgedEnd = new AtomicLong(acknowledgedEnd);
+    }
+
+    long width() {
+        return width;
+    }
+
+    /** Returns the exclusive end of the acknowledged cursors. */
+    long acknowledgedEnd() {
+        return acknowledgedEnd.get();
+    }
+
+    /** Returns true if the event with this cursor may be sent. */
+    boolean isOpenFor(long cursor) {
+        // Subtract instead of adding, to avoid overflow.
+        return cursor - acknowledgedEnd.get() < width;
+    }
+
+    /** Acknowledges up to a cursor; never moves back, nor beyond the exclusive {@code sentEnd}. */
+    void acknowledge(long cursor, long sentEnd) {
+        long end = Math.min(cursor, sentEnd - 1) + 1;
+        acknowledgedEnd.accumulateAndGet(end, Math::max);
+    }
+}

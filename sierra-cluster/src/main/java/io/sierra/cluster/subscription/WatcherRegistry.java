@@ -1,0 +1,67 @@
+package io.sierra.cluster.subscription;
+
+import io.sierra.protocol.id.Partitioning;
+import io.sierra.protocol.reply.Failure;
+import io.sierra.storage.read.EventReader;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.Executor;
+import java.util.function.IntFunction;
+import org.jspecify.annotations.Nullable;
+
+/** The registry of the watchers that wait for events of partitions and streams. Thread-safe. */
+final class WatcherRegistry {
+    private final Partitioning partitioning;
+    private final List<BucketTail> buckets = new ArrayList<>();
+    private final List<PartitionTail> partitions = new ArrayList<>();
+
+    /** Creates the registry; reads from other nodes run on {@code blockingExecutor}. */
+    WatcherRegistry(
+            Partitioning partitioning,
+            EventReader reader,
+            IntFunction<@Nullable Failure> offlineReason,
+            Executor executor,
+            Executor blockingExecutor) {
+        this.partitioning = partitioning;
+        for (int id = 0; id < partitioning.bucketCount(); id++) {
+            buckets.add(new BucketTail(offlineReason, executor));
+        }
+        for (int id = 0; id < partitioning.partitionCount(); id++) {
+            partitions.add(new PartitionTail(id, reader, blockingExecutor));
+        }
+    }
+
+    /** Handles a committed batch or the failure of a bucket. */
+    void onBatch(int bucketId) {
+        buckets.get(bucketId).onBatch();
+    }
+
+    void add(int partitionId, EventWatcher watcher) {
+        PartitionTail partition = partitions.get(partitionId);
+        bucketOf(partitionId).change(partition, () -> partition.add(watcher));
+    }
+
+    void remove(int partitionId, EventWatcher watcher) {
+        PartitionTail partition = partitions.get(partitionId);
+        bucketOf(partitionId).change(partition, () -> partition.remove(watcher));
+    }
+
+    void add(int partitionId, StreamLookupKey stream, EventWatcher watcher) {
+        PartitionTail partition = partitions.get(partitionId);
+        bucketOf(partitionId).change(partition, () -> partition.add(stream, watcher));
+    }
+
+    void remove(int partitionId, StreamLookupKey stream, EventWatcher watcher) {
+        PartitionTail partition = partitions.get(partitionId);
+        bucketOf(partitionId).change(partition, () -> partition.remove(stream, watcher));
+    }
+
+    /** Returns true if the partition or any of its streams has watchers. */
+    boolean isWatched(int partitionId) {
+        return partitions.get(partitionId).isWatched();
+    }
+
+    private BucketTail bucketOf(int partitionId) {
+        return buckets.get(partitioning.bucketOf(partitionId));
+    }
+}

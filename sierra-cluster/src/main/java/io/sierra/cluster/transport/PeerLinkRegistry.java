@@ -1,0 +1,217 @@
+package io.sierra.cluster.transport;
+
+import static io.sierra.cluster.partition.Terms.MAX_NODES;
+
+import io.sierra.cluster.transport.PeerLink.Hello;
+import io.sierra.storage.concurrent.Published;
+import java.time.Duration;
+import java.util.Map;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.atomic.AtomicReferenceArray;
+import org.jgroups.Address;
+import org.jgroups.BytesMessage;
+import org.jgroups.Event;
+import org.jgroups.JChannel;
+import org.jgroups.Message;
+import org.jgroups.Receiver;
+import org.jgroups.View;
+import org.jgroups.util.MessageBatch;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Tracks the link to each live node. JGroups reports processes, and a process represents its node
+ * once its handshake arrives. If a quick restart leaves two processes, the newer one wins.
+ */
+final class PeerLinkRegistry implements Receiver, PeerLink.Owner {
+    private static final Logger LOG = LoggerFactory.getLogger(PeerLinkRegistry.class);
+
+    /** Time allowed at shutdown for sending the last messages to one node. */
+    private static final Duration DRAIN_TIMEOUT = Duration.ofMillis(200);
+
+    private final PeerId self;
+    private final JChannel channel;
+    private final LinkTcp transport;
+    private final PeerTransport.Listener listener;
+
+    /** Links to all processes in the JGroups view. */
+    private final Map<Address, PeerLink> links = new ConcurrentHashMap<>();
+
+    /** By node index: the link to the process that represents the node; null if it is down. */
+    private final AtomicReferenceArray<PeerLink> activeLinks;
+
+    @Published private volatile Hello hello;
+    private boolean closed;
+
+    PeerLinkRegistry(PeerId self, Hello hello, JChannel channel, PeerTransport.Listener listener) {
+        this.self = self;
+        this.activeLinks = new AtomicReferenceArray<>(MAX_NODES);
+        this.hello = hello;
+        this.channel = channel;
+        this.transport = (LinkTcp) channel.getProtocolStack().getTransport();
+        this.listener = listener;
+        transport.onBroken(this::onBroken);
+    }
+
+    /** Reports a broken connection as a suspicion, long before JGroups confirms a failure. */
+    private void onBroken(Address address) {
+        PeerLink link = links.get(address);
+        if (link != null && activeLinks.get(link.id().node()) == link) {
+            listener.onSuspected(link.id().node());
+        }
+    }
+
+    void announce(Hello newHello) {
+        hello = newHello;
+        links.values().forEach(PeerLink::resendHello);
+    }
+
+    /** Sends a message to a node; returns false if it was dropped. Thread-safe. */
+    boolean send(int node, byte[] message) {
+        PeerLink link = activeLinks.get(node);
+        return link != null && link.offer(message);
+    }
+
+    /** Stops receiving, and sends the queued messages. */
+    void close() {
+        synchronized (this) {
+            closed = true;
+            for (int node = 0; node < activeLinks.length(); node++) {
+                activeLinks.set(node, null);
+            }
+        }
+        links.values().forEach(link -> link.finish(DRAIN_TIMEOUT));
+        links.clear();
+    }
+
+    @Override
+    public synchronized void viewAccepted(View view) {
+        if (closed) {
+            return;
+        }
+        LOG.debug("view {}", view);
+        for (PeerLink link : links.values()) {
+            if (!view.containsMember(link.address())) {
+                closeLink(link);
+            }
+        }
+        for (Address address : view.getMembers()) {
+            PeerLink link = links.get(address);
+            if (link != null && isNeededAgain(link)) {
+                link.close();
+                openLink(address);
+            } else if (link == null && !address.equals(self.toAddress())) {
+                openLink(address);
+            }
+        }
+    }
+
+    /** Returns true if a newer process replaced this link's process and has since left. */
+    private boolean isNeededAgain(PeerLink link) {
+        return link.hasSaidHello() && activeLinks.get(link.id().node()) == null;
+    }
+
+    private void openLink(Address address) {
+        PeerId id = PeerId.of(address);
+        if (id.node() >= activeLinks.length()) {
+            LOG.warn(
+                    "ignoring node {}: the highest allowed node index is {}",
+                    id.node(),
+                    MAX_NODES - 1);
+            return;
+        }
+        PeerLink link = new PeerLink(address, id, this);
+        links.put(address, link);
+        link.start();
+    }
+
+    private void closeLink(PeerLink link) {
+        links.remove(link.address());
+        link.close();
+        PeerId id = link.id();
+        if (activeLinks.compareAndSet(id.node(), link, null)) {
+            LOG.debug("node {} has gone", id.node());
+            listener.onGone(id.node(), id.incarnation());
+        }
+    }
+
+    @Override
+    public void receive(Message message) {
+        PeerLink link = links.get(message.getSrc());
+        if (link != null) {
+            link.receive(message.getArray(), message.getOffset(), message.getLength());
+        }
+    }
+
+    @Override
+    public void receive(MessageBatch batch) {
+        batch.forEach(this::receive);
+    }
+
+    @Override
+    public Hello hello() {
+        return hello;
+    }
+
+    @Override
+    public synchronized boolean onHello(PeerLink link, byte[] content) {
+        PeerId id = link.id();
+        if (closed || link.isClosed() || !isAcceptable(link)) {
+            return false;
+        }
+        PeerLink before = activeLinks.getAndSet(id.node(), link);
+        if (before != link) {
+            if (before != null) {
+                listener.onGone(id.node(), before.id().incarnation());
+            }
+            LOG.debug("node {} is there, at {}", id.node(), physicalAddressOf(link));
+        }
+        listener.onHello(id.node(), id.incarnation(), content);
+        return true;
+    }
+
+    private boolean isAcceptable(PeerLink link) {
+        PeerId id = link.id();
+        PeerLink other = activeLinks.get(id.node());
+        boolean earlier = other != null && other.id().incarnation() > id.incarnation();
+        if (!earlier && id.node() != self.node()) {
+            return true;
+        }
+        if (link.isFirstWarning()) {
+            LOG.warn(
+                    "more than one node has the index {}; ignoring the node at {}",
+                    id.node(),
+                    physicalAddressOf(link));
+        }
+        return false;
+    }
+
+    private Object physicalAddressOf(PeerLink link) {
+        return channel.down(new Event(Event.GET_PHYSICAL_ADDRESS, link.address()));
+    }
+
+    @Override
+    public void onMessage(PeerLink link, byte[] message) {
+        PeerId id = link.id();
+        if (activeLinks.get(id.node()) == link) {
+            listener.onMessage(id.node(), id.incarnation(), message);
+        }
+    }
+
+    @Override
+    public boolean isConnected(PeerLink link) {
+        return !link.isClosed() && transport.isConnectedTo(link.address());
+    }
+
+    @Override
+    public void send(PeerLink link, byte[] array, int length) {
+        if (link.isClosed()) {
+            return;
+        }
+        try {
+            channel.send(DirectBundler.direct(new BytesMessage(link.address(), array, 0, length)));
+        } catch (Exception e) {
+            LOG.debug("a message to node {} got lost: {}", link.id().node(), e.toString());
+        }
+    }
+}

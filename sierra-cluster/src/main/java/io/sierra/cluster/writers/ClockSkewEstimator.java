@@ -1,0 +1,94 @@
+package io.sierra.cluster.writers;
+
+import java.nio.ByteBuffer;
+import java.time.InstantSource;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicReferenceArray;
+import java.util.function.LongSupplier;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Estimates the clock offsets of other nodes. Each heartbeat ends with three times, which older
+ * releases ignore. A "stopwatch" is a node's monotonic clock.
+ *
+ * <pre>
+ * size field
+ *    8 sent      the sender's stopwatch
+ *    8 answered  the receiver's stopwatch, extrapolated from its last heartbeat
+ *    8 clock     the sender's wall clock, in milliseconds since the Unix epoch
+ * </pre>
+ *
+ * <p>The sender read its wall clock between {@code answered} and the heartbeat's arrival. Network
+ * delays and pauses widen that interval, so only the smallest possible offset is reported.
+ */
+final class ClockSkewEstimator {
+    static final int LENGTH = 3 * Long.BYTES;
+
+    /** Longest round trip that still gives a useful estimate. */
+    private static final long MAX_NANOS = TimeUnit.MINUTES.toNanos(1);
+
+    private final InstantSource clock;
+    private final LongSupplier nanoTime;
+
+    /** Random stopwatch offset, which invalidates times echoed to this node's previous process. */
+    private final long origin;
+
+    private final AtomicReferenceArray<@Nullable ReceivedHeartbeat> lastHeartbeats;
+
+    /** A heartbeat's send and arrival times, and the sender's minimum clock offset if known. */
+    private record ReceivedHeartbeat(long sent, long at, @Nullable Long aheadMillis) {}
+
+    ClockSkewEstimator(int maxNodes, InstantSource clock, LongSupplier nanoTime, long origin) {
+        this.clock = clock;
+        this.nanoTime = nanoTime;
+        this.origin = origin;
+        this.lastHeartbeats = new AtomicReferenceArray<>(maxNodes);
+    }
+
+    private long stopwatch() {
+        return nanoTime.getAsLong() + origin;
+    }
+
+    /** Appends the three timestamps to a heartbeat for the given node. */
+    byte[] withTimes(int node, byte[] heartbeat) {
+        long now = stopwatch(); // the receiver relies on this preceding the wall clock read
+        ReceivedHeartbeat last = lastHeartbeats.get(node);
+        return ByteBuffer.allocate(heartbeat.length + LENGTH)
+                .put(heartbeat)
+                .putLong(now)
+                .putLong(last == null ? 0 : last.sent + now - last.at)
+                .putLong(clock.millis())
+                .array();
+    }
+
+    /** Updates the sender's clock offset from a heartbeat. Thread-safe. */
+    void onHeartbeat(int node, byte[] heartbeat) {
+        if (heartbeat.length < LENGTH) { // sent by an older release
+            lastHeartbeats.set(node, null);
+            return;
+        }
+        ByteBuffer times = ByteBuffer.wrap(heartbeat, heartbeat.length - LENGTH, LENGTH);
+        long sent = times.getLong();
+        long answered = times.getLong();
+        long leastAhead = times.getLong() - clock.millis();
+        long now = stopwatch(); // must follow the wall clock read
+        long elapsed = now - answered;
+        Long ahead =
+                elapsed < 0 || elapsed > MAX_NANOS
+                        ? aheadMillis(node)
+                        : (Long) smallestOffset(leastAhead, elapsed);
+        lastHeartbeats.set(node, new ReceivedHeartbeat(sent, now, ahead));
+    }
+
+    /** Returns the offset closest to 0 that is consistent with the measurement. */
+    private static long smallestOffset(long leastMillis, long elapsedNanos) {
+        long mostMillis = leastMillis + TimeUnit.NANOSECONDS.toMillis(elapsedNanos) + 1;
+        return leastMillis > 0 ? leastMillis : Math.min(mostMillis, 0);
+    }
+
+    /** Returns how far a node's clock is at least ahead (negative: behind); null if unknown. */
+    @Nullable Long aheadMillis(int node) {
+        ReceivedHeartbeat last = lastHeartbeats.get(node);
+        return last == null ? null : last.aheadMillis;
+    }
+}

@@ -1,0 +1,793 @@
+package io.sierra.cluster.writers;
+
+import io.sierra.cluster.ClusterOptions;
+import io.sierra.cluster.ClusterStatus;
+import io.sierra.cluster.membership.ClusterSize;
+import io.sierra.cluster.membership.ClusterSize.Wanted;
+import io.sierra.cluster.membership.FeatureAgreement;
+import io.sierra.cluster.membership.Hello;
+import io.sierra.cluster.membership.Identity;
+import io.sierra.cluster.membership.Membership;
+import io.sierra.cluster.membership.Protocol;
+import io.sierra.cluster.membership.Release;
+import io.sierra.cluster.membership.Resize;
+import io.sierra.cluster.partition.Member;
+import io.sierra.cluster.partition.Terms;
+import io.sierra.cluster.remote.KnownPartitions;
+import io.sierra.cluster.remote.RemotePartitions;
+import io.sierra.cluster.replica.PartitionTable;
+import io.sierra.cluster.replica.PartitionView;
+import io.sierra.cluster.replica.Replicas;
+import io.sierra.cluster.routing.AppendRouter;
+import io.sierra.cluster.transport.PeerTransport;
+import io.sierra.protocol.id.Partitioning;
+import io.sierra.protocol.reply.Failure;
+import io.sierra.storage.EventStore;
+import io.sierra.storage.Features;
+import io.sierra.storage.bucket.Bucket;
+import io.sierra.storage.concurrent.Published;
+import io.sierra.storage.io.Device;
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.SortedSet;
+import java.util.TreeSet;
+import java.util.UUID;
+import java.util.concurrent.Callable;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.Executors;
+import java.util.concurrent.RejectedExecutionException;
+import java.util.concurrent.ScheduledExecutorService;
+import java.util.concurrent.ThreadLocalRandom;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicLongArray;
+import java.util.function.Consumer;
+import java.util.stream.IntStream;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+import org.slf4j.event.Level;
+
+/**
+ * Manages a node's cluster membership: handles handshakes, founds or joins the cluster, sets the
+ * target voters of partitions, and drives the timers of the other components.
+ *
+ * <p>One thread owns the membership. Other threads submit tasks to that thread, and read a snapshot
+ * through {@link #nodes}.
+ */
+final class ClusterManager {
+    private static final Logger LOG = LoggerFactory.getLogger(ClusterManager.class);
+
+    private static final long TICK_MILLIS = 50;
+    private static final int TICKS_PER_RECONCILE = 4;
+
+    /** Interval at which all partition metadata is resent, because messages can be lost. */
+    private static final int TICKS_PER_METADATA = 40;
+
+    /** How long metadata is resent often after a node joins, as the node may not listen yet. */
+    private static final int TICKS_AFTER_JOIN = 20;
+
+    /** Interval at which free disk space is announced and target voters are recomputed. */
+    private static final int TICKS_PER_HELLO = 200;
+
+    /** Interval at which tombstones are fetched for former replicas: one minute. */
+    private static final int TICKS_PER_ERASURES = 1_200;
+
+    /** Tick of the first tombstone fetch, by which time the other nodes are known. */
+    private static final int FIRST_TICK_OF_ERASURES = 100;
+
+    /** Delay that batches partition metadata for nodes without a replica. */
+    private static final long BROADCAST_DELAY_MILLIS = 2;
+
+    private final ClusterOptions options;
+    private final EventStore store;
+    private final Device device;
+    private final Partitioning partitioning;
+    private final Hello.Layout layout;
+    private final PeerTransport transport;
+    private final PartitionTable table;
+    private final RemotePartitions remote;
+    private final KnownPartitions known;
+    private final Replicas replicas;
+    private final Components components;
+    private final Membership membership;
+    private final FeatureAgreement features;
+    private final long startedAtMillis = System.currentTimeMillis();
+    private final ScheduledExecutorService thread =
+            Executors.newSingleThreadScheduledExecutor(
+                    Thread.ofPlatform().name("sierra-cluster").factory());
+
+    /** Whether the store had no events at startup. */
+    private final boolean isEmpty;
+
+    /** Whether {@link #broadcastChanges} is scheduled; bucket threads check after each batch. */
+    private final AtomicBoolean isBroadcastDue = new AtomicBoolean();
+
+    /** By node index, the incarnation whose messages are accepted; 0 if none. */
+    @Published private final AtomicLongArray admitted = new AtomicLongArray(Terms.MAX_NODES);
+
+    @Published private volatile MembershipSnapshot nodes;
+
+    private final Map<Integer, String> refusals = new HashMap<>();
+    private Map<Integer, List<Member>> targets = Map.of();
+    private Map<Integer, Long> fullNodes = Map.of();
+    private int ticks;
+
+    /** Indexes of the nodes that are voters in at least one partition. */
+    private SortedSet<Integer> allVoters = Collections.emptySortedSet();
+
+    /** Whether idle leaders may use the longer heartbeat interval. */
+    private boolean isQuiescent;
+
+    /** Tick until which all partition metadata is resent at short intervals. */
+    private int metadataUntil;
+
+    /** Whether a handshake or leader change requires the target voters to be recomputed. */
+    private boolean areTargetsStale = true;
+
+    private Consumer<Hello.Layout> onOtherLayout = _ -> {};
+
+    /** The handshake that this node announced last. */
+    private Hello announced;
+
+    /** The components that need timer ticks or membership changes. */
+    record Components(
+            PeerTransport transport,
+            PartitionTable table,
+            RemotePartitions remote,
+            Replicas replicas,
+            AppendRouter router,
+            VisibilityWaiter visibility,
+            ReadIndexClient readIndex,
+            ClusterErasureReporter erasures,
+            HeartbeatMonitor heartbeats,
+            ReplicationLagTracker lags,
+            ClockSkewEstimator clocks) {}
+
+    /** Restores the persisted membership state. The thread starts with the first task. */
+    ClusterManager(
+            ClusterOptions options,
+            Identity identity,
+            EventStore store,
+            Device device,
+            Hello.Layout layout,
+            Components components)
+            throws IOException {
+        this.options = options;
+        this.store = store;
+        this.device = device;
+        this.partitioning = store.partitioning();
+        this.layout = layout;
+        this.transport = components.transport;
+        this.table = components.table;
+        this.remote = components.remote;
+        this.known = remote.known();
+        this.replicas = components.replicas;
+        this.components = components;
+        this.isEmpty = store.buckets().stream().allMatch(Bucket::isEmpty);
+        Resize resize = Resize.read(device, identity);
+        Wanted wanted = wantedAfter(resize);
+        this.membership =
+                new Membership(
+                        identity,
+                        layout,
+                        ClusterSize.read(device, identity, wanted),
+                        resize,
+                        wanted,
+                        isEmpty);
+        // Use half the append timeout, so that the error can name the unresponsive node.
+        this.features =
+                new FeatureAgreement(
+                        membership,
+                        store,
+                        device,
+                        new FeaturePeers(),
+                        options.patience().dividedBy(2),
+                        System::nanoTime);
+        if (identity.clusterId() != null || !isEmpty) {
+            features.onStore();
+        }
+        if (wanted.nodeCount() != options.nodeCount()) {
+            logResize(resize);
+        }
+        announce();
+        this.nodes = snapshotNodes();
+    }
+
+    /** Resumes an interrupted bootstrap of the partitions. Call before the transport starts. */
+    void resumeFounding() {
+        if (membership.identity().isFounding()) {
+            replicas.bootstrap(serveFrom());
+        }
+    }
+
+    void startTicks() {
+        var _ =
+                thread.scheduleAtFixedRate(
+                        this::onTick, TICK_MILLIS, TICK_MILLIS, TimeUnit.MILLISECONDS);
+    }
+
+    // ---- Callable from any thread
+
+    MembershipSnapshot nodes() {
+        return nodes;
+    }
+
+    /** Returns true if the node has no events and has not joined a cluster. */
+    boolean isBlank() {
+        return isEmpty && nodes.clusterId() == null;
+    }
+
+    /** Returns true if messages from this incarnation of a node are accepted. */
+    boolean isAdmitted(int node, long incarnation) {
+        return admitted.get(node) == incarnation;
+    }
+
+    /** See {@link FeatureAgreement#refusalOf}. */
+    @Nullable Failure refusalOf(String feature, int partitionId) {
+        return features.refusalOf(feature, partitionId);
+    }
+
+    List<ClusterStatus.Conflict> conflicts() {
+        return IntStream.range(0, partitioning.partitionCount())
+                .mapToObj(id -> table.viewOf(id).conflict())
+                .filter(Objects::nonNull)
+                .toList();
+    }
+
+    /**
+     * Enables a store feature for a record that a leader has accepted; new records have already
+     * passed {@link #refusalOf}. A bucket thread blocks here once per feature.
+     */
+    @Nullable Failure adoptFeature(String feature) throws IOException {
+        if (feature.equals(Features.TAKEOVERS)) { // only the leader can detect a takeover
+            return features.refusalOf(feature, /* partitionId= */ 0);
+        }
+        return call(() -> {
+            features.agree(feature);
+            return null;
+        });
+    }
+
+    void resize(int nodeCount) throws IOException {
+        var _ = call(() -> resizeNow(nodeCount));
+    }
+
+    void onOtherLayout(Consumer<Hello.Layout> listener) {
+        execute(() -> onOtherLayout = listener);
+    }
+
+    void onHello(int node, long incarnation, byte[] hello) {
+        execute(() -> {
+            try {
+                handleHello(node, incarnation, Hello.decode(hello));
+            } catch (IOException e) {
+                LOG.warn("cannot decode the handshake of node {}: {}", node, e.toString());
+            }
+        });
+    }
+
+    void onGone(int node, long incarnation) {
+        execute(() -> {
+            membership.onGone(node, incarnation);
+            if (!membership.isUp(node)) {
+                LOG.info("node {} left the cluster", node);
+                components.lags.set(node, ReplicationLagTracker.UNKNOWN);
+                components.heartbeats.onGone(node);
+                replicas.onNodeGone(node);
+                remote.onNode(node, /* isUp= */ false);
+                components.router.onGone(node);
+            }
+        });
+    }
+
+    void onLeaderChanged() {
+        execute(() -> areTargetsStale = true);
+    }
+
+    /** Schedules a metadata broadcast, so that nodes without a replica learn of new commits. */
+    void onCommitted() {
+        if (remote.hasListeners() && isBroadcastDue.compareAndSet(false, true)) {
+            try {
+                var _ =
+                        thread.schedule(
+                                this::broadcastChanges,
+                                BROADCAST_DELAY_MILLIS,
+                                TimeUnit.MILLISECONDS);
+            } catch (RejectedExecutionException _) {
+                LOG.debug("the last metadata is not sent");
+            }
+        }
+    }
+
+    /** Handles a leader's report that this node's disk has lost acknowledged data. */
+    void onLostData(long incarnation) {
+        execute(() -> beginIncarnationAfter(incarnation));
+    }
+
+    void close() {
+        thread.shutdownNow();
+    }
+
+    private void execute(Runnable task) {
+        try {
+            thread.execute(task);
+        } catch (RejectedExecutionException _) {
+            LOG.debug("metadata of another node came after the end");
+        }
+    }
+
+    /** Runs a task on the thread that owns the membership, and returns its result. */
+    private <T extends @Nullable Object> T call(Callable<T> task) throws IOException {
+        try {
+            return thread.submit(task).get();
+        } catch (ExecutionException e) {
+            switch (e.getCause()) {
+                case IOException cause -> throw new IOException(cause.getMessage(), cause);
+                case IllegalArgumentException cause ->
+                        throw new IllegalArgumentException(cause.getMessage(), cause);
+                case null, default -> throw new IllegalStateException(e);
+            }
+        } catch (RejectedExecutionException e) {
+            throw new IOException("the server is shutting down", e);
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+            throw new IOException("interrupted", e);
+        }
+    }
+
+    // ---- Ticks
+
+    private void onTick() {
+        try {
+            long now = System.nanoTime();
+            components.router.onTick(now);
+            components.visibility.onTick(now);
+            components.readIndex.onTick(now);
+            components.heartbeats.onTick(now, membership.known(), isQuiescent);
+            boolean isReconcile = ticks % TICKS_PER_RECONCILE == 0;
+            if (isReconcile || remote.hasListeners()) {
+                remote.tell(
+                        /* everything= */ ticks % TICKS_PER_METADATA == 0
+                                || (isReconcile && ticks < metadataUntil));
+            }
+            ticks++;
+            if (ticks % TICKS_PER_RECONCILE == 0) {
+                reconcile();
+                // Diverged partitions are read remotely, so polling is the only way to see new
+                // events.
+                conflicts()
+                        .forEach(found ->
+                                components.readIndex.find(found.partition(), (_, _) -> {}));
+            }
+            if (ticks % TICKS_PER_METADATA
+                    == 0) { // also poll partitions that a full disk has stalled
+                IntStream.range(0, partitioning.partitionCount())
+                        .filter(id -> isStalled(id))
+                        .forEach(id -> components.readIndex.find(id, (_, _) -> {}));
+            }
+            if (ticks % TICKS_PER_ERASURES == FIRST_TICK_OF_ERASURES) {
+                components.erasures.followLeftCopies();
+            }
+            if (ticks % TICKS_PER_HELLO == 0) {
+                announce();
+            }
+        } catch (RuntimeException e) {
+            LOG.error("the periodic cluster check failed", e); // rethrowing would cancel the timer
+        }
+    }
+
+    private boolean isStalled(int partitionId) {
+        return replicas.stallOf(partitioning.bucketOf(partitionId), options.patience()) != null;
+    }
+
+    private void broadcastChanges() {
+        isBroadcastDue.set(false);
+        remote.tell(/* everything= */ false);
+    }
+
+    // ---- Membership
+
+    /** Returns the voters needed before clients are served; 0 if the store already has data. */
+    private int serveFrom() {
+        return isEmpty ? membership.wanted().replicationFactor() : 0;
+    }
+
+    private Wanted wantedAfter(Resize resize) {
+        int nodes = resize.equals(Resize.NONE) ? options.nodeCount() : resize.nodeCount();
+        return new Wanted(nodes, options.copiesOn(nodes));
+    }
+
+    private void announce() {
+        announced = hello();
+        transport.announce(announced.encode());
+    }
+
+    private Hello hello() {
+        boolean isFull = replicas.lackRoom();
+        Hello.Room room = new Hello.Room(0, 0, isFull);
+        try {
+            room = new Hello.Room(device.usableBytes(), device.totalBytes(), isFull);
+        } catch (IOException e) {
+            LOG.debug("the room on the disk is unknown", e);
+        }
+        Identity identity = membership.identity();
+        return new Hello(
+                identity.incarnation(),
+                identity.clusterId(),
+                isEmpty,
+                layout,
+                membership.wanted(),
+                membership.size(),
+                membership.resize(),
+                startedAtMillis,
+                room,
+                options.address().getHostString() + ":" + options.address().getPort(),
+                options.clientAddress(),
+                options.tlsAddress(),
+                options.version(),
+                membership.protocol(),
+                membership.knowledge());
+    }
+
+    private void handleHello(int node, long incarnation, Hello hello) {
+        boolean isNew = !membership.isUp(node);
+        if (isNew || hello.changesTargets(membership.helloOf(node))) {
+            areTargetsStale = true;
+        }
+        boolean isOtherRelease = remote.releases().onHello(node, hello.release());
+        String refusal = membership.onHello(node, incarnation, hello);
+        if (refusal != null) {
+            if (!refusal.equals(refusals.put(node, refusal))) {
+                // Only a warning for an empty node, which may be about to adopt the cluster's
+                // layout.
+                LOG.atLevel(hello.isEmpty() ? Level.WARN : Level.ERROR)
+                        .log(
+                                "node {} at {} cannot take part in the cluster: {}",
+                                node,
+                                hello.address(),
+                                refusal);
+            }
+        } else {
+            refusals.remove(node);
+            if (isNew) {
+                LOG.info("node {} joined the cluster at {}", node, hello.address());
+            }
+            if (isOtherRelease) {
+                logOtherRelease(node, hello.release());
+            }
+        }
+        admit(node);
+        remote.onNode(node, membership.isUp(node));
+        Wanted wanted = membership.wanted();
+        boolean knowsSameResize = hello.resize().equals(membership.resize());
+        if (isNew && refusal == null && knowsSameResize && !hello.wanted().equals(wanted)) {
+            LOG.info(
+                    "node {} has {}, but this node has {}: partitions will not be rebalanced until"
+                            + " all nodes have the same settings",
+                    node,
+                    hello.wanted(),
+                    wanted);
+        }
+        reconcile();
+    }
+
+    private void logOtherRelease(int node, Release other) {
+        Release own = announced.release();
+        if (!other.equals(own)) {
+            LOG.info(
+                    "node {} runs version {}, and this node runs {}; {}",
+                    node,
+                    other,
+                    own,
+                    other.protocol() < own.protocol()
+                            ? other.limitsBeside(own)
+                            : own.limitsBeside(other));
+        }
+    }
+
+    private final class FeaturePeers implements FeatureAgreement.Peers {
+        @Override
+        public boolean isHeardSince(int node, long nanos) {
+            return components.heartbeats.isHeardSince(node, nanos);
+        }
+
+        @Override
+        public void onKnowledge() {
+            membership.known().forEach(ClusterManager.this::admit);
+            announce();
+        }
+    }
+
+    /** Accepts messages of a node only if it belongs to the same cluster. */
+    private void admit(int node) {
+        long incarnation = membership.isMember(node) ? membership.incarnationOf(node) : 0;
+        if (admitted.getAndSet(node, incarnation) != incarnation) {
+            metadataUntil = ticks + TICKS_AFTER_JOIN;
+        }
+    }
+
+    /** Founds or joins the cluster when possible, and updates each partition's target voters. */
+    private void reconcile() {
+        UUID joined = membership.clusterToJoin();
+        if (joined != null) {
+            changeIdentity(membership.identity().in(joined, /* founding= */ false));
+        }
+        switch (membership.step()) {
+            case NONE -> {}
+            case BEGIN_WITH_DATA, BEGIN_EMPTY -> {
+                changeIdentity(membership.identity().in(UUID.randomUUID(), /* founding= */ true));
+                replicas.bootstrap(serveFrom());
+            }
+        }
+        Hello.Layout other = membership.layoutToTake();
+        if (other != null) {
+            onOtherLayout.accept(other);
+        }
+        adoptLatestResize();
+        adoptLatestSize();
+        allVoters = allVoters();
+        features.look(allVoters);
+        components.lags.set(options.nodeIndex(), ownLag());
+        updateFullNodes();
+        nodes = snapshotNodes();
+        endFounding();
+        if (isQuiescent != (nodes.protocol() >= Protocol.WITH_RESTS)) {
+            isQuiescent = !isQuiescent;
+            replicas.setResting(isQuiescent);
+        }
+        if (areTargetsStale || ticks % TICKS_PER_HELLO == 0) {
+            areTargetsStale = false;
+            Map<Integer, List<Member>> voters = voters();
+            Map<Integer, List<Member>> next = membership.targets(voters);
+            if (!next.equals(targets)) {
+                targets = next;
+                replicas.setTargets(next);
+            }
+        }
+    }
+
+    private Resize resizeNow(int nodeCount) throws IOException {
+        if (nodeCount < options.replicationFactor()) {
+            throw new IllegalArgumentException(
+                    "N must not be less than replication.factor, which is %d here"
+                            .formatted(options.replicationFactor()));
+        }
+        if (membership.identity().clusterId() == null) {
+            throw new IOException("the cluster has not formed yet");
+        }
+        if (membership.commonProtocol() < Protocol.WITH_RESIZE) {
+            throw new IOException(
+                    "some nodes run a version that does not support resizing: upgrade them first");
+        }
+        Resize resize = new Resize(membership.latestResize().number() + 1, nodeCount);
+        resize.write(device);
+        applyResize(resize);
+        reconcile();
+        return resize;
+    }
+
+    /** Adopts a newer resize request that another node has reported. */
+    private void adoptLatestResize() {
+        Resize resize = membership.latestResize();
+        if (resize.equals(membership.resize())) {
+            return;
+        }
+        try {
+            resize.write(device);
+        } catch (IOException e) {
+            LOG.error("failed to save the target node count", e); // other nodes will resend it
+        }
+        applyResize(resize);
+    }
+
+    private void applyResize(Resize resize) {
+        membership.onResize(resize, wantedAfter(resize));
+        areTargetsStale = true;
+        logResize(resize);
+        announce();
+    }
+
+    private void logResize(Resize resize) {
+        LOG.info(
+                "the target size of the cluster is {} nodes, set by the last `sierradb cluster"
+                        + " resize`{}",
+                resize.nodeCount(),
+                resize.nodeCount() == options.nodeCount()
+                        ? ""
+                        : "; node.count = " + options.nodeCount() + " is ignored");
+    }
+
+    /** Propagates which disks are full, so that leadership moves to nodes with free space. */
+    private void updateFullNodes() {
+        if (announced.room().isFull() != replicas.lackRoom()) {
+            announce();
+        }
+        Map<Integer, Long> full = membership.fullNodes(announced.room());
+        if (!full.equals(fullNodes)) {
+            fullNodes = full;
+            replicas.setFullNodes(full);
+        }
+    }
+
+    /** Adopts a newly agreed cluster size, which may exclude this node. */
+    private void adoptLatestSize() {
+        ClusterSize size = membership.latestSize();
+        if (size.equals(membership.size())) {
+            return;
+        }
+        try {
+            size.write(device);
+        } catch (IOException e) {
+            LOG.error("failed to save the cluster size", e); // other nodes will resend it
+        }
+        membership.onSize(size);
+        areTargetsStale = true;
+        LOG.info(
+                "each partition is now assigned to {} of the nodes 0 to {}",
+                size.replicationFactor(),
+                size.nodeCount() - 1);
+        announce();
+    }
+
+    private void changeIdentity(Identity identity) {
+        try {
+            UUID cluster = identity.clusterId();
+            if (membership.identity().clusterId() == null && cluster != null) {
+                membership.size().write(device); // older releases' clusters lack this file
+                Resize.forget(device);
+                if (isEmpty) {
+                    store.setFeatures(membership.featuresIn(cluster));
+                }
+                features.onStore();
+            }
+            identity.write(device);
+        } catch (IOException e) {
+            LOG.error("failed to save the cluster ID of this node", e);
+            return;
+        }
+        membership.onIdentity(identity);
+        nodes = snapshotNodes();
+        areTargetsStale = true;
+        LOG.info("this node belongs to cluster {}", identity.clusterId());
+        membership.known().forEach(this::admit);
+        announce();
+    }
+
+    /** Ends the founding once all partitions are bootstrapped, so that none is repeated. */
+    private void endFounding() {
+        Identity identity = membership.identity();
+        if (identity.isFounding() && isBootstrapped()) {
+            changeIdentity(
+                    new Identity(
+                            identity.nodeIndex(),
+                            identity.incarnation(),
+                            identity.clusterId(),
+                            false));
+        }
+    }
+
+    /**
+     * Starts a new incarnation after a leader has detected data loss on this disk: the machine was
+     * restored from a snapshot, or the disk lost synced writes (rule A8).
+     */
+    private void beginIncarnationAfter(long incarnation) {
+        Identity identity = membership.identity();
+        if (identity.incarnation() != incarnation) {
+            return; // the new incarnation has already started
+        }
+        long next = ThreadLocalRandom.current().nextLong();
+        changeIdentity(
+                new Identity(
+                        identity.nodeIndex(), next, identity.clusterId(), identity.isFounding()));
+        if (membership.identity().incarnation() == next) {
+            LOG.warn(
+                    "the data directory of this node is an old copy or has lost synced writes. The"
+                        + " node rejoins as a new member and replicates the missing data from the"
+                        + " other nodes");
+            Member self = new Member(identity.nodeIndex(), next);
+            remote.beginIncarnation(self);
+            replicas.beginIncarnation(self);
+        }
+    }
+
+    private boolean isBootstrapped() {
+        Identity identity = membership.identity();
+        Member self = new Member(identity.nodeIndex(), identity.incarnation());
+        return IntStream.range(0, partitioning.partitionCount())
+                .allMatch(id -> table.viewOf(id).isBegunBy(self));
+    }
+
+    private Map<Integer, List<Member>> voters() {
+        Map<Integer, List<Member>> voters = new HashMap<>();
+        for (int id = 0; id < partitioning.partitionCount(); id++) {
+            voters.put(id, table.viewOf(id).voters());
+        }
+        return voters;
+    }
+
+    private SortedSet<Integer> allVoters() {
+        SortedSet<Integer> nodes = new TreeSet<>();
+        for (int id = 0; id < partitioning.partitionCount(); id++) {
+            known.viewOf(id).voters().forEach(voter -> nodes.add(voter.node()));
+        }
+        return nodes;
+    }
+
+    // ---- State for other threads
+
+    private MembershipSnapshot snapshotNodes() {
+        List<ClusterStatus.Member> members = new ArrayList<>();
+        for (int node = 0; node < shownNodes(); node++) {
+            members.add(statusOf(node));
+        }
+        ClusterSize size = membership.size();
+        Wanted wanted = membership.wanted();
+        return new MembershipSnapshot(
+                membership.identity().clusterId(),
+                size.isAgreed() ? size.nodeCount() : wanted.nodeCount(),
+                size.isAgreed() ? size.replicationFactor() : wanted.replicationFactor(),
+                membership.commonProtocol(),
+                members,
+                allVoters,
+                membership.missing(),
+                membership.placement(),
+                members.stream()
+                        .anyMatch(
+                                node -> node.takesPart() && !fullNodes.containsKey(node.index())));
+    }
+
+    /** Returns how many nodes to report: the target nodes, plus any extra that are up or vote. */
+    private int shownNodes() {
+        int last = Math.max(options.nodeIndex(), allVoters.isEmpty() ? 0 : allVoters.last());
+        for (int node : membership.known()) {
+            last = membership.isUp(node) ? Math.max(last, node) : last;
+        }
+        int count = membership.size().nodeCount();
+        return Math.max(last + 1, count == 0 ? membership.wanted().nodeCount() : count);
+    }
+
+    private ClusterStatus.Member statusOf(int node) {
+        boolean isSelf = node == options.nodeIndex();
+        Hello hello = isSelf ? announced : membership.helloOf(node);
+        String refusal = membership.refusalOf(node);
+        return hello == null
+                ? ClusterStatus.Member.unseen(node)
+                : new ClusterStatus.Member(
+                        node,
+                        membership.isUp(node),
+                        hello.startedAtMillis(),
+                        hello.address(),
+                        hello.clientAddress(),
+                        hello.tlsAddress(),
+                        hello.version(),
+                        hello.room().usableBytes(),
+                        hello.room().totalBytes(),
+                        hello.wanted().nodeCount(),
+                        hello.wanted().replicationFactor(),
+                        hello.protocol().newest(),
+                        isSelf ? (Long) 0L : components.clocks.aheadMillis(node),
+                        refusal == null || !membership.isUp(node) ? "" : refusal,
+                        components.lags.of(node));
+    }
+
+    /** Returns the total replication lag of the local replicas, in log entries. */
+    private long ownLag() {
+        long lag = 0;
+        for (int id = 0; id < partitioning.partitionCount(); id++) {
+            if (known.isHere(id)) {
+                PartitionView view = known.viewOf(id);
+                if (view.leader() == null) {
+                    return ReplicationLagTracker.UNKNOWN;
+                }
+                lag += view.lag();
+            }
+        }
+        return lag;
+    }
+}

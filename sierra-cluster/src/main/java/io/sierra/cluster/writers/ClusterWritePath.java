@@ -1,0 +1,499 @@
+package io.sierra.cluster.writers;
+
+import io.sierra.cluster.ClusterOptions;
+import io.sierra.cluster.ClusterStatus;
+import io.sierra.cluster.ConsistentSnapshot;
+import io.sierra.cluster.LatestEnd;
+import io.sierra.cluster.MessageKinds;
+import io.sierra.cluster.NodeErasures;
+import io.sierra.cluster.NodeOptions;
+import io.sierra.cluster.membership.Capability;
+import io.sierra.cluster.membership.Hello;
+import io.sierra.cluster.membership.Identity;
+import io.sierra.cluster.membership.Placement;
+import io.sierra.cluster.membership.Protocol;
+import io.sierra.cluster.partition.CopyLimits;
+import io.sierra.cluster.partition.Member;
+import io.sierra.cluster.partition.Terms;
+import io.sierra.cluster.partition.Times;
+import io.sierra.cluster.remote.KnownPartitions;
+import io.sierra.cluster.remote.RemotePartitions;
+import io.sierra.cluster.replica.PartitionTable;
+import io.sierra.cluster.replica.PartitionView;
+import io.sierra.cluster.replica.ReplicaAgent;
+import io.sierra.cluster.replica.ReplicaContext;
+import io.sierra.cluster.replica.ReplicaLimits;
+import io.sierra.cluster.replica.Replicas;
+import io.sierra.cluster.routing.AppendGate;
+import io.sierra.cluster.routing.AppendRouter;
+import io.sierra.cluster.subscription.Connectivity;
+import io.sierra.cluster.transport.PeerTransport;
+import io.sierra.protocol.event.NewEvent;
+import io.sierra.protocol.event.OrderedTime;
+import io.sierra.protocol.id.KeyRule;
+import io.sierra.protocol.id.Partitioning;
+import io.sierra.protocol.id.StreamId;
+import io.sierra.protocol.reply.Failure;
+import io.sierra.storage.EventStore;
+import io.sierra.storage.Features;
+import io.sierra.storage.MetaFile;
+import io.sierra.storage.agent.AppendRequest;
+import io.sierra.storage.internal.BackPressureCounts.Cause;
+import io.sierra.storage.io.Device;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.time.InstantSource;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Set;
+import java.util.UUID;
+import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.ThreadLocalRandom;
+import java.util.function.Consumer;
+import java.util.function.IntConsumer;
+import java.util.stream.IntStream;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The write path of a cluster node. Wires the components together, and dispatches local calls and
+ * messages from other nodes to them. Thread-safe; {@link ClusterManager} owns the mutable state.
+ */
+final class ClusterWritePath implements Writers, PeerTransport.Listener {
+    /** Maximum number of large partitions that this node copies to new replicas concurrently. */
+    private static final int PARTITIONS_MOVED_AT_ONCE = 2;
+
+    private final ClusterOptions options;
+    private final EventStore store;
+    private final Partitioning partitioning;
+    private final PeerTransport transport;
+    private final long segmentSizeBytes;
+    private final RemotePartitions remote;
+    private final KnownPartitions known;
+    private final IntConsumer onBatch;
+    private final VisibilityWaiter visibility;
+    private final Replicas replicas;
+    private final AppendRouter router;
+    private final ReadIndexClient readIndex;
+    private final SnapshotCoordinator snapshots;
+    private final ClusterErasureReporter erasures;
+    private final ReadBarrier barrier;
+    private final HeartbeatMonitor heartbeats;
+    private final ClusterConnectivity connectivity;
+    private final ReplicationLagTracker lags = new ReplicationLagTracker(Terms.MAX_NODES);
+    private final ClockSkewEstimator clocks =
+            new ClockSkewEstimator(
+                    Terms.MAX_NODES,
+                    InstantSource.system(),
+                    System::nanoTime,
+                    ThreadLocalRandom.current().nextLong());
+    private final ClusterManager manager;
+    private final FailFastThreadGroup threads;
+
+    ClusterWritePath(
+            NodeOptions node,
+            EventStore store,
+            Device device,
+            Surroundings context,
+            IntConsumer onBatch)
+            throws IOException {
+        this.options = context.options();
+        this.store = store;
+        this.partitioning = store.partitioning();
+        this.transport = context.transport();
+        this.segmentSizeBytes = node.store().segmentSizeBytes();
+        this.remote = context.remote();
+        this.known = remote.known();
+        this.onBatch = onBatch;
+        this.visibility =
+                new VisibilityWaiter(
+                        partitioning,
+                        remote.reader(),
+                        this::onReportedEnd,
+                        options.patience(),
+                        System::nanoTime);
+        this.replicas =
+                new Replicas(
+                        partitioning,
+                        store.buckets(),
+                        node.writerThreads(),
+                        replicaContext(context, node.writerThreads()));
+        this.router =
+                new AppendRouter(
+                        partitioning,
+                        options.nodeIndex(),
+                        known::leaderOf,
+                        replicas::offer,
+                        this::refusalOf,
+                        transport::send,
+                        visibility,
+                        options.patience(),
+                        System::nanoTime,
+                        InstantSource.system(),
+                        ThreadLocalRandom::current);
+        this.readIndex =
+                new ReadIndexClient(
+                        options.nodeIndex(),
+                        known,
+                        replicas,
+                        transport::send,
+                        visibility,
+                        options.patience(),
+                        System::nanoTime,
+                        ThreadLocalRandom.current().nextLong());
+        this.snapshots =
+                new SnapshotCoordinator(
+                        options.nodeIndex(),
+                        partitioning.partitionCount(),
+                        replicas::pause,
+                        transport::send,
+                        this::nodesThatAreUp,
+                        readIndex::find);
+        this.erasures = new ClusterErasureReporter(store, remote, readIndex::find, this::stallOf);
+        this.barrier = new ReadBarrier(remote, visibility);
+        this.heartbeats =
+                new HeartbeatMonitor(Terms.MAX_NODES, this::sendHeartbeat, replicas::onNodeGone);
+        this.connectivity =
+                new ClusterConnectivity(
+                        options.nodeIndex(), known, heartbeats, this::voters, options.patience());
+        this.manager =
+                new ClusterManager(
+                        options,
+                        context.identity(),
+                        store,
+                        device,
+                        new Hello.Layout(partitioning.partitionCount(), segmentSizeBytes),
+                        new ClusterManager.Components(
+                                transport,
+                                context.table(),
+                                remote,
+                                replicas,
+                                router,
+                                visibility,
+                                readIndex,
+                                erasures,
+                                heartbeats,
+                                lags,
+                                clocks));
+        context.table().onLeaderChanged(this::onLeaderChanged);
+        this.threads = new FailFastThreadGroup("sierra-bucket", replicas.agents());
+        remote.listen(new RemoteListener());
+        manager.resumeFounding();
+        store.onNewFeature((feature, _) -> manager.adoptFeature(feature));
+        transport.start(this);
+        manager.startTicks();
+    }
+
+    private ReplicaContext replicaContext(Surroundings context, int writerThreads) {
+        Identity identity = context.identity();
+        return new ReplicaContext(
+                new Member(identity.nodeIndex(), identity.incarnation()),
+                transport::send,
+                context.table(),
+                this::onCommitted,
+                this::onLostData,
+                InstantSource.system(),
+                () -> ThreadLocalRandom.current().nextLong(),
+                ReplicaLimits.of(partitioning.partitionCount(), writerThreads, segmentSizeBytes),
+                new CopyLimits(PARTITIONS_MOVED_AT_ONCE, options.moveBytesPerSecond()),
+                Times.DEFAULT);
+    }
+
+    private boolean sendHeartbeat(int node, byte[] heartbeat) {
+        return transport.send(
+                node, clocks.withTimes(node, lags.withLag(options.nodeIndex(), heartbeat)));
+    }
+
+    private Set<Integer> voters() {
+        return manager.nodes().voters();
+    }
+
+    private List<Integer> nodesThatAreUp() {
+        return manager.nodes().thatAreUp();
+    }
+
+    private void onLostData(long incarnation) {
+        manager.onLostData(incarnation);
+    }
+
+    /** See {@link AppendGate}. */
+    private @Nullable Failure refusalOf(AppendRequest request, int partitionId, int leader) {
+        Capability needed = neededBy(request);
+        if (needed != null) {
+            String refusal = remote.releases().refusalOf(needed, leader);
+            if (refusal != null) {
+                return new Failure.InvalidArgument(refusal);
+            }
+        }
+        String feature = Features.neededBy(partitionId, request.partitionKey(), request.events());
+        return feature == null ? null : manager.refusalOf(feature, partitionId);
+    }
+
+    /** Returns the newest capability that the leader needs for an append; null if none. */
+    private static @Nullable Capability neededBy(AppendRequest request) {
+        List<NewEvent> events = request.events();
+        for (int i = 0; i < events.size(); i++) {
+            if (OrderedTime.is(events.get(i).timestampMillis())) {
+                return Capability.ENTRY_TIMES;
+            }
+        }
+        return request.checks().isEmpty() ? null : Capability.CHECKS;
+    }
+
+    // ---- Visibility of committed events
+
+    /** Handles newly committed entries of a bucket, on the bucket's thread. */
+    private void onCommitted(int bucketId) {
+        onVisible(bucketId);
+        manager.onCommitted();
+    }
+
+    private void onLeaderChanged(int partitionId) {
+        manager.onLeaderChanged();
+        router.onLeaderChanged(partitionId);
+    }
+
+    private void onVisible(int bucketId) {
+        visibility.onBatch(bucketId);
+        onBatch.accept(bucketId);
+    }
+
+    /** Switches readers to remote replicas if the local replica is absent, stalled or late. */
+    private void onReportedEnd(int partitionId, long end, boolean isLate) {
+        if (isLate || !known.isHere(partitionId) || stallOf(partitionId) != null) {
+            remote.onEnd(partitionId, end);
+        }
+    }
+
+    private @Nullable String stallOf(int partitionId) {
+        return replicas.stallOf(partitioning.bucketOf(partitionId), options.patience());
+    }
+
+    private final class RemoteListener implements RemotePartitions.Listener {
+        @Override
+        public void onEnd(int partitionId) {
+            onVisible(partitioning.bucketOf(partitionId));
+        }
+
+        @Override
+        public void onLeaderChanged(int partitionId) {
+            ClusterWritePath.this.onLeaderChanged(partitionId);
+        }
+
+        @Override
+        public void onLeftOut(int partitionId, long configurationIndex) {
+            replicas.onLeftOut(partitionId, configurationIndex);
+        }
+    }
+
+    // ---- Messages from other nodes, on transport threads
+
+    @Override
+    public void onHello(int node, long incarnation, byte[] hello) {
+        manager.onHello(node, incarnation, hello);
+    }
+
+    @Override
+    public void onMessage(int node, long incarnation, byte[] message) {
+        if (message.length == 0 || !manager.isAdmitted(node, incarnation)) {
+            return;
+        }
+        heartbeats.onMessage(node, System.nanoTime());
+        switch (message[0]) {
+            case MessageKinds.HEARTBEAT -> {
+                clocks.onHeartbeat(node, message);
+                lags.onHeartbeat(node, message);
+            }
+            case MessageKinds.FIND_END, MessageKinds.END ->
+                    readIndex.onMessage(node, ByteBuffer.wrap(message));
+            case MessageKinds.PAUSE,
+                    MessageKinds.PAUSED,
+                    MessageKinds.GO_ON,
+                    MessageKinds.SURE,
+                    MessageKinds.REFUSED ->
+                    snapshots.onMessage(node, ByteBuffer.wrap(message));
+            case MessageKinds.METADATA, MessageKinds.READ, MessageKinds.READ_ANSWER ->
+                    remote.onMessage(node, message);
+            case MessageKinds.APPEND, MessageKinds.APPEND_ANSWERS ->
+                    router.onMessage(node, message);
+            default -> replicas.onMessages(node, ByteBuffer.wrap(message));
+        }
+    }
+
+    @Override
+    public void onSuspected(int node) {
+        heartbeats.onGone(node);
+        replicas.onNodeGone(node); // a false suspicion is harmless: elections start with a pre-vote
+    }
+
+    @Override
+    public void onGone(int node, long incarnation) {
+        manager.onGone(node, incarnation);
+    }
+
+    // ---- Calls from the local node
+
+    @Override
+    public @Nullable Failure offer(AppendRequest request) {
+        MembershipSnapshot nodes = manager.nodes();
+        Capability needed = nodes.protocol() < Protocol.OWN.newest() ? neededBy(request) : null;
+        if (needed != null) {
+            // Check every node, so that the result does not depend on which node leads.
+            for (ClusterStatus.Member node : nodes.members()) {
+                if (node.takesPart() && !node.release().has(needed)) {
+                    return new Failure.InvalidArgument(
+                            node.release().refusalOf(needed, node.index()));
+                }
+            }
+        }
+        Failure failure = router.offer(request);
+        if (failure instanceof Failure.MailboxFull(int bucketId)) {
+            store.buckets().get(bucketId).backPressure().increment(Cause.ROUTER_QUEUE);
+        }
+        return failure;
+    }
+
+    @Override
+    public KeyRule keyRule() {
+        return manager.isBlank() ? KeyRule.UNKNOWN : store.keyRule();
+    }
+
+    @Override
+    public List<NodeErasures> erasures(@Nullable StreamId streamId) {
+        return erasures.on(
+                manager.nodes().members().stream().map(ClusterStatus.Member::index).toList(),
+                streamId);
+    }
+
+    @Override
+    public void findLatestEnd(int partitionId, LatestEnd receiver) {
+        readIndex.find(partitionId, receiver);
+    }
+
+    @Override
+    public void showEverywhere(int partitionId, long end) {
+        barrier.showOn(
+                nodesThatAreUp().stream().filter(node -> node != options.nodeIndex()).toList(),
+                partitionId,
+                end);
+    }
+
+    @Override
+    public void onShow(IntConsumer follower) {
+        barrier.onShow(follower);
+    }
+
+    @Override
+    public int queued(int bucketId) {
+        return replicas.queued(bucketId);
+    }
+
+    @Override
+    public void resize(int nodeCount) throws IOException {
+        manager.resize(nodeCount);
+    }
+
+    @Override
+    public ConsistentSnapshot cut() throws IOException {
+        MembershipSnapshot nodes = manager.nodes();
+        UUID cluster = nodes.clusterId();
+        if (cluster == null) {
+            throw new IOException("the cluster has not formed yet");
+        }
+        SnapshotCoordinator.PartitionEnds found =
+                nodes.protocol() < Protocol.WITH_CUTS ? snapshots.findOneByOne() : snapshots.find();
+        return new ConsistentSnapshot(
+                MetaFile.storeIdOfCluster(cluster),
+                segmentSizeBytes,
+                store.features(),
+                found.ends(),
+                found.areOfOneInstant());
+    }
+
+    @Override
+    public Connectivity connectivity() {
+        return connectivity;
+    }
+
+    @Override
+    public ClusterStatus clusterStatus() {
+        MembershipSnapshot nodes = manager.nodes();
+        List<ClusterStatus.Partition> partitions = new ArrayList<>();
+        for (int id = 0; id < partitioning.partitionCount(); id++) {
+            PartitionView view = known.viewOf(id);
+            Placement placement = nodes.placement();
+            List<Integer> wantedNodes = placement == null ? List.of() : placement.replicasOf(id);
+            boolean isForHere = wantedNodes.contains(options.nodeIndex());
+            partitions.add(
+                    new ClusterStatus.Partition(
+                            id,
+                            known.leaderOf(id),
+                            view.term(),
+                            view.confirmedIndex(),
+                            isForHere || known.isHere(id) ? view.lastIndex() : -1,
+                            view.voters().stream().map(Member::node).toList(),
+                            wantedNodes,
+                            view.leaderChanges()));
+        }
+        return new ClusterStatus(
+                options.nodeIndex(),
+                nodes.nodeCount(),
+                nodes.replicationFactor(),
+                nodes.missing(),
+                nodes.members(),
+                partitions,
+                manager.conflicts());
+    }
+
+    @Override
+    public int leaderElsewhere(int partitionId) {
+        int leader = known.leaderOf(partitionId);
+        return leader == options.nodeIndex() ? PartitionTable.NOBODY : leader;
+    }
+
+    /** Reports no stall while all disks are full, because then nothing commits and nothing lags. */
+    @Override
+    public String stall() {
+        if (!manager.nodes().isRoomAnywhere()) {
+            return "";
+        }
+        return IntStream.range(0, partitioning.bucketCount())
+                .mapToObj(id -> {
+                    String stall = replicas.stallOf(id, options.patience());
+                    return stall == null
+                            ? ""
+                            : "bucket %d cannot store new events: %s".formatted(id, stall);
+                })
+                .filter(reason -> !reason.isEmpty())
+                .findFirst()
+                .orElse("");
+    }
+
+    @Override
+    public void onOtherLayout(Consumer<Hello.Layout> listener) {
+        manager.onOtherLayout(listener);
+    }
+
+    @Override
+    public void letOthersLead() {
+        try {
+            for (CountDownLatch handedOver :
+                    replicas.agents().stream().map(ReplicaAgent::letOthersLead).toList()) {
+                handedOver.await();
+            }
+        } catch (InterruptedException _) {
+            Thread.currentThread().interrupt();
+        }
+    }
+
+    /** Transfers leaderships first, so that other nodes need not wait for an election timeout. */
+    @Override
+    public void close() {
+        replicas.agents().forEach(agent -> agent.close());
+        threads.join();
+        router.close();
+        readIndex.close();
+        remote.close();
+        manager.close();
+        transport.close();
+    }
+}

@@ -1,0 +1,82 @@
+package io.sierra.cluster.writers;
+
+import io.sierra.protocol.id.StreamId;
+import io.sierra.protocol.reply.Failure;
+import io.sierra.storage.EventStore;
+import io.sierra.storage.Features;
+import io.sierra.storage.bucket.Bucket;
+import io.sierra.storage.bucket.BucketStore;
+import io.sierra.storage.bucket.EraseStatus;
+import io.sierra.storage.index.FoundEvent;
+import io.sierra.storage.read.StreamKey;
+import java.io.IOException;
+import org.jspecify.annotations.Nullable;
+
+/** Reports local erasure progress, without claiming completion if tombstones are unreadable. */
+final class LocalErasureReporter {
+    private LocalErasureReporter() {}
+
+    /**
+     * Returns the erasure progress of a store.
+     *
+     * @param streamId the stream whose erasures to report; null for all streams
+     * @throws IOException if no erasure is known to be pending, but an unavailable partition may
+     *     have one
+     */
+    static EraseStatus of(EventStore store, @Nullable StreamId streamId) throws IOException {
+        // Check availability first: a bucket that opens in between adds its tombstones.
+        String uncertainty =
+                Features.hasOrders(store.features()) ? uncertainty(store, streamId) : null;
+        EraseStatus status = store.eraseStatus(streamId);
+        if (uncertainty != null && status.waiting() == 0) {
+            throw new IOException(uncertainty);
+        }
+        return status;
+    }
+
+    private static @Nullable String uncertainty(EventStore store, @Nullable StreamId streamId)
+            throws IOException {
+        for (int id = 0; id < store.partitioning().partitionCount(); id++) {
+            String reason = offlineReason(store, id);
+            if (reason != null && (streamId == null || mayHave(store, id, streamId))) {
+                return reason;
+            }
+        }
+        return null;
+    }
+
+    /** Returns a message that explains why a partition is unavailable; null if it is available. */
+    static @Nullable String offlineReason(EventStore store, int partitionId) {
+        return switch (store.failureOf(partitionId)) {
+            case null -> null;
+            case Failure.PartitionFailed(_, String reason) ->
+                    "partition %d is offline: %s. Run `sierradb verify` to list the lost events,"
+                                    .formatted(partitionId, reason)
+                            + " and see docs/operate/corruption.md to recover them";
+            default -> "partition %d is not available yet".formatted(partitionId);
+        };
+    }
+
+    /** Returns true if an unavailable partition, with incomplete indexes, may hold the stream. */
+    private static boolean mayHave(EventStore store, int partitionId, StreamId streamId)
+            throws IOException {
+        if (store.partitioning().partitionOf(store.partitionKeyOf(streamId)) == partitionId
+                || isIndexed(store, partitionId, streamId)) {
+            return true;
+        }
+        for (int id = 0; id < store.partitioning().partitionCount(); id++) {
+            if (isIndexed(store, id, streamId)) {
+                return false;
+            }
+        }
+        return true;
+    }
+
+    private static boolean isIndexed(EventStore store, int partitionId, StreamId streamId)
+            throws IOException {
+        StreamKey key = StreamKey.of(streamId, partitionId);
+        Bucket bucket = store.buckets().get(store.partitioning().bucketOf(partitionId));
+        return bucket.state() instanceof Bucket.Open(BucketStore open)
+                && open.reader().lastVersionUpTo(key, Long.MAX_VALUE, new FoundEvent()) >= 0;
+    }
+}

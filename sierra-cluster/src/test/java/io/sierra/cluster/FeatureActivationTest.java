@@ -1,0 +1,119 @@
+package io.sierra.cluster;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.sierra.protocol.event.NewEvent;
+import io.sierra.protocol.id.PartitionKey;
+import io.sierra.protocol.id.StreamId;
+import io.sierra.protocol.reply.AppendResult;
+import io.sierra.protocol.reply.Failure;
+import io.sierra.protocol.version.ExpectedVersion;
+import io.sierra.storage.EventStore;
+import io.sierra.storage.Features;
+import io.sierra.testing.SystemTest;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.Objects;
+import java.util.Set;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** Tests how a three-node cluster enables a store feature that older releases cannot read. */
+@SystemTest
+final class FeatureActivationTest {
+    private static final int NODES = 3;
+
+    private static final StreamId USERS = StreamId.of("$users");
+
+    @TempDir Path directory;
+
+    private static AppendResult appendLongId(TestCluster cluster, int node) throws Exception {
+        return TestCluster.append(
+                cluster.node(node), "客户".repeat(20), new ExpectedVersion.Any(), null);
+    }
+
+    private static Set<String> featuresOf(TestCluster cluster, int node) throws IOException {
+        return EventStore.meta(cluster.options(node).directory()).orElseThrow().features();
+    }
+
+    private static void awaitLast(TestCluster cluster, boolean isUp) throws InterruptedException {
+        TestCluster.await(
+                "node 0 knows whether node 2 is up",
+                () -> {
+                    ClusterStatus status = Objects.requireNonNull(cluster.node(0).clusterStatus());
+                    return status.nodes().getLast().isUp() == isUp
+                            && status.partitions().stream()
+                                    .allMatch(p -> p.voters().size() == NODES);
+                });
+    }
+
+    private static AppendResult appendToUsers(TestCluster cluster, PartitionKey key)
+            throws Exception {
+        byte[] name = {'E'};
+        NewEvent event =
+                new NewEvent(
+                        USERS, name, null, new ExpectedVersion.Any(), NewEvent.NOW, name, name);
+        return TestCluster.append(cluster.node(0), key, event);
+    }
+
+    @Test
+    void systemStreamTakeover_requiresAllNodesToBeUp() throws Exception {
+        PartitionKey own = USERS.defaultPartitionKey();
+        try (TestCluster cluster = new TestCluster(directory, NODES)) {
+            cluster.startAll();
+            awaitLast(cluster, true);
+            PartitionKey stray =
+                    new PartitionKey(~own.mostSignificantBits(), own.leastSignificantBits());
+            assertThat(appendToUsers(cluster, stray)).isInstanceOf(AppendResult.Appended.class);
+            cluster.stop(2);
+            awaitLast(cluster, false);
+            assertThat(appendToUsers(cluster, own)).asString().contains("until node 2");
+
+            cluster.start(2);
+            awaitLast(cluster, true);
+            TestCluster.await("the stream is taken over", () -> isTakenOver(cluster, own));
+            for (int node = 0; node < NODES; node++) {
+                assertThat(featuresOf(cluster, node)).contains(Features.TAKEOVERS);
+            }
+        }
+    }
+
+    /** Used in a retry loop, because the leader may not know yet that all nodes are up. */
+    private static boolean isTakenOver(TestCluster cluster, PartitionKey own) {
+        try {
+            return appendToUsers(cluster, own) instanceof AppendResult.Appended;
+        } catch (Exception e) {
+            throw new AssertionError(e);
+        }
+    }
+
+    @Test
+    void firstUseOfFeature_requiresAllNodes_laterUsesOnlyAQuorum() throws Exception {
+        try (TestCluster cluster = new TestCluster(directory, NODES)) {
+            cluster.startAll();
+            awaitLast(cluster, true);
+            cluster.stop(2);
+            awaitLast(cluster, false);
+            assertThat(appendLongId(cluster, 0))
+                    .isEqualTo(
+                            new AppendResult.Refused(
+                                    new Failure.InvalidArgument(
+                                            "stream id must be at most 64 bytes in length until"
+                                                + " node 2, which is down, has confirmed that it"
+                                                + " supports this feature")));
+            assertThat(featuresOf(cluster, 0)).doesNotContain(Features.LONG_IDS);
+
+            cluster.start(2);
+            awaitLast(cluster, true);
+            assertThat(appendLongId(cluster, 0)).isInstanceOf(AppendResult.Appended.class);
+            for (int node = 0; node < NODES; node++) {
+                assertThat(featuresOf(cluster, node)).contains(Features.LONG_IDS);
+            }
+
+            cluster.stop(2);
+            cluster.stop(0);
+            cluster.start(0);
+            assertThat(appendLongId(cluster, 0)).isInstanceOf(AppendResult.Appended.class);
+        }
+    }
+}

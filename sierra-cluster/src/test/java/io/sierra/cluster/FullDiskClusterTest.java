@@ -1,0 +1,107 @@
+package io.sierra.cluster;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.sierra.protocol.event.NewEvent;
+import io.sierra.protocol.id.StreamId;
+import io.sierra.protocol.reply.AppendResult;
+import io.sierra.protocol.reply.Failure;
+import io.sierra.protocol.version.ExpectedVersion;
+import io.sierra.storage.bucket.EraseStatus;
+import io.sierra.storage.io.MemoryDevice;
+import io.sierra.storage.read.EraseOrder;
+import io.sierra.storage.read.EventReader;
+import io.sierra.storage.read.ExpiryOrders;
+import io.sierra.testing.IntegrationTest;
+import io.sierra.testing.Polling;
+import java.nio.file.Path;
+import java.util.Arrays;
+import java.util.List;
+import java.util.Objects;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** Deleting a stream frees the full disks of a three-node cluster. */
+@IntegrationTest
+final class FullDiskClusterTest {
+    private static final int NODES = 3;
+    private static final long MIB = 1 << 20;
+    private static final long RESERVE = 32 * MIB;
+    private static final StreamId LOG = StreamId.of("客户-log");
+
+    @TempDir Path directory;
+
+    private static AppendResult append(LocalNode node, StreamId stream) throws Exception {
+        byte[] payload = new byte[50_000];
+        Arrays.fill(payload, (byte) 'x');
+        return TestCluster.append(
+                node,
+                stream.defaultPartitionKey(),
+                new NewEvent(
+                        stream,
+                        "Line".getBytes(UTF_8),
+                        null,
+                        ExpectedVersion.any(),
+                        NewEvent.NOW,
+                        payload,
+                        new byte[0]));
+    }
+
+    /** If the other disks are larger, node 2 fills first and lags behind the tombstone. */
+    @ParameterizedTest(name = "the other disks are {0} MiB larger")
+    @ValueSource(ints = {0, 24})
+    void streamDeletion_onFullDisks_letsAllNodesResumeAppends(int largerMebibytes)
+            throws Exception {
+        try (TestCluster cluster = new TestCluster(directory, NODES)) {
+            cluster.store = cluster.store.withPartitioning(1, 1).withSegmentSizeBytes(2 * MIB);
+            List<MemoryDevice> disks = Stream.generate(MemoryDevice::new).limit(NODES).toList();
+            for (int i = 0; i < NODES; i++) {
+                cluster.start(i, disks.get(i));
+            }
+            LocalNode node = cluster.node(0);
+            TestCluster.await(
+                    "all nodes vote",
+                    () ->
+                            Objects.requireNonNull(node.clusterStatus()).partitions().stream()
+                                    .allMatch(partition -> partition.voters().size() == NODES));
+            for (int i = 0; i < NODES; i++) {
+                disks.get(i).setUsableBytes(RESERVE + (6 + (i < 2 ? largerMebibytes : 0)) * MIB);
+            }
+            AppendResult result = append(node, LOG);
+            while (!(result instanceof AppendResult.Refused(Failure.DiskFull _))) {
+                result = append(node, LOG);
+            }
+
+            assertThat(node.awaitLatestEnd(0)).isNull();
+            EraseOrder tombstone =
+                    Objects.requireNonNull(
+                            ExpiryOrders.trimAll(
+                                    node.reader(),
+                                    0,
+                                    LOG,
+                                    LOG.defaultPartitionKey(),
+                                    node.reader().watermark(0),
+                                    null,
+                                    null));
+            assertThat(TestCluster.append(node, tombstone.partitionKey(), tombstone.event()))
+                    .isInstanceOf(AppendResult.Appended.class);
+
+            TestCluster.await(
+                    "every node has caught up and compacted",
+                    () ->
+                            node.erasures(null).stream()
+                                    .allMatch(one -> EraseStatus.NOTHING.equals(one.status())));
+            while (!(append(node, StreamId.of("order-1")) instanceof AppendResult.Appended)) {
+                Polling.pause(); // until the nodes learn that space was freed
+            }
+            for (int i = 0; i < NODES; i++) {
+                EventReader reader = cluster.node(i).reader();
+                assertThat(reader.firstVersion(LOG, LOG.defaultPartitionKey(), reader.watermark(0)))
+                        .isEqualTo(-1);
+            }
+        }
+    }
+}

@@ -1,0 +1,463 @@
+package io.sierra.cluster.replica;
+
+import static io.sierra.cluster.replica.CommittedEventsModel.violation;
+import static io.sierra.cluster.replica.SimulationWorld.MILLI;
+
+import io.sierra.cluster.membership.ClusterSize.Wanted;
+import io.sierra.cluster.membership.Placement;
+import io.sierra.cluster.partition.Member;
+import io.sierra.cluster.sim.NetworkLinks.Topology;
+import io.sierra.storage.Markers;
+import io.sierra.storage.SimulatedDisk;
+import io.sierra.storage.SimulationTrace;
+import io.sierra.storage.Trouble;
+import io.sierra.storage.bucket.EraseStatus;
+import java.io.IOException;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.Deque;
+import java.util.List;
+import java.util.Objects;
+import java.util.random.RandomGeneratorFactory;
+import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * A deterministic, single-threaded simulation of a cluster with real stores on simulated disks. The
+ * seed determines all network, disk and process faults. At the end the faults stop, and the cluster
+ * must make progress.
+ *
+ * <p>Faults stay within the guarantees: at most one disk is lost, and only when fully replicated.
+ */
+final class ClusterStoreSimulation {
+    /** Runs with smaller seeds do not trim any events. */
+    static final long FIRST_SEED_WITH_TRIMS = 10_000;
+
+    private static final int MAX_TROUBLES = 12;
+    private static final long WATCH_EVERY = 10 * MILLI;
+
+    /** Deadline for all nodes to recover and accept appends again. */
+    private static final long RECOVERY = 10_000 * MILLI;
+
+    private static final long STEP = 100 * MILLI;
+
+    private final SimulationWorld world;
+    private final CommittedEventsModel confirmed;
+    private final SimulatedNetwork network;
+    private final List<SimulatedServer> servers = new ArrayList<>();
+    private final SimulatedClients clients;
+    private final DiskRollbackScenario oldDisks;
+    private final Deque<Wanted> sizes;
+
+    /** The cluster size that nodes are started with. */
+    private Wanted wanted;
+
+    private Placement placement;
+    private boolean isQuiet;
+    private boolean hasLostDisk;
+
+    /** Runs the simulation for one seed, and traces a summary. */
+    static void tell(long seed, SimulationTrace trace) throws IOException {
+        ClusterStoreSimulation simulation = new ClusterStoreSimulation(seed, trace);
+        simulation.run();
+        trace.note("%s", simulation.summary());
+    }
+
+    ClusterStoreSimulation(long seed, SimulationTrace trace) {
+        this.world =
+                SimulationWorld.create(
+                        RandomGeneratorFactory.of("L64X128MixRandom").create(seed), trace);
+        this.confirmed = new CommittedEventsModel(world.partitioning().partitionCount());
+        this.network = new SimulatedNetwork(world);
+        this.sizes = new ArrayDeque<>(world.sizes());
+        this.wanted = sizes.removeFirst();
+        this.placement = placement();
+        addServers();
+        this.clients =
+                new SimulatedClients(world, servers, confirmed, seed >= FIRST_SEED_WITH_TRIMS);
+        this.oldDisks = new DiskRollbackScenario(world, servers, confirmed);
+        world.time().after(WATCH_EVERY, this::watch);
+        trace.note(
+                "%s, %s, %s, %s, %s",
+                world.sizes(), world.options(), world.lengths(), world.limits(), world.times());
+    }
+
+    /** Runs the simulation; throws if an invariant is violated. */
+    void run() throws IOException {
+        for (SimulatedServer server : servers) {
+            server.start(Trouble.NONE);
+        }
+        for (int i = world.random().nextInt(MAX_TROUBLES); i >= 0; i--) {
+            pass(world.random().nextLong(100, 1_500) * MILLI);
+            if (!sizes.isEmpty() && world.random().nextInt(3) == 0) {
+                resize();
+            } else {
+                makeTrouble();
+            }
+            if (world.isOneIn(2) && incomplete() == null) { // the cluster has formed
+                oldDisks.copy(members().get(world.random().nextInt(wanted.nodeCount())));
+            }
+        }
+        while (!sizes.isEmpty()) {
+            resize();
+            pass(world.random().nextLong(100, 5_000) * MILLI);
+        }
+        stopFaults();
+        stopSurplusNodes();
+        requireProgress();
+        if (world.random().nextBoolean()) {
+            continueWithMinorityDown();
+            requireProgress();
+        }
+        if (world.random().nextBoolean()) {
+            continueWithFullDisk();
+        }
+        settle();
+        clients.check();
+        requireErased();
+        if (servers.size() == wanted.nodeCount()) {
+            confirmed.forget();
+            clients.forget();
+            oldDisks.setBack();
+        }
+    }
+
+    private Placement placement() {
+        return Placement.of(
+                world.partitioning().partitionCount(),
+                wanted.nodeCount(),
+                wanted.replicationFactor());
+    }
+
+    private void addServers() {
+        while (servers.size() < wanted.nodeCount()) {
+            servers.add(
+                    new SimulatedServer(
+                            world, network, confirmed, servers, servers.size(), wanted));
+        }
+    }
+
+    /** Returns the servers within the target cluster size. */
+    private List<SimulatedServer> members() {
+        return servers.subList(0, wanted.nodeCount());
+    }
+
+    /** Changes the cluster size through a rolling restart. */
+    private void resize() {
+        wanted = sizes.removeFirst();
+        placement = placement();
+        int before = servers.size();
+        addServers();
+        world.note("-- %s", wanted);
+        for (SimulatedServer server : members()) {
+            if (server.index() >= before) {
+                server.startLater(Trouble.NONE);
+            } else {
+                world.time()
+                        .after(
+                                world.random().nextLong(3_000) * MILLI,
+                                () -> {
+                                    if (members()
+                                            .contains(server)) { // unless a later resize removed it
+                                        server.want(wanted);
+                                        restart(server);
+                                    }
+                                });
+            }
+        }
+    }
+
+    /** Stops the surplus nodes once their partitions have moved. */
+    private void stopSurplusNodes() {
+        if (servers.size() > wanted.nodeCount()) {
+            await("all copies are there", this::incomplete);
+            servers.subList(wanted.nodeCount(), servers.size()).forEach(SimulatedServer::hold);
+        }
+    }
+
+    private void pass(long duration) {
+        world.time().pass(duration, () -> {});
+    }
+
+    /** Restarts processes that have crashed. */
+    private void watch() {
+        world.time().after(WATCH_EVERY, this::watch);
+        for (SimulatedServer server : servers) {
+            if (server.hasEnded()) {
+                restart(server);
+            }
+        }
+    }
+
+    private void restart(SimulatedServer server) {
+        server.crash();
+        server.startLater(isQuiet || world.random().nextBoolean() ? Trouble.NONE : Trouble.CRASH);
+    }
+
+    private void makeTrouble() {
+        SimulatedServer server = servers.get(world.random().nextInt(servers.size()));
+        int kind = world.random().nextInt(14);
+        world.note("-- trouble %d for node %d", kind, server.index());
+        switch (kind) {
+            case 0, 1 -> restart(server);
+            case 2 -> servers.forEach(this::restart);
+            case 3 -> network.links().cutSome();
+            case 4 -> network.links().connect(Topology.any(world.random()));
+            case 5, 6 -> network.links().connect(Topology.FULL);
+            case 7 -> network.setFaultyOneIn(world.random().nextInt(4, 200));
+            case 8 -> server.stop();
+            case 9 -> freeze(server);
+            case 10 -> failDisk(server);
+            case 11, 12 -> fillDisk(server);
+            default -> loseDisk(server);
+        }
+    }
+
+    private void freeze(SimulatedServer server) {
+        SimulatedProcess running = server.process();
+        if (running != null) {
+            running.freeze(world.random().nextLong(3_000) * MILLI);
+        }
+    }
+
+    /** Injects a disk fault, and repairs it after a random delay. */
+    private void failDisk(SimulatedServer server) {
+        server.disk().makeTrouble(Trouble.any(world.random()));
+        world.time().after(world.random().nextLong(3_000) * MILLI, () -> repair(server));
+    }
+
+    /** Repairs the disk, and restarts the process if the fault affected it. */
+    private void repair(SimulatedServer server) {
+        server.disk().heal();
+        SimulatedProcess running = server.process();
+        if (running != null && (server.disk().hits() > 0 || running.failure() != null)) {
+            restart(server);
+        }
+    }
+
+    /** Fills the disk for a while; freeing space must suffice to recover, without a restart. */
+    private void fillDisk(SimulatedServer server) {
+        SimulatedDisk disk = server.disk();
+        disk.makeTrouble(Trouble.FULL);
+        for (int i = world.random().nextInt(3); i > 0; i--) {
+            world.time().after(world.random().nextLong(2_000) * MILLI, disk::changeRoom);
+        }
+        world.time().after(2_000 * MILLI, disk::heal);
+    }
+
+    private void loseDisk(SimulatedServer server) {
+        if (!hasLostDisk && incomplete() == null) {
+            hasLostDisk = true;
+            server.loseDisk();
+            server.startLater(Trouble.NONE);
+        }
+    }
+
+    /** Describes a replica that is missing or not yet a voter; returns null if there is none. */
+    private @Nullable String incomplete() {
+        for (SimulatedServer server : members()) {
+            if (server.process() == null) {
+                return "node %d is down".formatted(server.index());
+            }
+        }
+        for (int id = 0; id < world.partitioning().partitionCount(); id++) {
+            List<SimulatedProcess> copies = copiesOf(id);
+            List<Member> members = copies.stream().map(SimulatedProcess::self).toList();
+            for (SimulatedProcess copy : copies) {
+                if (!copy.hasVoters(id, members)) {
+                    return "%s sees others than %s in partition %d: %s"
+                            .formatted(copy.self(), members, id, copy.viewOf(id));
+                }
+            }
+        }
+        return null;
+    }
+
+    private List<SimulatedProcess> copiesOf(int partitionId) {
+        return placement.replicasOf(partitionId).stream()
+                .map(node -> Objects.requireNonNull(servers.get(node).process()))
+                .toList();
+    }
+
+    // ---- Final checks
+
+    /** Stops injecting faults, and repairs all disks and links. */
+    private void stopFaults() {
+        world.note("-- quiet");
+        isQuiet = true;
+        network.heal();
+        servers.forEach(this::repair);
+    }
+
+    /** Stops a minority of nodes, and requires progress in partitions that still have a quorum. */
+    private void continueWithMinorityDown() {
+        await("all copies are there", this::incomplete);
+        int gone = world.random().nextInt(1, wanted.nodeCount() / 2 + 1);
+        List<SimulatedServer> held = new ArrayList<>(members());
+        Collections.shuffle(held, world.random());
+        held.subList(gone, held.size()).clear();
+        held.forEach(SimulatedServer::hold);
+        requireProgress();
+        held.forEach(SimulatedServer::release);
+    }
+
+    /** Fills one disk, and requires its node to give up its leaderships. */
+    private void continueWithFullDisk() {
+        await("all copies are there", this::incomplete);
+        SimulatedServer full = members().get(world.random().nextInt(members().size()));
+        world.note("-- node %d is full", full.index());
+        full.disk().fill();
+        requireProgress();
+        await("others lead", () -> ledDespiteFullDisk(full));
+        requireProgress();
+        await("others still lead", () -> ledDespiteFullDisk(full));
+        full.disk().heal();
+        requireProgress();
+    }
+
+    /** Names a partition that the server leads despite a full disk; returns null if none. */
+    private @Nullable String ledDespiteFullDisk(SimulatedServer server) {
+        SimulatedProcess running = server.process();
+        if (running == null || !running.hello().room().isFull()) {
+            return null;
+        }
+        for (int id = 0; id < world.partitioning().partitionCount(); id++) {
+            Member leader = running.viewOf(id).leader();
+            if (leader != null && leader.node() == server.index()) {
+                return "partition " + id;
+            }
+        }
+        return null;
+    }
+
+    /** Waits for new events in every partition that has a quorum. */
+    private void requireProgress() {
+        long[] before = stored();
+        await(
+                "events are stored",
+                () -> {
+                    long[] now = stored();
+                    for (int id = 0; id < now.length; id++) {
+                        if (now[id] < before[id] + 3 && hasMajority(id)) {
+                            return "%d appends to partition %d".formatted(now[id] - before[id], id);
+                        }
+                    }
+                    return null;
+                });
+    }
+
+    private boolean hasMajority(int partitionId) {
+        List<Integer> nodes = placement.replicasOf(partitionId);
+        return nodes.stream().filter(node -> !servers.get(node).isHeld()).count()
+                > nodes.size() / 2;
+    }
+
+    private long[] stored() {
+        long[] stored = new long[world.partitioning().partitionCount()];
+        for (int id = 0; id < stored.length; id++) {
+            stored[id] = clients.stored(id);
+        }
+        return stored;
+    }
+
+    /** Waits until all appends are answered and all replicas have caught up. */
+    private void settle() throws IOException {
+        clients.stop();
+        await(
+                "all clients have an answer",
+                () -> clients.open().isEmpty() ? null : clients.open().toString());
+        await("all nodes show everything", this::missing);
+        if (world.random().nextBoolean()) {
+            servers.forEach(this::restart);
+            await("all nodes show everything after a restart", this::missing);
+        }
+        await("all copies are there", this::incomplete);
+        for (int id = 0; id < world.partitioning().partitionCount(); id++) {
+            for (SimulatedProcess copy : copiesOf(id)) {
+                long _ = confirmed.show(copy.self(), copy.store(), id, 0);
+            }
+        }
+    }
+
+    private static @Nullable String workLeft(SimulatedServer server) {
+        SimulatedProcess process = server.process();
+        if (process == null) {
+            return "node " + server.index() + " is down";
+        }
+        EraseStatus status = process.store().eraseStatus(null);
+        return status.waiting() == 0 ? null : process.self() + ": " + status;
+    }
+
+    /** Waits until erasures are complete, and checks that no disk contains erased payloads. */
+    private void requireErased() throws IOException {
+        await(
+                "erasures are carried out",
+                () ->
+                        members().stream()
+                                .map(ClusterStoreSimulation::workLeft)
+                                .filter(Objects::nonNull)
+                                .findFirst()
+                                .orElse(null));
+        for (SimulatedServer server : members()) {
+            List<byte[]> erased =
+                    clients.erasedPayloads(id -> placement.replicasOf(id).contains(server.index()));
+            List<String> found = Markers.in(server.disk().memory(), erased);
+            if (!found.isEmpty()) {
+                throw violation("node %d still has erased events: %s", server.index(), found);
+            }
+        }
+    }
+
+    private @Nullable String missing() {
+        for (SimulatedServer server : members()) {
+            SimulatedProcess running = server.process();
+            if (running == null) {
+                return "node %d is down".formatted(server.index());
+            }
+            String failure = running.failure();
+            if (failure != null) {
+                return "node %d: %s".formatted(server.index(), failure);
+            }
+            for (int id = 0; id < world.partitioning().partitionCount(); id++) {
+                long end = running.store().reader().watermark(id);
+                if (end != confirmed.end(id) && placement.replicasOf(id).contains(server.index())) {
+                    return "node %d shows %d of %d events of partition %d"
+                            .formatted(server.index(), end, confirmed.end(id), id);
+                }
+            }
+        }
+        return null;
+    }
+
+    private interface AwaitedCondition {
+        /** Describes what is still missing; returns null once the condition holds. */
+        @Nullable String find();
+    }
+
+    private void await(String what, AwaitedCondition condition) {
+        long deadline = world.time().now() + RECOVERY;
+        String found = condition.find();
+        while (found != null) {
+            if (world.time().now() >= deadline) {
+                String nodes =
+                        servers.stream()
+                                .map(server -> server.index() + ": " + server.process())
+                                .collect(Collectors.joining("\n  ", "\n  ", ""));
+                throw violation("not within 10 s: %s: %s%s", what, found, nodes);
+            }
+            pass(STEP);
+            found = condition.find();
+        }
+    }
+
+    String summary() {
+        return "%s, %s, %d events, %s, %d ms"
+                .formatted(
+                        world.sizes(),
+                        world.partitioning(),
+                        confirmed.count(),
+                        clients.summary(),
+                        world.time().now() / MILLI);
+    }
+}

@@ -1,0 +1,52 @@
+package io.sierra.cluster.replica;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.sierra.storage.SimulationRun;
+import io.sierra.storage.SimulationTrace;
+import io.sierra.testing.IntegrationTest;
+import io.sierra.testing.Scaled;
+import io.sierra.testing.Seeds;
+import io.sierra.testing.SystemTest;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.TimeUnit;
+import java.util.stream.LongStream;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+
+/** Runs a few seeds of {@link ClusterStoreSimulation}; {@code bin/simulate --cluster} runs more. */
+@IntegrationTest
+final class ClusterStoreSimulationTest {
+    @Test
+    @Timeout(value = 10, unit = TimeUnit.MINUTES)
+    @Scaled
+    void underRandomFaults_acknowledgedEventsAreStoredOnce_andClusterRecovers() {
+        simulate(Seeds.from(0, 2, 25));
+    }
+
+    @Test
+    @Timeout(value = 5, unit = TimeUnit.MINUTES)
+    @Scaled
+    void underRandomFaults_allNodesDropExactlyTheTrimmedEvents() {
+        simulate(Seeds.from(ClusterStoreSimulation.FIRST_SEED_WITH_TRIMS, 1, 8));
+    }
+
+    private static void simulate(LongStream seeds) {
+        SimulationRun.assertPasses(SimulateCluster.CLUSTER, ClusterStoreSimulation::tell, seeds);
+    }
+
+    @Test
+    @SystemTest
+    void sameSeed_producesSameTrace() throws Exception {
+        for (long seed = 0; seed < 5; seed++) {
+            assertThat(trace(seed)).hasSizeGreaterThan(100).isEqualTo(trace(seed));
+        }
+    }
+
+    private static List<String> trace(long seed) throws Exception {
+        List<String> steps = new ArrayList<>();
+        ClusterStoreSimulation.tell(seed, SimulationTrace.to(steps::add));
+        return steps;
+    }
+}

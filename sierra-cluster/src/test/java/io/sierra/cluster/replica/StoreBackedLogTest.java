@@ -1,0 +1,162 @@
+package io.sierra.cluster.replica;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.sierra.cluster.partition.ReplicaLog;
+import io.sierra.protocol.event.NewEvent;
+import io.sierra.protocol.id.PartitionKey;
+import io.sierra.protocol.id.StreamId;
+import io.sierra.protocol.reply.AppendResult;
+import io.sierra.protocol.version.ExpectedVersion;
+import io.sierra.storage.SteppedReplica;
+import io.sierra.storage.StoreOptions;
+import io.sierra.storage.TestOptions;
+import io.sierra.storage.archive.ArchiveOptions;
+import io.sierra.storage.archive.Archiver;
+import io.sierra.storage.bucket.BucketStore;
+import io.sierra.storage.bucket.SegmentLengths;
+import io.sierra.storage.erase.Erasure;
+import io.sierra.storage.io.AtomicFile;
+import io.sierra.storage.io.Faults;
+import io.sierra.storage.io.FaultyDevice;
+import io.sierra.storage.io.MemoryDevice;
+import java.io.IOException;
+import java.time.Duration;
+import java.time.Instant;
+import java.time.InstantSource;
+import java.util.List;
+import java.util.Random;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.locks.LockSupport;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+final class StoreBackedLogTest {
+    private static final StreamId PERSON = StreamId.of("person");
+    private static final String SECRET = "lives in Größe street 7";
+    private static final long TERM = 1_024;
+    private static final long HOUR = 3_600_000;
+    private static final StoreOptions OPTIONS =
+            TestOptions.smallSegments(1, 1).withEraseDelayMillis(HOUR);
+
+    private final Random random = new Random(1);
+    private long nowMillis = 1_700_000_000_000L;
+
+    private void append(
+            BucketStore bucket,
+            StoreBackedLog log,
+            PartitionKey key,
+            StreamId stream,
+            byte[] payload)
+            throws IOException {
+        NewEvent event =
+                new NewEvent(
+                        stream,
+                        "Named".getBytes(UTF_8),
+                        null,
+                        new ExpectedVersion.Any(),
+                        NewEvent.NOW,
+                        payload,
+                        new byte[0]);
+        assertThat(bucket.stage(key, List.of(event), TERM, nowMillis))
+                .isInstanceOf(AppendResult.Appended.class);
+        bucket.write();
+        bucket.sync();
+        bucket.drainStaged((_, _) -> {});
+        log.onWritten(/* sharedIndex= */ 0);
+        log.confirm(log.end().index());
+        bucket.endBatch();
+    }
+
+    /** Cold storage is unmounted after the entries are located and before they are read. */
+    @ParameterizedTest(name = "asks for the term: {0}")
+    @ValueSource(booleans = {false, true})
+    void entriesInColdStorage_areSentOnceItIsAvailableAgain(boolean asksForTerm)
+            throws IOException {
+        MemoryDevice disk = new MemoryDevice();
+        MemoryDevice archive = new MemoryDevice();
+        AtomicFile.write(archive, Archiver.MARKER, new byte[0]);
+        FaultyDevice mount = new FaultyDevice(archive);
+        disk.mount("/mnt", mount);
+        InstantSource clock = () -> Instant.ofEpochMilli(nowMillis);
+        try (SteppedReplica replica =
+                SteppedReplica.open(disk, OPTIONS, SegmentLengths.DEFAULT, clock, random)) {
+            BucketStore bucket = replica.store().buckets().getFirst().store();
+            StoreBackedLog writer = new StoreBackedLog(0, bucket, /* recentBytes= */ 0);
+            bucket.onAppended(writer::noteAdded);
+            while (bucket.status().segments() < 3) {
+                append(bucket, writer, PERSON.defaultPartitionKey(), PERSON, new byte[4_000]);
+                while (replica.step(random)) {
+                    nowMillis++;
+                }
+            }
+            new Archiver(
+                            replica.store(),
+                            disk,
+                            new ArchiveOptions("/mnt", Duration.ZERO),
+                            clock,
+                            Duration.ZERO)
+                    .moveWhatIsDue();
+            assertThat(bucket.archive().has(0)).isTrue();
+            StoreBackedLog log = new StoreBackedLog(0, bucket, /* recentBytes= */ 0);
+            awaitAtHand(log);
+
+            disk.mount("/mnt", null);
+            mount.faults()
+                    .failFrom(Faults.Operation.READ, 1); // files that are already open keep failing
+            if (asksForTerm) {
+                assertThat(log.isTermAtHand(2)).isFalse();
+            } else {
+                assertThat(log.entriesFrom(2)).isEmpty();
+            }
+            assertThat(log.isAtHand(2)).isFalse();
+            disk.mount("/mnt", archive);
+            awaitAtHand(log);
+
+            assertThat(log.failure()).isNull();
+            assertThat(log.isTermAtHand(2)).isTrue();
+            assertThat(log.entriesFrom(2)).isNotEmpty();
+        }
+    }
+
+    private static void awaitAtHand(StoreBackedLog log) {
+        while (!log.isAtHand(2)) {
+            LockSupport.parkNanos(TimeUnit.MILLISECONDS.toNanos(1));
+        }
+    }
+
+    /** A leader keeps its last entries cached until newer entries evict them. */
+    @Test
+    void entriesFrom_longAfterErasure_omitsErasedContents() throws IOException {
+        try (SteppedReplica replica =
+                SteppedReplica.open(
+                        new MemoryDevice(),
+                        OPTIONS,
+                        SegmentLengths.DEFAULT,
+                        () -> Instant.ofEpochMilli(nowMillis),
+                        random)) {
+            BucketStore bucket = replica.store().buckets().getFirst().store();
+            StoreBackedLog log = new StoreBackedLog(0, bucket, /* recentBytes= */ 1 << 20);
+            bucket.onAppended(log::noteAdded);
+            PartitionKey key = PERSON.defaultPartitionKey();
+            append(bucket, log, key, PERSON, SECRET.getBytes(UTF_8));
+            byte[] tombstone = Erasure.payload(PERSON, key, 0, 0, 0, 0, /* user= */ null);
+            append(bucket, log, Erasure.keyOf(0), Erasure.STREAM, tombstone);
+            for (int i = 0; i < 5; i++) {
+                nowMillis += HOUR;
+                bucket.runMaintenance();
+                while (replica.step(random)) {
+                    nowMillis++;
+                }
+            }
+            List<ReplicaLog.Entry> entries = log.entriesFrom(1);
+            assertThat(entries)
+                    .hasSize(2)
+                    .noneMatch(entry ->
+                            new String(((ReplicatedEntry) entry).encoded().frame(), UTF_8)
+                                    .contains(SECRET));
+        }
+    }
+}

@@ -1,0 +1,47 @@
+package io.sierra.cluster.routing;
+
+import static io.sierra.cluster.routing.AppendOrderGuard.Arrival.AFTER_GAP;
+import static io.sierra.cluster.routing.AppendOrderGuard.Arrival.NEXT;
+import static io.sierra.cluster.routing.AppendOrderGuard.Arrival.PAST;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+final class AppendOrderGuardTest {
+    private final AppendOrderGuard order = new AppendOrderGuard(2);
+
+    @ParameterizedTest
+    @ValueSource(longs = {1, Long.MAX_VALUE, Long.MIN_VALUE, -(1 << 20)})
+    void arrive_acceptsStepsOfASeriesOnlyInOrder(long series) {
+        assertThat(order.arrive(1, series, 1)).isEqualTo(AFTER_GAP);
+        assertThat(order.arrive(1, series, 0)).isEqualTo(NEXT);
+        assertThat(order.arrive(1, series, 2)).isEqualTo(AFTER_GAP);
+        assertThat(order.arrive(1, series, 1)).isEqualTo(NEXT);
+        assertThat(order.arrive(1, series, 2)).isEqualTo(NEXT);
+        assertThat(order.arrive(1, series, 1)).isEqualTo(PAST);
+        assertThat(order.arrive(0, series, 0)).as("another partition").isEqualTo(NEXT);
+    }
+
+    @Test
+    void arrive_fromOlderSeries_isStale() {
+        assertThat(order.arrive(0, 7, 0)).isEqualTo(NEXT);
+        assertThat(order.arrive(0, 8, 0)).isEqualTo(NEXT);
+        assertThat(order.arrive(0, 7, 0)).isEqualTo(PAST);
+        assertThat(order.arrive(0, 7, 1)).isEqualTo(PAST);
+        assertThat(order.arrive(0, 8, 1)).isEqualTo(NEXT);
+    }
+
+    @Test
+    void end_rejectsRemainingStepsOfThatSeries() {
+        assertThat(order.arrive(0, 7, 0)).isEqualTo(NEXT);
+        order.end(0, 6);
+        assertThat(order.arrive(0, 7, 1)).isEqualTo(NEXT);
+        order.end(0, 7);
+        assertThat(order.arrive(0, 7, 1)).isEqualTo(PAST);
+        assertThat(order.arrive(0, 7, 2)).isEqualTo(AFTER_GAP);
+        assertThat(order.arrive(0, 8, 0)).isEqualTo(NEXT);
+        assertThat(order.arrive(0, 8, 1)).isEqualTo(NEXT);
+    }
+}

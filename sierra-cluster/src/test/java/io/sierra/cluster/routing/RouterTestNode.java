@@ -1,0 +1,166 @@
+package io.sierra.cluster.routing;
+
+import io.sierra.protocol.id.Partitioning;
+import io.sierra.protocol.reply.AppendResult;
+import io.sierra.protocol.reply.AppendResult.Refused;
+import io.sierra.protocol.reply.AppendedEvent;
+import io.sierra.protocol.reply.Failure;
+import io.sierra.storage.agent.AppendRequest;
+import java.time.Duration;
+import java.time.Instant;
+import java.time.InstantSource;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.Deque;
+import java.util.List;
+import java.util.Objects;
+import java.util.Random;
+import java.util.TreeMap;
+import org.jspecify.annotations.Nullable;
+
+/** An {@link AppendRouter} whose log, network and clock are controlled by the test. */
+final class RouterTestNode {
+    static final Partitioning PARTITIONING = new Partitioning(4, 2);
+    static final Duration TIMEOUT = Duration.ofSeconds(5);
+    static final long NOW_MILLIS = 1_700_000_000_000L;
+
+    record Sent(int from, int to, byte[] message) {}
+
+    final int index;
+    final AppendRouter router;
+
+    /** Leaders by partition id, as this node sees them. */
+    final int[] leaders = new int[PARTITIONING.partitionCount()];
+
+    /** Appends that the local log has accepted but not yet answered. */
+    final Deque<AppendRequest> accepted = new ArrayDeque<>();
+
+    /** Failure with which the local log rejects appends; null to accept them. */
+    @Nullable Failure refusal;
+
+    /** Failure that the {@link AppendGate} returns; null to let appends pass. */
+    @Nullable Failure gateFailure;
+
+    /** Messages that this node has sent and that await delivery. */
+    final Deque<Sent> sent = new ArrayDeque<>();
+
+    boolean canSend = true;
+    long nowNanos = Long.MAX_VALUE - 1_000_000; // starts near overflow
+
+    /** The committed end that this node's readers see. */
+    long visibleEnd = Long.MAX_VALUE;
+
+    private final TreeMap<Long, List<Runnable>> waitingForEnd = new TreeMap<>();
+
+    RouterTestNode(int index) {
+        this.index = index;
+        Arrays.fill(leaders, Leaders.NONE);
+        Random random = new Random(index);
+        router =
+                new AppendRouter(
+                        PARTITIONING,
+                        index,
+                        partitionId -> leaders[partitionId],
+                        this::accept,
+                        (_, _, _) -> gateFailure,
+                        this::send,
+                        new TestVisibility(),
+                        TIMEOUT,
+                        () -> nowNanos,
+                        InstantSource.fixed(Instant.ofEpochMilli(NOW_MILLIS)),
+                        () -> random);
+    }
+
+    private @Nullable Failure accept(AppendRequest request) {
+        if (refusal == null) {
+            accepted.add(request);
+        }
+        return refusal;
+    }
+
+    private boolean send(int node, byte[] message) {
+        if (canSend) {
+            sent.add(new Sent(index, node, message));
+        }
+        return canSend;
+    }
+
+    private final class TestVisibility implements Visibility {
+        @Override
+        public long confirmedEnd(int partitionId) {
+            return visibleEnd;
+        }
+
+        @Override
+        public void whenVisible(int partitionId, long endSequence, Runnable then) {
+            if (endSequence <= visibleEnd) {
+                then.run();
+            } else {
+                waitingForEnd.computeIfAbsent(endSequence, _ -> new ArrayList<>()).add(then);
+            }
+        }
+    }
+
+    void showUpTo(long endSequence) {
+        visibleEnd = endSequence;
+        var shown = waitingForEnd.headMap(endSequence, /* inclusive= */ true);
+        List<Runnable> due = shown.values().stream().flatMap(List::stream).toList();
+        shown.clear();
+        due.forEach(Runnable::run);
+    }
+
+    void setLeader(int partitionId, int leader) {
+        leaders[partitionId] = leader;
+        router.onLeaderChanged(partitionId);
+    }
+
+    void pass(Duration time) {
+        nowNanos += time.toNanos();
+        router.onTick(nowNanos);
+    }
+
+    /** Delivers the pending messages from this node to another node. */
+    void deliverTo(RouterTestNode other) {
+        for (int count = sent.size(); count > 0; count--) {
+            Sent next = sent.remove();
+            if (next.to() == other.index) {
+                other.router.onMessage(index, next.message());
+            } else {
+                sent.add(next);
+            }
+        }
+    }
+
+    /** Completes the oldest accepted append at the given sequence. */
+    AppendResult store(long sequence) {
+        AppendRequest request = accepted.remove();
+        AppendResult result = appended(request, sequence);
+        answer(request, result);
+        return result;
+    }
+
+    static AppendResult appended(AppendRequest request, long sequence) {
+        var event = request.events().getFirst();
+        return new AppendResult.Appended(
+                request.partitionKey(),
+                PARTITIONING.partitionOf(request.partitionKey()),
+                sequence,
+                List.of(
+                        new AppendedEvent(
+                                Objects.requireNonNull(event.id()),
+                                event.streamId(),
+                                sequence,
+                                event.timestampMillis())));
+    }
+
+    /** Fails the oldest accepted append. */
+    void refuse(Failure failure) {
+        answer(accepted.remove(), new Refused(failure));
+    }
+
+    static void answer(AppendRequest request, AppendResult result) {
+        request.sink().completed(request, result);
+        request.sink().flush();
+    }
+}
