@@ -159,8 +159,8 @@ final class ClusterResizeTest {
         TestCluster.await(
                 "both say why they do not work together",
                 () ->
-                        refusalOf(cluster.node(0), index).startsWith("its partition.count is 32")
-                                && refusalOf(node, 0).startsWith("its partition.count is 8"));
+                        refusalOf(cluster.node(0), index).contains("but its partition.count is 32")
+                                && refusalOf(node, 0).contains("but its partition.count is 8"));
         CountDownLatch restart = new CountDownLatch(1);
         node.onOtherLayout(_ -> true, restart::countDown);
         restart.await();

@@ -252,11 +252,15 @@ public final class Membership {
         }
         Protocol protocol = protocol();
         if (!hello.protocol().fits(protocol)) {
-            return "version %s uses %s, but this node uses %s: upgrade to an intermediate version first"
+            return ("no common cluster protocol: the other node runs version %s with %s, but this"
+                            + " node supports %s. Upgrade the older node to an intermediate release"
+                            + " first")
                     .formatted(hello.version(), hello.protocol(), protocol);
         }
         if (!hello.layout().equals(layout)) {
-            return "its %s: remove the setting from an empty node to adopt the value of the cluster"
+            return ("storage settings must match on all nodes, but its %s. A node without data"
+                            + " adopts the cluster's values if you remove these settings from its"
+                            + " configuration")
                     .formatted(hello.layout().differenceFrom(layout));
         }
         UUID cluster = identity.clusterId();

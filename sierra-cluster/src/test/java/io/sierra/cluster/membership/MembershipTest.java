@@ -19,6 +19,7 @@ import org.junit.jupiter.api.Test;
 
 /** Tests node 0's membership state. Each node's incarnation is 10 times its index. */
 final class MembershipTest {
+    private static final String MISMATCH = "storage settings must match on all nodes, but its ";
     private static final UUID CLUSTER = new UUID(1, 2);
     private static final Hello.Layout LAYOUT = new Hello.Layout(32, 1 << 20);
     private static final Wanted THREE = new Wanted(3, 3);
@@ -107,8 +108,9 @@ final class MembershipTest {
         Membership membership = node(THREE, OF_THREE);
         assertThat(membership.onHello(1, 1, with(Resize.NONE, new Protocol(9, 8))))
                 .isEqualTo(
-                        "version 9.9 uses protocols 8 to 9, but this node uses protocols 1 to 7:"
-                                + " upgrade to an intermediate version first");
+                        "no common cluster protocol: the other node runs version 9.9 with"
+                                + " protocols 8 to 9, but this node supports protocols 1 to 7."
+                                + " Upgrade the older node to an intermediate release first");
         assertThat(membership.isMember(1)).isFalse();
 
         assertThat(membership.onHello(1, 2, with(Resize.NONE, new Protocol(9, 2)))).isNull();
@@ -196,12 +198,15 @@ final class MembershipTest {
         Membership membership = node(THREE, OF_THREE);
         assertThat(membership.onHello(1, 1, of(null, true, new Hello.Layout(32, 2 << 20))))
                 .startsWith(
-                        "its segment.size_bytes is 2097152 instead of 1048576: remove the setting");
+                        MISMATCH
+                                + "segment.size_bytes is 2097152 instead of 1048576. A node"
+                                + " without");
         assertThat(membership.onHello(2, 1, of(null, true, new Hello.Layout(64, 2 << 20))))
                 .startsWith(
-                        "its partition.count is 64 instead of 32 and its segment.size_bytes is"
-                                + " 2097152 instead of 1048576: ");
-        assertThat(membership.refusalOf(1)).startsWith("its segment.size_bytes");
+                        MISMATCH
+                                + "partition.count is 64 instead of 32 and its"
+                                + " segment.size_bytes is 2097152 instead of 1048576. ");
+        assertThat(membership.refusalOf(1)).startsWith(MISMATCH + "segment.size_bytes");
         assertThat(membership.layoutToTake()).isNull();
     }
 
