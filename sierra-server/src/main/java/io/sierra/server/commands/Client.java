@@ -148,6 +148,7 @@ public final class Client implements RequestHandler {
     }
 
     /** Returns the client's state of one kind, creating it on first use. Not public API. */
+    @SuppressWarnings("EnumOrdinal") // unlike an EnumMap, an array is iterated without allocation
     public <T extends ClientState> T state(Kind kind, Class<T> type, Function<Client, T> factory) {
         ClientState state = states[kind.ordinal()];
         if (state == null) {
@@ -452,6 +453,7 @@ public final class Client implements RequestHandler {
     }
 
     @Override
+    @SuppressWarnings("EnumOrdinal") // see state()
     public void onChangedRights(boolean isUserDeleted) {
         boolean isBusy =
                 anyState(ClientState::isBusy) || transaction.isOpen() || transaction.isRunning();

@@ -41,7 +41,7 @@ final class AddArguments {
     AddArguments(Words words) {
         this.words = words;
         this.streamId = words.takeStreamId("stream id");
-        this.key = words.keyOf(streamId, /* named= */ null);
+        this.key = words.keyOf(streamId, /* explicitKey= */ null);
         TrimArguments.Parser trim = new TrimArguments.Parser();
         boolean isOption = true;
         while (isOption) {

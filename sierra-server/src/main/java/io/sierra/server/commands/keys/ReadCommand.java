@@ -47,7 +47,9 @@ public final class ReadCommand extends KeyCommand {
             if (search != null) {
                 searches.put(streams.size(), search);
             }
-            streams.add(new StreamStart(streamId, words.keyOf(streamId, /* named= */ null), start));
+            streams.add(
+                    new StreamStart(
+                            streamId, words.keyOf(streamId, /* explicitKey= */ null), start));
         }
         ReadStreams poll =
                 new ReadStreams(streams, count > 0 ? count : Long.MAX_VALUE, blockMillis);

@@ -38,7 +38,7 @@ public final class TrimEntriesCommand extends KeyCommand {
         StreamOrder order =
                 new StreamOrder(
                         streamId,
-                        words.keyOf(streamId, /* named= */ null),
+                        words.keyOf(streamId, /* explicitKey= */ null),
                         /* id= */ null,
                         Expiry.Trim.EVENT_NAME);
         StreamGroups groups = client.commands().streamGroups();

@@ -84,7 +84,9 @@ abstract class WorkerCommand implements ServerCommand {
                             .formatted(
                                     PendingStreams.MAX_STREAM_LENGTH_BYTES, stream.lengthBytes()));
         }
-        var _ = words.keyOf(stream, /* named= */ null); // throws while the key rule is unknown
+        var _ =
+                words.keyOf(
+                        stream, /* explicitKey= */ null); // throws while the key rule is unknown
         return stream;
     }
 
