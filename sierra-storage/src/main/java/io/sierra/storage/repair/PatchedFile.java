@@ -88,7 +88,7 @@ final class PatchedFile implements DeviceFile {
     }
 
     private UnsupportedOperationException readOnly() {
-        return new UnsupportedOperationException(name + " is planned, and there to be read");
+        return new UnsupportedOperationException(name + " is a read-only view of a repair plan");
     }
 
     @Override

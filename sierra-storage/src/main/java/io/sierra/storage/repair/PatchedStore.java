@@ -115,7 +115,7 @@ final class PatchedStore implements Device {
     }
 
     private static UnsupportedOperationException readOnly() {
-        return new UnsupportedOperationException("a plan is there to be read");
+        return new UnsupportedOperationException("the view of a repair plan is read-only");
     }
 
     /** Leaves the underlying device open. */
