@@ -6,7 +6,7 @@ import io.sierra.protocol.event.NewEvent;
 import io.sierra.protocol.id.StreamId;
 import io.sierra.protocol.reply.AppendResult;
 import io.sierra.protocol.reply.AppendedEvent;
-import io.sierra.storage.SegmentFrames.Frame;
+import io.sierra.storage.FrameScanner.Frame;
 import io.sierra.storage.backup.Backup;
 import io.sierra.storage.backup.BackupListener;
 import io.sierra.storage.backup.BackupTarget;
@@ -54,7 +54,7 @@ import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.MethodSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Accepting a loss that no backup covers puts all the rest back in service. */
+/** Tests that accepting a loss that no backup covers brings all surviving events back online. */
 @IntegrationTest
 final class AcceptedLossTest {
     private static final Instant NOON = Instant.parse("2026-11-21T12:00:00Z");
@@ -66,14 +66,14 @@ final class AcceptedLossTest {
 
     private static final StoreOptions OPTIONS = TestOptions.smallSegments(PARTITIONS, 1);
 
-    private StoreOnDisk disk;
+    private TestStore disk;
 
     /** Every event that was ever acknowledged, without its content. */
     private final List<StoredEvent> acknowledged = new ArrayList<>();
 
     @BeforeEach
     void fill() throws IOException {
-        disk = new StoreOnDisk(PARTITIONS);
+        disk = new TestStore(PARTITIONS);
         fillUpTo(SEGMENTS);
     }
 
@@ -91,13 +91,13 @@ final class AcceptedLossTest {
         }
     }
 
-    /** Appends a transaction of several streams. */
+    /** Appends a transaction with one event for each of several streams. */
     private void append(int partitionId, int events, String payload) {
         if (disk.bucket().damageOf(partitionId) == null) {
             acknowledged.addAll(
                     eventsOf(
                             disk.append(
-                                    StoreOnDisk.key(partitionId),
+                                    TestStore.key(partitionId),
                                     transaction(partitionId, events, payload))));
         }
         disk.awaitIndexes();
@@ -134,10 +134,10 @@ final class AcceptedLossTest {
         return "stream-%d-of-%d".formatted(n, partitionId);
     }
 
-    private void harm(Harm harm) throws IOException {
+    private void corrupt(CorruptionKind corruption) throws IOException {
         disk.bucket().noteDurableEnd();
         disk.shutDown();
-        harm.doTo(disk);
+        corruption.applyTo(disk);
     }
 
     private static List<StoredEvent> eventsOf(EventStore store, int partitionId)
@@ -168,7 +168,7 @@ final class AcceptedLossTest {
                 store.reader()
                         .scanStream(
                                 StreamId.of(stream),
-                                StoreOnDisk.key(partitionId),
+                                TestStore.key(partitionId),
                                 0,
                                 Long.MAX_VALUE,
                                 Long.MAX_VALUE,
@@ -180,7 +180,7 @@ final class AcceptedLossTest {
                 store.reader()
                         .scanStream(
                                 StreamId.of(stream),
-                                StoreOnDisk.key(partitionId),
+                                TestStore.key(partitionId),
                                 BACKWARDS,
                                 Long.MAX_VALUE,
                                 store.reader().watermark(partitionId),
@@ -199,10 +199,10 @@ final class AcceptedLossTest {
         }
     }
 
-    /** Rebuilds indexes, which finds the loss; other partitions then fill two segments. */
-    private void letAServerNotice() throws IOException {
+    /** Makes a server detect the loss by rebuilding indexes, then fills two more segments. */
+    private void detectLossInServer() throws IOException {
         deleteIndexes(0);
-        deleteIndexes(1); // keeps that of the last but one, which proves that the last exists
+        deleteIndexes(1); // keeps segment 2's index, which proves that segment 3 exists
         disk.start();
         disk.awaitIndexes();
         int segments = disk.bucket().status().segments();
@@ -215,10 +215,10 @@ final class AcceptedLossTest {
         disk.shutDown();
     }
 
-    /** Events in frames that verify, in order. */
-    private static List<StoredEvent> left(Device device) throws IOException {
+    /** Returns the events of all valid frames, in order. */
+    private static List<StoredEvent> survivors(Device device) throws IOException {
         List<StoredEvent> events = new ArrayList<>();
-        SegmentFrames frames = new SegmentFrames(device);
+        FrameScanner frames = new FrameScanner(device);
         StoreFiles files = StoreFiles.open(device);
         for (SegmentFile segment : files.segments(0)) {
             if (segment.hasFrames()) {
@@ -226,7 +226,7 @@ final class AcceptedLossTest {
                         segment.id(),
                         frame -> {
                             while (frame.kind() == FrameKind.EVENTS && frame.nextEvent()) {
-                                events.add(FrameAudit.eventAt(frame));
+                                events.add(FrameAuditor.eventAt(frame));
                             }
                         });
             }
@@ -234,18 +234,18 @@ final class AcceptedLossTest {
         return events;
     }
 
-    /** A disk could not read the end of the log, and a copy of it has zeros there. */
+    /** The end of the log was unreadable, and a rescue copy of the disk has zeros there. */
     @ParameterizedTest(name = "at {0} of the last frame")
     @ValueSource(ints = {0, 4_096})
-    void unreadEnd_canBeGivenUpOnACopyOfTheDisk(int place) throws IOException {
-        try (StoreOnDisk copied = new StoreOnDisk(2)) {
+    void acceptLoss_unreadableLogEnd_worksOnACopyOfTheDisk(int place) throws IOException {
+        try (TestStore copied = new TestStore(2)) {
             copied.append(0, "a0");
             copied.append(1, "x".repeat(9_000));
             copied.append(1, "x".repeat(9_000));
             long bad = (copied.entry(0, 2).start() + place) & -4_096;
             copied.kill();
             copied.startWithBadSectors(0, bad, bad + 4_096);
-            copied.assertOutOfService(1);
+            copied.assertOffline(1);
             copied.kill();
             copied.overwrite(0, bad, 4_096, 0);
 
@@ -276,36 +276,36 @@ final class AcceptedLossTest {
 
     private static Stream<Arguments> harms() {
         List<Arguments> harms = new ArrayList<>();
-        for (Harm harm : Harm.values()) {
-            harms.add(Arguments.of(harm, true, false)); // indexed, noticed
-            harms.add(Arguments.of(harm, false, false));
-            harms.add(Arguments.of(harm, false, true));
+        for (CorruptionKind corruption : CorruptionKind.values()) {
+            harms.add(Arguments.of(corruption, true, false)); // indexed, noticed
+            harms.add(Arguments.of(corruption, false, false));
+            harms.add(Arguments.of(corruption, false, true));
         }
         return harms.stream();
     }
 
     @ParameterizedTest(name = "{0}, indexed: {1}, noticed: {2}")
     @MethodSource("harms")
-    void allThatIsLeft_isServedAgain(Harm harm, boolean indexed, boolean noticed)
-            throws IOException {
-        harm(harm);
+    void acceptLoss_servesAllSurvivingEvents(
+            CorruptionKind corruption, boolean indexed, boolean noticed) throws IOException {
+        corrupt(corruption);
         if (!indexed) {
             deleteIndexes(1);
         }
         if (noticed) {
-            letAServerNotice();
+            detectLossInServer();
         }
-        List<StoredEvent> left = left(disk.disk());
+        List<StoredEvent> survivors = survivors(disk.disk());
         RepairPlan plan = repair(disk.disk());
 
         assertThat(plan.lost()).isEmpty();
         assertThat(plan.problems()).isEmpty();
-        assertServed(disk.disk(), left, indexed && !noticed && isIndexed(harm));
+        assertServed(disk.disk(), survivors, indexed && !noticed && isIndexed(corruption));
     }
 
     @Test
-    void listedStreams_countTheEventsThatAreLeft() throws IOException {
-        harm(Harm.SEVERAL_FRAMES);
+    void acceptLoss_streamListCountsOnlySurvivingEvents() throws IOException {
+        corrupt(CorruptionKind.SEVERAL_FRAMES);
         repair(disk.disk());
         disk.start();
         EventReader reader = disk.store().reader();
@@ -331,11 +331,11 @@ final class AcceptedLossTest {
                 : LongStream.of(Long.parseLong(seed));
     }
 
-    /** Damage hits any place, several times; a server may notice some of it in between. */
+    /** Corrupts random places twice. A server may detect some corruption before a repair. */
     @ParameterizedTest(name = "-Dsierra.seed={0}")
     @MethodSource("seeds")
     @SystemTest
-    void anyDamage_canBeGivenUp(long seed) throws IOException {
+    void acceptLoss_succeedsAfterRandomCorruption(long seed) throws IOException {
         Random random = new Random(seed);
         disk.bucket().noteDurableEnd();
         disk.shutDown();
@@ -344,26 +344,26 @@ final class AcceptedLossTest {
                 damageAnything(random);
             }
             if (random.nextInt(3) == 0) {
-                letAServerNotice();
+                detectLossInServer();
             }
-            List<StoredEvent> left = left(disk.disk());
+            List<StoredEvent> survivors = survivors(disk.disk());
             RepairPlan plan = repair(disk.disk());
             assertThat(plan.lost()).isEmpty();
             assertThat(plan.problems()).isEmpty();
-            assertServed(disk.disk(), left, /* versionsKnown= */ false);
+            assertServed(disk.disk(), survivors, /* versionsKnown= */ false);
             disk.start();
             disk.shutDown();
         }
     }
 
-    /** Spares the last frame, which records the log's durable end. */
+    /** Corrupts a random place other than the last frame, which records the log's durable end. */
     private void damageAnything(Random random) throws IOException {
         List<SegmentFile> segments = StoreFiles.open(disk.disk()).segments(0);
         int segment = random.nextInt(segments.size());
         if (!segments.get(segment).hasFrames()) {
             return;
         }
-        List<Frame> frames = new SegmentFrames(disk.disk()).of(segments.get(segment).id());
+        List<Frame> frames = new FrameScanner(disk.disk()).of(segments.get(segment).id());
         if (frames.size() < 3) {
             return;
         }
@@ -378,43 +378,44 @@ final class AcceptedLossTest {
             case 4 -> disk.flip(segment, random.nextInt(64));
             default -> {
                 if (segment < segments.size() - 1 && random.nextBoolean()) {
-                    disk.disk().delete(StoreOnDisk.dataFile(segment));
+                    disk.disk().delete(TestStore.dataFile(segment));
                     disk.disk().syncDirectory(new SegmentId(0, segment, 0).directory());
                 }
             }
         }
     }
 
-    private static boolean isIndexed(Harm harm) {
-        Set<Harm> others =
+    private static boolean isIndexed(CorruptionKind corruption) {
+        Set<CorruptionKind> others =
                 EnumSet.of(
-                        Harm.DIRECTORY_MISSING,
-                        Harm.OPEN_DIRECTORY_MISSING,
-                        Harm.OPEN_BODY,
-                        Harm.OPEN_HEADER_OF_A_FRAME,
-                        Harm.OPEN_CHECKPOINT,
-                        Harm.LAST_ACKNOWLEDGED,
-                        Harm.LAST_BUT_ONE,
-                        Harm.OPEN_CUT_OFF,
-                        Harm.OPEN_CUT_BEHIND_AN_ENTRY,
-                        Harm.OPEN_MISSING,
-                        Harm.OPEN_ZEROED);
-        return !others.contains(harm);
+                        CorruptionKind.DIRECTORY_MISSING,
+                        CorruptionKind.OPEN_DIRECTORY_MISSING,
+                        CorruptionKind.OPEN_BODY,
+                        CorruptionKind.OPEN_HEADER_OF_A_FRAME,
+                        CorruptionKind.OPEN_CHECKPOINT,
+                        CorruptionKind.LAST_ACKNOWLEDGED,
+                        CorruptionKind.LAST_BUT_ONE,
+                        CorruptionKind.OPEN_CUT_OFF,
+                        CorruptionKind.OPEN_CUT_BEHIND_AN_ENTRY,
+                        CorruptionKind.OPEN_MISSING,
+                        CorruptionKind.OPEN_ZEROED);
+        return !others.contains(corruption);
     }
 
-    /** Requires that events are served and appended, also after a reindex and a restore. */
-    private void assertServed(MemoryDevice device, List<StoredEvent> left, boolean versionsKnown)
+    /** Asserts that reads and appends work, also after a reindex and after a restore. */
+    private void assertServed(
+            MemoryDevice device, List<StoredEvent> survivors, boolean versionsKnown)
             throws IOException {
         assertThat(RepairTest.verify(device)).isEmpty();
         assertThat(plan(device).isEmpty()).isTrue();
-        List<StoredEvent> served = new ArrayList<>(left);
+        List<StoredEvent> served = new ArrayList<>(survivors);
         try (EventStore store = EventStore.open(device, OPTIONS)) {
             assertServes(store, served);
-            for (StoredEvent lost : lost(left)) {
-                assertGoesOnBehind(store, lost, left);
+            for (StoredEvent lost : lost(survivors)) {
+                assertScanSkips(store, lost, survivors);
             }
             for (int id = 0; id < PARTITIONS; id++) {
-                List<StoredEvent> appended = appendTo(store, id, left, versionsKnown);
+                List<StoredEvent> appended = appendTo(store, id, survivors, versionsKnown);
                 served.addAll(appended);
                 acknowledged.addAll(appended);
             }
@@ -422,7 +423,7 @@ final class AcceptedLossTest {
         }
         assertThat(RepairTest.verify(device)).isEmpty();
         assertServes(device, served);
-        assertThat(StoreOnDisk.reindex(device)).isEmpty();
+        assertThat(TestStore.reindex(device)).isEmpty();
         assertThat(RepairTest.verify(device)).isEmpty();
         assertServes(device, served);
 
@@ -432,9 +433,9 @@ final class AcceptedLossTest {
         assertServes(restored, served);
     }
 
-    /** Scans from anywhere in a hole. */
-    private static void assertGoesOnBehind(
-            EventStore store, StoredEvent lost, List<StoredEvent> left) throws IOException {
+    /** Asserts that a scan that starts at a lost event continues with the next surviving event. */
+    private static void assertScanSkips(
+            EventStore store, StoredEvent lost, List<StoredEvent> survivors) throws IOException {
         List<StoredEvent> found = new ArrayList<>();
         store.scanPartition(
                 lost.partitionId(),
@@ -444,7 +445,7 @@ final class AcceptedLossTest {
                 event -> found.add(StoredEvent.of(event).withoutContent()));
         assertThat(found)
                 .isEqualTo(
-                        left.stream()
+                        survivors.stream()
                                 .filter(e -> e.partitionId() == lost.partitionId())
                                 .filter(e -> e.partitionSequence() > lost.partitionSequence())
                                 .limit(1)
@@ -481,18 +482,18 @@ final class AcceptedLossTest {
         }
     }
 
-    /** Requires that no sequence or known version is assigned again. */
+    /** Appends, and asserts that no sequence or known version is reused. */
     private List<StoredEvent> appendTo(
-            EventStore store, int partitionId, List<StoredEvent> left, boolean versionsKnown)
+            EventStore store, int partitionId, List<StoredEvent> survivors, boolean versionsKnown)
             throws IOException {
         AppendResult result =
-                store.append(StoreOnDisk.key(partitionId), transaction(partitionId, 3, "appended"));
+                store.append(TestStore.key(partitionId), transaction(partitionId, 3, "appended"));
         assertThat(result).isInstanceOf(AppendResult.Appended.class);
         AppendResult.Appended appended = (AppendResult.Appended) result;
         assertThat(appended.firstPartitionSequence())
                 .isGreaterThan(last(acknowledged, partitionId, StoredEvent::partitionSequence));
         for (AppendedEvent event : appended.events()) {
-            List<StoredEvent> known = versionsKnown ? acknowledged : left;
+            List<StoredEvent> known = versionsKnown ? acknowledged : survivors;
             long used =
                     known.stream()
                             .filter(e -> e.streamId().equals(event.streamId().toString()))
@@ -525,38 +526,38 @@ final class AcceptedLossTest {
         Restore.restore(backups, backups.manifest(Optional.empty()), restored, BackupListener.NONE);
     }
 
-    /** A second repair completes the first from any state. */
     @ParameterizedTest
     @EnumSource(
-            value = Harm.class,
+            value = CorruptionKind.class,
             names = {"TWO_PLACES", "MISSING", "LAST_BUT_ONE"})
     @SystemTest
-    void repairThatIsKilledAnywhere_isCompletedByTheNext(Harm harm) throws IOException {
-        harm(harm);
-        if (harm != Harm.TWO_PLACES) { // there the index records the loss
-            letAServerNotice();
+    void repairKilledAtAnyStep_isCompletedByTheNextRepair(CorruptionKind corruption)
+            throws IOException {
+        corrupt(corruption);
+        if (corruption != CorruptionKind.TWO_PLACES) { // for TWO_PLACES, the index records the loss
+            detectLossInServer();
         }
-        List<StoredEvent> left = left(disk.disk());
-        Random random = new Random(harm.name().hashCode());
+        List<StoredEvent> survivors = survivors(disk.disk());
+        Random random = new Random(corruption.name().hashCode());
         killAnywhere(
                 random,
                 found -> {
                     if (random.nextBoolean()) {
-                        assertGivesNoSequenceAgain(found);
+                        assertReusesNoSequence(found);
                     }
                     assertThat(repair(found).lost()).isEmpty();
                     assertThat(RepairTest.verify(found)).isEmpty();
-                    assertAppends(found, left, harm == Harm.TWO_PLACES);
+                    assertAppends(found, survivors, corruption == CorruptionKind.TWO_PLACES);
                 });
     }
 
-    private interface Aftermath {
+    private interface CrashCheck {
         void of(MemoryDevice found) throws IOException;
     }
 
-    /** Repairs copies of the disk, each killed a little later. */
-    private void killAnywhere(Random random, Aftermath aftermath) throws IOException {
-        KilledRepairs.carryOut(
+    /** Repairs copies of the disk, killing each repair one step later than the previous one. */
+    private void killAnywhere(Random random, CrashCheck aftermath) throws IOException {
+        RepairCrashRunner.carryOut(
                 disk.disk(),
                 MetaFile.read(disk.disk()),
                 plan(disk.disk()),
@@ -564,10 +565,10 @@ final class AcceptedLossTest {
                 (killed, _) -> aftermath.of(killed.crash(random)));
     }
 
-    /** Only the segment's index records the loss, and it no longer fits afterwards. */
+    /** Only the segment's index records the loss, and the repair invalidates that index. */
     @Test
     @Scaled
-    void repairThatIsKilledAnywhere_doesNotForgetWhichVersionsAreLost() throws IOException {
+    void repairKilledAtAnyStep_stillRecordsTheLostVersions() throws IOException {
         loseAWholeStream();
         killAnywhere(
                 new Random(1),
@@ -579,13 +580,13 @@ final class AcceptedLossTest {
                 });
     }
 
-    /** Starts a server between two repairs; its reads may still fail. */
-    private void assertGivesNoSequenceAgain(MemoryDevice device) throws IOException {
+    /** Asserts that a server started between two repairs reuses no sequence. */
+    private void assertReusesNoSequence(MemoryDevice device) throws IOException {
         MemoryDevice copy = device.copy();
         try (EventStore store = EventStore.open(copy, OPTIONS)) {
             for (int id = 0; id < PARTITIONS; id++) {
                 AppendResult result =
-                        store.append(StoreOnDisk.key(id), transaction(id, 1, "in between"));
+                        store.append(TestStore.key(id), transaction(id, 1, "in between"));
                 if (result instanceof AppendResult.Appended appended) {
                     assertThat(appended.firstPartitionSequence())
                             .isGreaterThan(last(acknowledged, id, StoredEvent::partitionSequence));
@@ -594,22 +595,24 @@ final class AcceptedLossTest {
         }
     }
 
-    private void assertAppends(MemoryDevice device, List<StoredEvent> left, boolean versionsKnown)
+    private void assertAppends(
+            MemoryDevice device, List<StoredEvent> survivors, boolean versionsKnown)
             throws IOException {
         try (EventStore store = EventStore.open(device, OPTIONS)) {
-            assertServes(store, left);
+            assertServes(store, survivors);
             for (int id = 0; id < PARTITIONS; id++) {
-                appendTo(store, id, left, versionsKnown);
+                appendTo(store, id, survivors, versionsKnown);
             }
         }
         assertThat(RepairTest.verify(device)).isEmpty();
     }
 
     @Test
-    void versionsThatTheIndexKnows_areNamedAndNotGivenAgain() throws IOException {
-        harm(Harm.LAST_FRAME); // several streams, and the last of its partition in the segment
-        List<StoredEvent> left = left(disk.disk());
-        List<StoredEvent> lost = lost(left);
+    void lostVersionsKnownToTheIndex_areReportedAndNotReused() throws IOException {
+        corrupt(CorruptionKind.LAST_FRAME); // several streams, and the last of its partition in the
+        // segment
+        List<StoredEvent> survivors = survivors(disk.disk());
+        List<StoredEvent> lost = lost(survivors);
         RepairPlan plan = repair(disk.disk());
 
         List<String> lines = new RepairReport(StoreFiles.open(disk.disk()), plan).lines();
@@ -625,19 +628,19 @@ final class AcceptedLossTest {
         assertThat(lines).anyMatch(line -> line.startsWith("accepted as lost: memory:/buckets/"));
     }
 
-    private List<StoredEvent> lost(List<StoredEvent> left) {
-        return acknowledged.stream().filter(e -> !left.contains(e)).toList();
+    private List<StoredEvent> lost(List<StoredEvent> survivors) {
+        return acknowledged.stream().filter(e -> !survivors.contains(e)).toList();
     }
 
     /** The stream's partition key is lost, so the next append determines it. */
     @Test
-    void streamOfWhichAllIsLost_goesOnBehindItsLastVersion() throws IOException {
+    void completelyLostStream_continuesAfterItsLastVersion() throws IOException {
         loseAWholeStream();
         repair(disk.disk());
         disk.start();
 
         assertThat(disk.store().streamVersion(StreamId.of("gone"))).isEqualTo(-1); // other key
-        EventReaderOf gone = new EventReaderOf(disk.store(), "gone", 1);
+        StreamProbe gone = new StreamProbe(disk.store(), "gone", 1);
         assertThat(gone.version()).isEqualTo(1);
         assertThat(eventsOf(disk.store(), "gone", 1)).isEmpty();
         assertThat(versionAppendedTo(disk.store())).isEqualTo(2);
@@ -645,12 +648,12 @@ final class AcceptedLossTest {
         assertThat(eventsOf(disk.store(), "gone", 1)).hasSize(1);
     }
 
-    /** Loses versions 0 and 1 of a stream, which has no others, in a sealed segment. */
+    /** Corrupts both events of a two-event stream in a sealed segment. */
     private void loseAWholeStream() throws IOException {
         disk.close();
-        disk = new StoreOnDisk(PARTITIONS);
+        disk = new TestStore(PARTITIONS);
         for (String payload : List.of("0", "1")) {
-            disk.append(StoreOnDisk.key(1), List.of(NewEvents.event("gone", payload)));
+            disk.append(TestStore.key(1), List.of(NewEvents.event("gone", payload)));
         }
         fillUpTo(3);
         disk.shutDown();
@@ -660,13 +663,13 @@ final class AcceptedLossTest {
         disk.flip(0, second.start() + 20);
     }
 
-    /** The index of an earlier segment alone records what the end of the log has lost. */
+    /** Only an earlier segment's index knows the lost versions; the last segment is cut short. */
     @Test
-    void newestSegmentThatIsShort_getsRoomForLostVersions() throws IOException {
+    void truncatedLastSegment_isExtendedToRecordLostVersions() throws IOException {
         disk.close();
-        disk = new StoreOnDisk(PARTITIONS);
+        disk = new TestStore(PARTITIONS);
         for (String payload : List.of("0", "1")) {
-            disk.append(StoreOnDisk.key(1), List.of(NewEvents.event("gone", payload)));
+            disk.append(TestStore.key(1), List.of(NewEvents.event("gone", payload)));
         }
         while (disk.bucket().status().segments() < 2) {
             disk.append(0, "x".repeat(4_000));
@@ -685,51 +688,50 @@ final class AcceptedLossTest {
     }
 
     private static long versionAppendedTo(EventStore store) {
-        AppendResult result =
-                store.append(StoreOnDisk.key(1), List.of(NewEvents.event("gone", "2")));
+        AppendResult result = store.append(TestStore.key(1), List.of(NewEvents.event("gone", "2")));
         assertThat(result).isInstanceOf(AppendResult.Appended.class);
         return ((AppendResult.Appended) result).events().getFirst().streamVersion();
     }
 
-    private record EventReaderOf(EventStore store, String stream, int partitionId) {
+    private record StreamProbe(EventStore store, String stream, int partitionId) {
         long version() throws IOException {
             return store.reader()
                     .streamVersion(
                             StreamId.of(stream),
-                            StoreOnDisk.key(partitionId),
+                            TestStore.key(partitionId),
                             store.reader().watermark(partitionId));
         }
     }
 
-    /** The target has the segment as it was before the damage. */
+    /** The backup target already has the segment from before the corruption. */
     @Test
-    void backup_doesNotTakeTheSegmentThatItHasForTheOneWithALoss() throws IOException {
+    void backupAfterAcceptedLoss_copiesTheRepairedSegmentAgain() throws IOException {
         MemoryDevice target = new MemoryDevice();
         disk.bucket().noteDurableEnd();
         disk.shutDown();
         backUpAndRestore(disk.disk(), target, new MemoryDevice());
         disk.start();
-        harm(Harm.BODY);
-        List<StoredEvent> left = left(disk.disk());
+        corrupt(CorruptionKind.BODY);
+        List<StoredEvent> survivors = survivors(disk.disk());
         repair(disk.disk());
 
         MemoryDevice restored = new MemoryDevice();
         backUpAndRestore(disk.disk(), target, restored);
-        assertServes(restored, left);
+        assertServes(restored, survivors);
         assertThat(RepairTest.verify(restored)).isEmpty();
     }
 
     @Test
-    void whatABackupHas_isNotGivenUp() throws IOException {
+    void repairWithBackup_acceptsOnlyTheLossesThatTheBackupLacks() throws IOException {
         MemoryDevice target = new MemoryDevice();
         disk.bucket().noteDurableEnd();
         disk.shutDown();
         backUpAndRestore(disk.disk(), target, new MemoryDevice());
         disk.start();
         fillUpTo(SEGMENTS + 2);
-        harm(Harm.BODY); // in segment 1, which is in the backup
+        corrupt(CorruptionKind.BODY); // in segment 1, which is in the backup
         disk.flip(SEGMENTS, disk.entry(SEGMENTS, 2).end() - 20); // not backed up
-        List<StoredEvent> lost = lost(left(disk.disk()));
+        List<StoredEvent> lost = lost(survivors(disk.disk()));
         RepairPlan plan =
                 RepairPlanner.plan(
                         StoreFiles.open(disk.disk()),
@@ -738,18 +740,18 @@ final class AcceptedLossTest {
                         _ -> {});
         RepairRun.carryOut(StoreFiles.open(disk.disk()), plan, NOON, _ -> {});
 
-        List<StoredEvent> left = left(disk.disk());
-        assertThat(lost(left)).isNotEmpty();
-        assertThat(lost).hasSizeGreaterThan(lost(left).size());
-        assertThat(acknowledged).containsAll(left);
-        assertServed(disk.disk(), left, true);
+        List<StoredEvent> survivors = survivors(disk.disk());
+        assertThat(lost(survivors)).isNotEmpty();
+        assertThat(lost).hasSizeGreaterThan(lost(survivors).size());
+        assertThat(acknowledged).containsAll(survivors);
+        assertServed(disk.disk(), survivors, true);
     }
 
-    /** The second damage takes good frames, and in one case the end of the first hole too. */
+    /** The second corruption hits intact frames, and in one case also the end of the first hole. */
     @ParameterizedTest
     @CsvSource({"1, false", "1, true", "3, false", "3, true"})
-    void backupFromBeforeALoss_repairsLaterDamage_andWhatWasGivenUpStaysSo(
-            int segment, boolean hitsTheHole) throws IOException {
+    void backupFromBeforeAcceptedLoss_repairsOnlyLaterCorruption(int segment, boolean hitsTheHole)
+            throws IOException {
         MemoryDevice target = new MemoryDevice();
         for (int i = 0; i < 6; i++) {
             append(i % PARTITIONS, 1, "after the damage");
@@ -762,7 +764,7 @@ final class AcceptedLossTest {
         Frame last = disk.entry(segment, 5);
         disk.overwrite(segment, first.start(), (int) (next.start() - first.start()), 0xEE);
         assertThat(repair(disk.disk()).accepted()).isNotEmpty();
-        List<StoredEvent> left = left(disk.disk());
+        List<StoredEvent> survivors = survivors(disk.disk());
         byte[] accepted = disk.bytesOf(segment);
         long start =
                 hitsTheHole
@@ -785,27 +787,26 @@ final class AcceptedLossTest {
         assertThat(plan.problems()).isEmpty();
         assertThat(plan.lost()).isEmpty();
         assertThat(disk.bytesOf(segment)).isEqualTo(accepted);
-        assertServed(disk.disk(), left, /* versionsKnown= */ segment == 1);
+        assertServed(disk.disk(), survivors, /* versionsKnown= */ segment == 1);
     }
 
-    /** Runs of merged indexes record the hole as those of segments do. */
     @Test
-    void holeInMergedSegments_isPassedOver() throws IOException {
+    void lostEventsInMergedIndexes_areSkippedByReads() throws IOException {
         fillUpTo(20);
-        harm(Harm.SEVERAL_FRAMES);
+        corrupt(CorruptionKind.SEVERAL_FRAMES);
         disk.flip(9, disk.entry(9, 3).start() + 20);
-        List<StoredEvent> left = left(disk.disk());
+        List<StoredEvent> survivors = survivors(disk.disk());
         assertThat(repair(disk.disk()).lost()).isEmpty();
         disk.start();
         disk.awaitMerges();
         disk.shutDown();
 
-        assertServed(disk.disk(), left, true);
+        assertServed(disk.disk(), survivors, true);
     }
 
-    /** The last sealed segment's missing index is no finding, and no check reads its run. */
+    /** A missing index of the last sealed segment is not a finding, and no check reads its run. */
     @Test
-    void runOfASegmentWithoutAnIndex_doesNotOutliveAnAcceptedLoss() throws IOException {
+    void acceptLoss_deletesTheIndexRunOfASegmentWithoutIndex() throws IOException {
         fillUpTo(IndexOptions.DEFAULT_FAN_OUT + 1);
         disk.awaitMerges();
         disk.bucket().noteDurableEnd();
@@ -816,17 +817,17 @@ final class AcceptedLossTest {
                 disk.frames(last).subList(3, 12)) { // one LOST per partition, then filler
             disk.flip(last, frame.start() + 20);
         }
-        List<StoredEvent> left = left(disk.disk());
-        assertThat(lost(left)).isNotEmpty();
+        List<StoredEvent> survivors = survivors(disk.disk());
+        assertThat(lost(survivors)).isNotEmpty();
         assertThat(repair(disk.disk()).lost()).isEmpty();
 
         assertThat(StoreFiles.open(disk.disk()).runFiles(0)).isEmpty();
-        assertServed(disk.disk(), left, /* versionsKnown= */ false);
+        assertServed(disk.disk(), survivors, /* versionsKnown= */ false);
     }
 
     @Test
-    void whatIsReplaced_isKept() throws IOException {
-        harm(Harm.TWO_PARTITIONS);
+    void repair_keepsACopyOfTheReplacedFiles() throws IOException {
+        corrupt(CorruptionKind.TWO_PARTITIONS);
         byte[] damaged = disk.bytesOf(1);
         RepairPlan plan = plan(disk.disk());
         String side = RepairRun.carryOut(StoreFiles.open(disk.disk()), plan, NOON, _ -> {});

@@ -16,18 +16,18 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
-/** An archive that hangs or has lost its files is failing; a slow one is not. */
+/** Tests that cold storage is reported as failing if it hangs or loses files, but not if slow. */
 final class ArchiveHealthTest {
     private static final Duration HANG = StallDetector.TIMEOUT;
 
     /** States seen during the delayed operations. */
     private final List<String> states = new ArrayList<>();
 
-    private ArchivingStore node;
+    private ArchiveFixture node;
 
     @BeforeEach
     void open() throws IOException {
-        node = new ArchivingStore(Duration.ZERO);
+        node = new ArchiveFixture(Duration.ZERO);
     }
 
     @AfterEach
@@ -47,7 +47,7 @@ final class ArchiveHealthTest {
 
     @ParameterizedTest
     @EnumSource(names = {"EXISTS", "CREATE", "WRITE", "SYNC", "OPEN", "READ"})
-    void hangingCopy_isFailingUntilItContinues(Operation operation) {
+    void hangingCopy_isReportedAsFailingUntilItResumes(Operation operation) {
         delay(operation, 1, HANG);
 
         assertThat(node.runArchiver().state()).isEqualTo("ok");
@@ -57,7 +57,7 @@ final class ArchiveHealthTest {
 
     @ParameterizedTest
     @EnumSource(names = {"EXISTS", "OPEN", "READ"})
-    void hangingArchive_isFailingWhileNothingIsDue(Operation operation) {
+    void hangingArchive_isReportedAsFailingEvenWhenIdle(Operation operation) {
         node.runArchiver();
         delay(operation, 1, HANG);
 
@@ -68,7 +68,7 @@ final class ArchiveHealthTest {
 
     @ParameterizedTest
     @EnumSource(names = {"READ", "DELETE", "WRITE"})
-    void hangingCompaction_isFailing(Operation operation) throws IOException {
+    void hangingCompaction_isReportedAsFailing(Operation operation) throws IOException {
         node.runArchiver();
         node.erase();
         delay(operation, 1, HANG);
@@ -81,7 +81,7 @@ final class ArchiveHealthTest {
     }
 
     @Test
-    void slowCopyAndCompaction_areNotFailing() throws IOException {
+    void slowCopyAndCompaction_areNotReportedAsFailing() throws IOException {
         delay(Operation.READ, 1_000, HANG.dividedBy(5));
         delay(Operation.WRITE, 1_000, HANG.dividedBy(5));
 
@@ -94,7 +94,7 @@ final class ArchiveHealthTest {
     }
 
     @Test
-    void missingOrTruncatedFile_isFoundInRotation_andIsFailingUntilItIsBack() throws IOException {
+    void missingOrTruncatedFile_isReportedAsFailingUntilRestored() throws IOException {
         node.runArchiver();
         for (String copy : node.copies()) {
             byte[] contents = AtomicFile.read(node.archive, copy);

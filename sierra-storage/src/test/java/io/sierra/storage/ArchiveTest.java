@@ -56,7 +56,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Old segments move to another disk and are read as before. */
+/** Tests that old segments move to cold storage and remain readable. */
 @IntegrationTest
 final class ArchiveTest {
     private static final String MOUNT = "/mnt/größe";
@@ -72,14 +72,14 @@ final class ArchiveTest {
     private MemoryDevice disk = new MemoryDevice();
     private MemoryDevice archive = new MemoryDevice();
     private FaultyDevice device = new FaultyDevice(disk);
-    private SteppedBackground background = new SteppedBackground(2);
+    private SteppedExecutors background = new SteppedExecutors(2);
     private Instant now = Instant.parse("2026-01-01T00:00:00Z");
     private long seed;
     private EventStore store;
     private Archiver archiver;
     private List<String> payloads;
 
-    /** Three segments: the person has events in the first one only. */
+    /** Fills three segments. Only the first has events of the {@link #PERSON} stream. */
     @BeforeEach
     void fill() throws IOException {
         AtomicFile.write(archive, Archiver.MARKER, new byte[0]);
@@ -93,7 +93,7 @@ final class ArchiveTest {
             assertThat(store.append(event)).isInstanceOf(AppendResult.Appended.class);
             background.settle(SETTLE_LIMIT);
         }
-        payloads = StoreOnDisk.payloads(store, 0);
+        payloads = TestStore.payloads(store, 0);
         archiver = newArchiver();
         now = now.plus(AFTER);
     }
@@ -109,7 +109,7 @@ final class ArchiveTest {
 
     private EventStore open() throws IOException {
         device = new FaultyDevice(disk);
-        background = new SteppedBackground(2);
+        background = new SteppedExecutors(2);
         return EventStore.open(
                 device, OPTIONS, SegmentLengths.DEFAULT, background, () -> now, ++seed);
     }
@@ -149,17 +149,17 @@ final class ArchiveTest {
     }
 
     private List<String> copies() throws IOException {
-        return Markers.in(archive, "EVTS");
+        return DiskSearch.in(archive, "EVTS");
     }
 
-    private void requireWhole(Device files) throws IOException {
-        Heard heard = new Heard();
-        new StoreCheck(StoreFiles.of(files, store.meta()), heard).verify(1);
-        assertThat(heard.findings).isEmpty();
+    private void assertVerifies(Device files) throws IOException {
+        CheckRecorder recorder = new CheckRecorder();
+        new StoreCheck(StoreFiles.of(files, store.meta()), recorder).verify(1);
+        assertThat(recorder.findings).isEmpty();
     }
 
     @Test
-    void oldSegments_move_andAreReadAsBefore() throws IOException {
+    void oldSegments_areArchivedAndRemainReadable() throws IOException {
         now = now.minusMillis(1);
         ArchiveStatus before = move();
         assertThat(before.archivedSegments()).isZero();
@@ -172,26 +172,26 @@ final class ArchiveTest {
         assertThat(after.localSegments()).isOne();
         assertThat(after.archivedBytes() + after.localBytes()).isEqualTo(before.localBytes());
         assertThat(copies()).hasSize(2);
-        assertThat(StoreOnDisk.payloads(store, 0)).isEqualTo(payloads);
+        assertThat(TestStore.payloads(store, 0)).isEqualTo(payloads);
         assertThat(move()).isEqualTo(after);
         restart();
-        assertThat(StoreOnDisk.payloads(store, 0)).isEqualTo(payloads);
+        assertThat(TestStore.payloads(store, 0)).isEqualTo(payloads);
         assertThat(move().archivedBytes()).isEqualTo(after.archivedBytes());
-        requireWhole(disk);
+        assertVerifies(disk);
     }
 
     @ParameterizedTest
     @ValueSource(ints = {-20_000, 50_000})
-    void wrongClock_losesNothing(int days) throws IOException {
+    void wrongClock_losesNoEvents(int days) throws IOException {
         now = now.plus(Duration.ofDays(days));
 
         assertThat(move().archivedSegments()).isEqualTo(days < 0 ? 0 : 2);
 
-        assertThat(StoreOnDisk.payloads(store, 0)).isEqualTo(payloads);
+        assertThat(TestStore.payloads(store, 0)).isEqualTo(payloads);
     }
 
     @Test
-    void emptyMountPoint_getsNothing() throws IOException {
+    void emptyMountPoint_receivesNoSegments() throws IOException {
         MemoryDevice mountPoint = new MemoryDevice();
         disk.mount(MOUNT, mountPoint);
 
@@ -202,10 +202,10 @@ final class ArchiveTest {
         assertThat(move().state()).isEqualTo("ok");
     }
 
-    @ParameterizedTest(name = "tells it beforehand: {0}")
+    @ParameterizedTest(name = "reports low space in advance: {0}")
     @ValueSource(booleans = {false, true})
-    void fullArchive_keepsNoPartOfACopy(boolean tells) throws IOException {
-        if (tells) {
+    void fullArchive_keepsNoPartialCopy(boolean reportsLowSpace) throws IOException {
+        if (reportsLowSpace) {
             archive.setUsableBytes(50_000);
         } else {
             device.faults()
@@ -213,7 +213,7 @@ final class ArchiveTest {
                             Operation.CREATE_DIRECTORIES, 1, () -> archive.setUsableBytes(50_000));
         }
 
-        assertThat(move().problem()).contains(tells ? "is full" : "No space left");
+        assertThat(move().problem()).contains(reportsLowSpace ? "is full" : "No space left");
 
         assertThat(copies()).isEmpty();
         assertThat(archiver.status().dueSegments()).isEqualTo(2);
@@ -222,7 +222,7 @@ final class ArchiveTest {
     }
 
     @Test
-    void copyThatDiffers_isNotLinked() throws IOException {
+    void copyThatFailsVerification_doesNotReplaceTheLocalFile() throws IOException {
         FaultyDevice rotting = new FaultyDevice(archive);
         disk.mount(MOUNT, rotting);
         rotting.faults()
@@ -234,18 +234,18 @@ final class ArchiveTest {
         assertThat(move().problem()).contains("failed verification");
 
         assertThat(copies()).isEmpty();
-        assertThat(StoreOnDisk.payloads(store, 0)).isEqualTo(payloads);
+        assertThat(TestStore.payloads(store, 0)).isEqualTo(payloads);
     }
 
     @Test
-    void damagedSegment_stays() throws IOException {
-        disk.flipBits(StoreOnDisk.dataFile(0), 50_000, 1);
+    void corruptSegment_isNotArchived() throws IOException {
+        disk.flipBits(TestStore.dataFile(0), 50_000, 1);
 
         assertThat(move().problem())
-                .contains("a corrupt segment cannot be moved", StoreOnDisk.dataFile(0));
+                .contains("a corrupt segment cannot be moved", TestStore.dataFile(0));
 
         assertThat(archiver.status().archivedSegments()).isOne();
-        Heard scrub = new Heard();
+        CheckRecorder scrub = new CheckRecorder();
         new StoreCheck(StoreFiles.of(disk, store.meta()), scrub).scrub();
         assertThat(scrub.findings)
                 .singleElement()
@@ -256,7 +256,7 @@ final class ArchiveTest {
     }
 
     @Test
-    void segmentWithUsers_stays() throws IOException {
+    void segmentWithUserAccounts_isNotArchived() throws IOException {
         store.append(NewEvents.event("$users", "user anna"));
         while (store.bucket(0).status().segments() < 5) {
             store.append(NewEvents.event(ORDER, "x".repeat(4_000)));
@@ -266,20 +266,20 @@ final class ArchiveTest {
 
         assertThat(move().archivedSegments()).isEqualTo(3);
 
-        assertThat(Markers.in(archive, "user anna")).isEmpty();
+        assertThat(DiskSearch.in(archive, "user anna")).isEmpty();
         for (Device mounted : List.of(archive, new MemoryDevice())) {
             disk.mount(MOUNT, mounted);
-            Heard scrub = new Heard();
+            CheckRecorder scrub = new CheckRecorder();
             new StoreCheck(StoreFiles.of(disk, store.meta()), scrub).scrub();
             assertThat(scrub.findings).isEmpty();
         }
     }
 
     @Test
-    void erasure_reachesTheArchive_onceThatIsBack() throws IOException {
+    void erasure_isAppliedToTheArchiveOnceItIsRemounted() throws IOException {
         move();
         store.erase(StreamId.of(PERSON), 0, Long.MAX_VALUE);
-        restart(); // nothing is mapped
+        restart(); // unmaps all files
         move();
         disk.mount(MOUNT, new MemoryDevice());
         carryOutErasures();
@@ -289,17 +289,17 @@ final class ArchiveTest {
         carryOutErasures();
 
         assertThat(store.eraseStatus(null)).isEqualTo(EraseStatus.NOTHING);
-        assertThat(Markers.in(archive, SECRET)).isEmpty();
-        assertThat(Markers.in(disk, SECRET)).isEmpty();
-        assertThat(disk.linkTarget(StoreOnDisk.dataFile(0))).as("it has moved again").isPresent();
-        requireWhole(disk);
+        assertThat(DiskSearch.in(archive, SECRET)).isEmpty();
+        assertThat(DiskSearch.in(disk, SECRET)).isEmpty();
+        assertThat(disk.linkTarget(TestStore.dataFile(0))).as("it has moved again").isPresent();
+        assertVerifies(disk);
     }
 
     @Test
-    void trim_reachesTheArchive_andGivesNoVersionTwiceWhileThatIsAway() throws IOException {
+    void trim_isAppliedToTheArchive_andNoVersionIsReusedWhileUnmounted() throws IOException {
         move();
         store.trimAll(StreamId.of(PERSON));
-        restart(); // nothing is mapped
+        restart(); // unmaps all files
         move();
         disk.mount(MOUNT, new MemoryDevice());
         carryOutErasures();
@@ -307,9 +307,9 @@ final class ArchiveTest {
         disk.mount(MOUNT, archive);
         carryOutErasures();
         assertThat(store.eraseStatus(null)).isEqualTo(EraseStatus.NOTHING);
-        assertThat(Markers.in(archive, SECRET)).isEmpty();
-        assertThat(disk.linkTarget(StoreOnDisk.dataFile(0))).as("it has moved again").isPresent();
-        requireWhole(disk);
+        assertThat(DiskSearch.in(archive, SECRET)).isEmpty();
+        assertThat(disk.linkTarget(TestStore.dataFile(0))).as("it has moved again").isPresent();
+        assertVerifies(disk);
         restart();
 
         disk.mount(MOUNT, new MemoryDevice());
@@ -322,7 +322,7 @@ final class ArchiveTest {
     }
 
     @Test
-    void storesOfOneId_shareAnArchive() throws IOException {
+    void storesWithTheSameId_canShareAnArchive() throws IOException {
         store.close();
         MemoryDevice first = disk;
         disk = disk.copy();
@@ -337,20 +337,20 @@ final class ArchiveTest {
 
         erase();
 
-        assertThat(Markers.in(archive, SECRET)).hasSize(1);
+        assertThat(DiskSearch.in(archive, SECRET)).hasSize(1);
         store.close();
         disk = second;
         start();
-        assertThat(StoreOnDisk.payloads(store, 0)).isEqualTo(payloads);
+        assertThat(TestStore.payloads(store, 0)).isEqualTo(payloads);
     }
 
     private String ownerFile() throws IOException {
-        return Markers.in(archive, "original").getFirst();
+        return DiskSearch.in(archive, "original").getFirst();
     }
 
-    /** Both have the same path, as in containers. */
+    /** The copy and the original have the same path, as they do in containers. */
     @Test
-    void erasure_inACopyOfTheDataDirectory_deletesNothingOfTheOriginal() throws IOException {
+    void erasure_inACopiedDataDirectory_deletesNoFileOfTheOriginal() throws IOException {
         move();
         List<String> files = copies();
         store.close();
@@ -364,12 +364,12 @@ final class ArchiveTest {
         assertThat(copies()).isEqualTo(files);
         store.close();
         startOn(original, archive);
-        assertThat(StoreOnDisk.payloads(store, 0)).isEqualTo(payloads);
+        assertThat(TestStore.payloads(store, 0)).isEqualTo(payloads);
         assertThat(move().state()).isEqualTo("ok");
     }
 
     @Test
-    void erasure_inAStoreThatHasMoved_waitsUntilTheOwnerIsGivenUp() throws IOException {
+    void erasure_inAMovedStore_waitsUntilTheOwnerFileIsDeleted() throws IOException {
         move();
         store.close();
         startOn(disk.copyOfFiles(), archive);
@@ -381,16 +381,16 @@ final class ArchiveTest {
         carryOutErasures();
 
         assertThat(store.eraseStatus(null)).isEqualTo(EraseStatus.NOTHING);
-        assertThat(Markers.in(archive, SECRET)).isEmpty();
+        assertThat(DiskSearch.in(archive, SECRET)).isEmpty();
         assertThat(move().state()).isEqualTo("ok");
-        requireWhole(disk);
+        assertVerifies(disk);
         store.close();
         startOn(disk.copyOfFiles(), archive);
         assertThat(move().problem()).as("it has an owner again").contains("another data directory");
     }
 
     @Test
-    void copyMadeDuringAMove_keepsItsOwnFile() throws IOException {
+    void dataDirectoryCopiedDuringArchiving_keepsItsLocalSegment() throws IOException {
         MemoryDevice[] copy = {null};
         FaultyDevice watched = new FaultyDevice(archive);
         disk.mount(MOUNT, watched);
@@ -401,12 +401,12 @@ final class ArchiveTest {
 
         assertThat(move().problem()).contains("another data directory", ".note");
 
-        assertThat(disk.linkTarget(StoreOnDisk.dataFile(0))).isEmpty();
+        assertThat(disk.linkTarget(TestStore.dataFile(0))).isEmpty();
         assertThat(copies()).hasSize(2);
     }
 
     @Test
-    void identity_ofADirectory_lasts_andACopyInItsPlaceHasAnother(@TempDir Path home)
+    void directoryIdentity_isStable_butDiffersForACopyAtTheSamePath(@TempDir Path home)
             throws IOException {
         Path buckets = home.resolve("buckets");
         Files.createDirectories(buckets.resolve("0"));
@@ -420,15 +420,15 @@ final class ArchiveTest {
         assertThat(FileDevice.open(home).identityOf("buckets")).isNotEqualTo(identity);
     }
 
-    /** Ends the process, or the power of both disks, before each operation. */
+    /** Kills the process, or cuts the power of both disks, before each I/O operation in turn. */
     @ParameterizedTest(name = "erasing: {0}")
     @ValueSource(booleans = {false, true})
     @Scaled
-    void crashAtAnyStep_losesNothing_andLeavesNothing(boolean isErasing) throws IOException {
+    void crashAtAnyStep_losesNoEventsAndLeavesNoOrphanFiles(boolean isErasing) throws IOException {
         if (isErasing) {
             move();
             store.erase(StreamId.of(PERSON), 0, Long.MAX_VALUE);
-            payloads = StoreOnDisk.payloads(store, 0);
+            payloads = TestStore.payloads(store, 0);
         }
         store.close();
         MemoryDevice diskBefore = disk;
@@ -451,21 +451,21 @@ final class ArchiveTest {
                 Random random = new Random(point);
                 startOn(crash(disk, kind, random), crash(archive, kind, random));
 
-                String story = "crash %d after %d".formatted(kind, point);
-                assertThat(StoreOnDisk.payloads(store, 0)).as(story).isEqualTo(payloads);
+                String scenario = "crash %d after %d".formatted(kind, point);
+                assertThat(TestStore.payloads(store, 0)).as(scenario).isEqualTo(payloads);
                 work();
-                assertThat(move().archivedSegments()).as(story).isEqualTo(2);
+                assertThat(move().archivedSegments()).as(scenario).isEqualTo(2);
                 assertThat(
                                 archive.list(
                                         archive.list("").stream()
                                                 .filter(name -> !name.equals(Archiver.MARKER))
                                                 .findFirst()
                                                 .orElseThrow()))
-                        .as(story)
+                        .as(scenario)
                         .filteredOn(name -> name.endsWith(".evts"))
                         .hasSize(2);
-                assertThat(Markers.in(archive, SECRET)).as(story).hasSize(isErasing ? 0 : 1);
-                assertThat(StoreOnDisk.payloads(store, 0)).as(story).isEqualTo(payloads);
+                assertThat(DiskSearch.in(archive, SECRET)).as(scenario).hasSize(isErasing ? 0 : 1);
+                assertThat(TestStore.payloads(store, 0)).as(scenario).isEqualTo(payloads);
             }
         }
     }
@@ -494,7 +494,7 @@ final class ArchiveTest {
         }
     }
 
-    /** Returns the threads that have waited 100 ms for it. */
+    /** Delays each archive access by 100 ms, and returns the set of delayed threads. */
     private Set<Thread> slowDownTheArchive() {
         Set<Thread> waiting = new CopyOnWriteArraySet<>();
         FaultyDevice slow = new FaultyDevice(archive);
@@ -512,9 +512,9 @@ final class ArchiveTest {
         return waiting;
     }
 
-    /** The thread of this test is that of the bucket. */
+    /** The test's own thread acts as the bucket thread. */
     @Test
-    void appends_doNotWaitForTheArchive() throws IOException {
+    void appends_doNotReadTheArchiveOnTheBucketThread() throws IOException {
         move();
         restart();
         Set<Thread> waiting = slowDownTheArchive();
@@ -536,7 +536,7 @@ final class ArchiveTest {
     }
 
     @Test
-    void entriesForReplicas_areSearchedByAnotherThread_onceTheArchiveIsBack() throws IOException {
+    void archivedEntriesForReplicas_areScannedOnABackgroundThread() throws IOException {
         move();
         restart();
         ReplicatedLogs logs = store.bucket(0).replicatedLogs();
@@ -560,13 +560,13 @@ final class ArchiveTest {
     }
 
     @Test
-    void startAndScrub_leaveTheArchiveOut_andVerifyDoesNot() throws IOException {
+    void startupAndScrub_skipTheArchive_butVerifyReadsIt() throws IOException {
         move();
         archive.flipBits(copies().getFirst(), 50_000, 1);
         Set<Thread> waiting = slowDownTheArchive();
 
         restart();
-        Heard scrub = new Heard();
+        CheckRecorder scrub = new CheckRecorder();
         StoreFiles files = StoreFiles.of(disk, store.meta());
         new StoreCheck(files, scrub).scrub();
 
@@ -574,23 +574,24 @@ final class ArchiveTest {
         assertThat(waiting).isEmpty();
         assertThat(scrub.findings).isEmpty();
         disk.mount(MOUNT, archive);
-        Heard verify = new Heard();
+        CheckRecorder verify = new CheckRecorder();
         new StoreCheck(files, verify).verify(1);
         assertThat(verify.findings).anyMatch(finding -> finding.kind() == Finding.Kind.DATA);
         new StoreCheck(files, scrub).scrub(/* bucketId= */ 0, /* segmentNumber= */ 0);
         assertThat(scrub.findings).as("where a read has met damage").isNotEmpty();
     }
 
-    /** Only the archived segment tells where the logs stood then. */
+    /** Only the archived segment records the log positions before the corrupt header. */
     @ParameterizedTest
     @ValueSource(ints = {30, 200})
-    void scrub_ofADamagedBeginningBehindTheArchive_findsNoLoss(int fileOffset) throws IOException {
+    void scrub_corruptHeaderAfterArchivedSegments_reportsNoLostEvents(int fileOffset)
+            throws IOException {
         move();
         while (store.bucket(0).status().segments() < 4) {
             store.append(NewEvents.event(ORDER, "x".repeat(4_000)));
         }
-        disk.flipBits(StoreOnDisk.dataFile(2), fileOffset, 1);
-        Heard scrub = new Heard();
+        disk.flipBits(TestStore.dataFile(2), fileOffset, 1);
+        CheckRecorder scrub = new CheckRecorder();
 
         new StoreCheck(StoreFiles.of(disk, store.meta()), scrub).scrub();
 
@@ -612,7 +613,7 @@ final class ArchiveTest {
     }
 
     @Test
-    void backup_hasTheArchivedSegments_orFails() throws IOException {
+    void backup_includesArchivedSegments_orFailsIfUnmounted() throws IOException {
         move();
         MemoryDevice target = new MemoryDevice();
         disk.mount(MOUNT, null);
@@ -625,11 +626,11 @@ final class ArchiveTest {
         disk = new MemoryDevice();
         Restore.restore(BackupTarget.open(target), manifest, disk, BackupListener.NONE);
         start();
-        assertThat(StoreOnDisk.payloads(store, 0)).isEqualTo(payloads);
+        assertThat(TestStore.payloads(store, 0)).isEqualTo(payloads);
     }
 
     @Test
-    void repair_ofAnArchivedSegment_leavesNoOldCopy() throws IOException {
+    void repair_ofAnArchivedSegment_deletesTheCorruptCopy() throws IOException {
         move();
         MemoryDevice target = new MemoryDevice();
         backUp(target);
@@ -646,6 +647,6 @@ final class ArchiveTest {
 
         assertThat(move().archivedSegments()).isEqualTo(2);
         assertThat(copies()).hasSize(2).doesNotContain(damaged);
-        assertThat(StoreOnDisk.payloads(store, 0)).isEqualTo(payloads);
+        assertThat(TestStore.payloads(store, 0)).isEqualTo(payloads);
     }
 }

@@ -23,7 +23,7 @@ final class BackPressureCountsTest {
 
     @Test
     void append_whileIndexesAreNotWritten_countsIndexing() throws IOException {
-        try (ExpiringStore fixture = new ExpiringStore(1, /* seed= */ 1)) {
+        try (ExpiryFixture fixture = new ExpiryFixture(1, /* seed= */ 1)) {
             AppendResult result;
             do {
                 result = fixture.store.append(NewEvents.event("stream", "payload"));
@@ -36,7 +36,7 @@ final class BackPressureCountsTest {
 
     @Test
     void trim_withTooManyPendingTombstones_countsTombstones() throws IOException {
-        try (ExpiringStore fixture = new ExpiringStore(1, /* seed= */ 1)) {
+        try (ExpiryFixture fixture = new ExpiryFixture(1, /* seed= */ 1)) {
             NewEvent tombstone = ExpiryOrders.prefix(0, "stream", List.of(), 0, 1);
             for (int i = 0; i < 90_000; i++) {
                 fixture.store
@@ -53,7 +53,7 @@ final class BackPressureCountsTest {
     private static byte[] trimPayload(StreamId stream) {
         Expiry trim = new Expiry.Trim(/* isAll= */ false, /* snapshotsEnd= */ 0);
         Erasure tombstone = new Erasure(0, 0, 0, 0, stream, 0, 0, 0, 0, trim);
-        return OrderFields.write(tombstone, StoreOnDisk.key(0), /* user= */ null);
+        return OrderFields.write(tombstone, TestStore.key(0), /* user= */ null);
     }
 
     private static void assertCountedOnce(EventStore store, Cause expected) {

@@ -43,17 +43,17 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Backups of a store that is open, and stores that are made of them. */
+/** Tests backups of a running store, and restores from those backups. */
 @IntegrationTest
 final class BackupTest {
     private static final Instant NOON = Instant.parse("2026-11-21T12:00:00Z");
     private static final int PARTITIONS = 3;
 
-    private StoreOnDisk disk;
+    private TestStore disk;
     private MemoryDevice target = new MemoryDevice();
     private final List<String> damages = new ArrayList<>();
 
-    /** Notes what is reported. */
+    /** Records the problems that a backup reports. */
     private final class Listener implements BackupListener {
         @Override
         public void damaged(String problem) {
@@ -63,7 +63,7 @@ final class BackupTest {
 
     @BeforeEach
     void fillThreeSegments() throws IOException {
-        disk = new StoreOnDisk(PARTITIONS);
+        disk = new TestStore(PARTITIONS);
         fillUpTo(3);
     }
 
@@ -109,7 +109,7 @@ final class BackupTest {
     private static List<List<String>> allPayloads(EventStore store) throws IOException {
         List<List<String>> payloads = new ArrayList<>();
         for (int id = 0; id < PARTITIONS; id++) {
-            payloads.add(StoreOnDisk.payloads(store, id));
+            payloads.add(TestStore.payloads(store, id));
         }
         return payloads;
     }
@@ -120,14 +120,14 @@ final class BackupTest {
             assertThat(allPayloads(store)).isEqualTo(expected);
             assertThat(store.recoveryFindings(0)).isEmpty();
             for (int id = 0; id < PARTITIONS; id++) {
-                assertThat(store.append(StoreOnDisk.key(id), List.of(StoreOnDisk.event(id, "on"))))
+                assertThat(store.append(TestStore.key(id), List.of(TestStore.event(id, "on"))))
                         .isInstanceOf(AppendResult.Appended.class);
             }
         }
     }
 
     @Test
-    void restoredStore_hasExactlyWhatWasThereAtTheBackup() throws IOException {
+    void restoredStore_hasExactlyTheEventsAtBackupTime() throws IOException {
         List<List<String>> before = allPayloads(disk.store());
         Backup.Result result = backUp();
         fillUpTo(5);
@@ -143,12 +143,12 @@ final class BackupTest {
     }
 
     /**
-     * Events of partition 1 follow acknowledged ones of partition 0. Some are appended before each
-     * of the first reads of the backup.
+     * Each event of partition 1 is appended after an acknowledged event of partition 0, and the
+     * appends are interleaved with the backup's first reads.
      */
     @Test
-    void backup_hasNoEventWithoutThoseBeforeIt_inAnotherBucket() throws IOException {
-        try (StoreOnDisk busy = new StoreOnDisk(StoreOptions.defaults().withPartitioning(2, 2))) {
+    void backup_preservesCausalOrderAcrossBuckets() throws IOException {
+        try (TestStore busy = new TestStore(StoreOptions.defaults().withPartitioning(2, 2))) {
             AtomicInteger appended = new AtomicInteger();
             Action appendFive =
                     () -> {
@@ -172,8 +172,8 @@ final class BackupTest {
     }
 
     @Test
-    void appendsThatNeverPause_areToldOf() throws IOException {
-        try (StoreOnDisk busy = new StoreOnDisk(StoreOptions.defaults().withPartitioning(2, 2))) {
+    void backupDuringContinuousAppends_reportsThatItIsNotAtomic() throws IOException {
+        try (TestStore busy = new TestStore(StoreOptions.defaults().withPartitioning(2, 2))) {
             FaultyDevice disk = new FaultyDevice(busy.disk());
             Action appendToBoth =
                     () -> {
@@ -189,7 +189,7 @@ final class BackupTest {
         }
     }
 
-    private BackupManifest backUpAllOf(StoreOnDisk store, Device disk) throws IOException {
+    private BackupManifest backUpAllOf(TestStore store, Device disk) throws IOException {
         try (BackupTarget backups =
                 BackupTarget.openOrCreate(target, MetaFile.read(store.disk()).storeId())) {
             return Backup.make(StoreFiles.open(disk), backups, BackupListener.NONE, () -> NOON)
@@ -197,11 +197,11 @@ final class BackupTest {
         }
     }
 
-    /** The copy is whole, so a restore must not report damage. */
+    /** The backup's copy is intact, so a restore must not report corruption. */
     @Test
-    void readErrorThatPasses_isNoDamage() throws IOException {
+    void transientReadError_isNotReportedAsCorruption() throws IOException {
         FaultyDevice device = new FaultyDevice(disk.disk());
-        try (DeviceFile source = device.openForReading(StoreOnDisk.dataFile(0))) {
+        try (DeviceFile source = device.openForReading(TestStore.dataFile(0))) {
             SegmentCopier copier = new SegmentCopier(_ -> {});
             device.faults().failOnce(Operation.READ, 1);
             Copied copy = copier.copy(source, source.size(), target, "copy");
@@ -218,16 +218,16 @@ final class BackupTest {
     }
 
     @Test
-    void indexesOfARestoredStore_areThereBeforeItIsOpened() throws IOException {
+    void restore_buildsIndexesBeforeTheStoreIsOpened() throws IOException {
         BackupManifest manifest = backUp().manifest();
         try (EventStore store = restored(manifest)) {
             assertThat(store.bucket(0).status().index().rebuilds()).isZero();
         }
     }
 
-    /** A server takes a directory for a store once {@code meta.json} is in it. */
+    /** A server treats a directory as a store as soon as {@code meta.json} exists. */
     @Test
-    void restoreThatIsInterruptedAnywhere_leavesAWholeStoreOrNone() throws IOException {
+    void restoreInterruptedAtAnyStep_leavesACompleteStoreOrNone() throws IOException {
         List<List<String>> before = allPayloads(disk.store());
         BackupManifest manifest = backUp().manifest();
         boolean interrupted = true;
@@ -253,14 +253,14 @@ final class BackupTest {
     }
 
     @Test
-    void secondBackup_copiesOnlyWhatIsNew() throws IOException {
+    void secondBackup_copiesOnlyNewSegments() throws IOException {
         Backup.Result first = backUp();
         fillUpTo(5);
         List<List<String>> before = allPayloads(disk.store());
         Backup.Result second = backUp();
 
         assertThat(first.copiedFiles()).isEqualTo(3);
-        assertThat(second.copiedFiles()).isEqualTo(3); // the one that was open, and two more
+        assertThat(second.copiedFiles()).isEqualTo(3); // the previously open segment and two more
         assertThat(second.copiedBytes())
                 .isEqualTo(
                         second.manifest().segments().stream()
@@ -273,7 +273,7 @@ final class BackupTest {
     }
 
     @Test
-    void backupOfAStoreThatDidNotChange_copiesNothing() throws IOException {
+    void backupOfUnchangedStore_copiesNothing() throws IOException {
         backUp();
         Backup.Result second = backUp();
 
@@ -282,7 +282,7 @@ final class BackupTest {
     }
 
     @Test
-    void openSegmentThatWasSealedWhereItEnded_isNotCopiedAgain() throws IOException {
+    void segmentSealedWithoutNewEvents_isNotCopiedAgain() throws IOException {
         disk.append(0, "x".repeat(60_000));
         disk.append(0, "x".repeat(60_000));
         Backup.Result first = backUp();
@@ -301,8 +301,7 @@ final class BackupTest {
 
     @Test
     @SystemTest
-    void backupThatIsInterruptedAnywhere_leavesEarlierOnesAndIsCompletedByTheNext()
-            throws IOException {
+    void backupInterruptedAtAnyStep_keepsEarlierBackupsAndCanResume() throws IOException {
         List<List<String>> before = allPayloads(disk.store());
         BackupManifest first = backUp().manifest();
         fillUpTo(4);
@@ -338,7 +337,7 @@ final class BackupTest {
     }
 
     @Test
-    void rotInTheTargetOfAnInterruptedBackup_isNotTakenOver() throws IOException {
+    void corruptFileOfAnInterruptedBackup_isNotReused() throws IOException {
         FaultyDevice faulty = new FaultyDevice(target);
         faulty.faults().failAt(Operation.RENAME, "manifests/");
         assertThatThrownBy(() -> backUpTo(faulty)).isInstanceOf(IOException.class);
@@ -351,7 +350,7 @@ final class BackupTest {
     }
 
     @Test
-    void damagedSource_isReportedAndTheRestIsBackedUp() throws IOException {
+    void corruptSource_isReportedAndTheRestIsBackedUp() throws IOException {
         long offset = disk.entry(1, 2).start();
         disk.flip(1, offset + 200);
         Backup.Result result = backUp();
@@ -378,12 +377,12 @@ final class BackupTest {
     }
 
     @Test
-    void goodCopy_isUsedWhenTheSourceIsDamagedOrMissingLater() throws IOException {
+    void intactCopy_isReusedIfTheSourceIsLaterCorruptOrMissing() throws IOException {
         fillUpTo(5);
         List<List<String>> before = allPayloads(disk.store());
         backUp();
         disk.flip(0, disk.entry(0, 2).start() + 200);
-        disk.disk().delete(StoreOnDisk.dataFile(3));
+        disk.disk().delete(TestStore.dataFile(3));
         BackupManifest second = backUp().manifest();
 
         assertThat(second.damages()).isEmpty();
@@ -391,14 +390,14 @@ final class BackupTest {
         assertRestores(second, before);
     }
 
-    /** The backup is whole, and making room for it must not remove older ones. */
+    /** The backup is complete, and pruning for it must not remove older backups. */
     @Test
-    void partitionOutOfService_isReportedThoughTheTargetHasAllOfIt() throws IOException {
+    void offlinePartition_isReportedEvenIfTheBackupHasAllItsEvents() throws IOException {
         backUp();
         disk.shutDown();
-        disk.disk().delete(StoreOnDisk.dataFile(0));
+        disk.disk().delete(TestStore.dataFile(0));
         disk.start();
-        disk.assertOutOfService(1);
+        disk.assertOffline(1);
         BackupManifest second = backUp().manifest();
 
         assertThat(second.damages()).isEmpty();
@@ -408,7 +407,7 @@ final class BackupTest {
     }
 
     @Test
-    void damageInTheOpenSegment_isReportedThoughTheTargetHasItUndamaged() throws IOException {
+    void corruptOpenSegment_isReportedEvenIfTheBackupHasAnIntactCopy() throws IOException {
         disk.append(2, "one more");
         disk.append(2, "and another");
         List<List<String>> before = allPayloads(disk.store());
@@ -423,10 +422,10 @@ final class BackupTest {
         assertRestores(second, before);
     }
 
-    /** A restore must not make a clean end of it. */
+    /** A restore must not turn the truncation into a clean end of the log. */
     @ParameterizedTest(name = "{0} bytes of the last frame are left")
     @ValueSource(ints = {0, 40})
-    void openSegmentThatWasCutOff_isDamagedInARestoredStoreToo(int left) throws IOException {
+    void truncatedOpenSegment_isAlsoCorruptInTheRestoredStore(int left) throws IOException {
         disk.append(2, "one more");
         disk.append(2, "was here");
         disk.shutDown();
@@ -443,7 +442,7 @@ final class BackupTest {
     }
 
     @Test
-    void segmentThatCannotBeRead_isReportedWithItsOffset() throws IOException {
+    void unreadableSegment_isReportedWithItsOffset() throws IOException {
         FaultyDevice faulty = new FaultyDevice(disk.disk());
         faulty.faults().failAt(Operation.READ, "0000000000/data.evts");
         try (BackupTarget backups = BackupTarget.openOrCreate(target, storeId())) {
@@ -457,7 +456,7 @@ final class BackupTest {
 
     @Test
     void missingSegment_isReportedAndCannotBeRestored() throws IOException {
-        disk.disk().delete(StoreOnDisk.dataFile(1));
+        disk.disk().delete(TestStore.dataFile(1));
         BackupManifest manifest = backUp().manifest();
 
         assertThat(damages).singleElement().asString().contains("0000000001/data.evts is missing");
@@ -467,7 +466,7 @@ final class BackupTest {
     }
 
     @Test
-    void damagedTarget_isRefusedWithTheNamesOfAllFiles() throws IOException {
+    void restoreFromCorruptBackup_failsAndListsAllCorruptFiles() throws IOException {
         BackupManifest manifest = backUp().manifest();
         String first = manifest.segments().get(0).file();
         String second = manifest.segments().get(1).file();
@@ -483,7 +482,7 @@ final class BackupTest {
     }
 
     @Test
-    void shortFileInTheTarget_isRefusedAndReplacedByTheNextBackup() throws IOException {
+    void truncatedBackupFile_isRejectedAndReplacedByTheNextBackup() throws IOException {
         BackupManifest manifest = backUp().manifest();
         String file = manifest.segments().getFirst().file();
         try (var open = target.open(file)) {
@@ -496,7 +495,7 @@ final class BackupTest {
     }
 
     @Test
-    void damagedManifest_isToldAndNothingIsRemoved() throws IOException {
+    void corruptManifest_isReportedAndNothingIsPruned() throws IOException {
         String first = backUp().manifest().id();
         backUp();
         target.flipBits("manifests/" + first + ".json", 200, 1);
@@ -510,9 +509,9 @@ final class BackupTest {
         assertThat(target.list("manifests")).hasSize(2);
     }
 
-    /** The fields may differ. */
+    /** Another manifest version may have different fields. */
     @Test
-    void manifestOfAnotherVersion_isCalledSo() throws IOException {
+    void manifestWithUnsupportedVersion_isReportedAsSuch() throws IOException {
         String id = backUp().manifest().id();
         AtomicFile.write(
                 target,
@@ -528,7 +527,7 @@ final class BackupTest {
 
     @ParameterizedTest
     @ValueSource(strings = {"", "null", "{}", "[]"})
-    void manifestWithoutAVersion_isDamaged(String contents) throws IOException {
+    void manifestWithoutVersion_isReportedAsCorrupt(String contents) throws IOException {
         String id = backUp().manifest().id();
         AtomicFile.write(
                 target, "manifests/" + id + ".json", contents.getBytes(StandardCharsets.UTF_8));
@@ -537,7 +536,7 @@ final class BackupTest {
     }
 
     @Test
-    void targetOfAnotherStore_isRefused() throws IOException {
+    void backupTargetOfAnotherStore_isRejected() throws IOException {
         backUp();
         assertThatThrownBy(() -> BackupTarget.openOrCreate(target, new UUID(1, 2)))
                 .hasMessageContainingAll(
@@ -547,14 +546,14 @@ final class BackupTest {
     }
 
     @Test
-    void directoryWithOtherFiles_isRefusedAndLeftAlone() throws IOException {
+    void targetDirectoryWithUnrelatedFiles_isRejectedAndUnchanged() throws IOException {
         target.create("pom.xml").close();
         assertThatThrownBy(this::backUp).hasMessageContaining("pom.xml");
         assertThat(target.list("")).containsExactly("pom.xml");
     }
 
     @Test
-    void targetInUse_isRefused() throws IOException {
+    void lockedBackupTarget_isRejected() throws IOException {
         try (BackupTarget backups = BackupTarget.openOrCreate(target, storeId())) {
             assertThat(backups.contents().readable()).isEmpty();
             assertThatThrownBy(this::backUp).isInstanceOf(IOException.class);
@@ -562,7 +561,7 @@ final class BackupTest {
     }
 
     @Test
-    void targetWithoutRoom_isRefusedBeforeAnythingIsCopied() throws IOException {
+    void targetWithoutEnoughSpace_isRejectedBeforeCopying() throws IOException {
         FaultyDevice full = new FaultyDevice(target);
         full.faults().setUsableBytes(300_000);
 
@@ -572,7 +571,7 @@ final class BackupTest {
     }
 
     @Test
-    void prune_removesOnlyWhatNoBackupLeftNeeds() throws IOException {
+    void prune_removesOnlyFilesThatNoRemainingBackupNeeds() throws IOException {
         backUp();
         fillUpTo(4);
         backUp();
@@ -593,9 +592,9 @@ final class BackupTest {
         assertRestores(third, before);
     }
 
-    /** A power loss may undo any of its deletes. */
+    /** A power loss may undo any of the prune's deletions. */
     @Test
-    void pruneThatIsInterruptedAnywhere_leavesNoBackupWithoutItsFiles() throws IOException {
+    void pruneInterruptedAtAnyStep_leavesNoIncompleteBackup() throws IOException {
         backUp();
         fillUpTo(4);
         backUp();
@@ -619,7 +618,7 @@ final class BackupTest {
         }
     }
 
-    /** Keeps one backup; false if it was interrupted. */
+    /** Prunes down to one backup. Returns false if the prune was interrupted. */
     private boolean prune(MemoryDevice device, int operations) throws IOException {
         FaultyDevice faulty = new FaultyDevice(device);
         faulty.faults().crashAfter(operations);
@@ -632,9 +631,9 @@ final class BackupTest {
         }
     }
 
-    /** Damaged backups would otherwise displace all whole ones. */
+    /** Otherwise corrupt backups could displace all intact backups. */
     @Test
-    void prune_countsNoDamagedBackup() throws IOException {
+    void prune_doesNotCountCorruptBackups() throws IOException {
         BackupManifest whole = backUp().manifest();
         long inFrame = disk.entry(1, 0).start() + 20;
         disk.flip(1, inFrame);
@@ -651,7 +650,7 @@ final class BackupTest {
     }
 
     @Test
-    void backupAfterTheClockWasSetBack_isTheNewest() throws IOException {
+    void backupAfterTheClockWasSetBack_stillCountsAsNewest() throws IOException {
         Instant later = NOON.plusSeconds(3_600);
         try (BackupTarget backups = BackupTarget.openOrCreate(target, storeId())) {
             Backup.make(StoreFiles.open(disk.disk()), backups, new Listener(), () -> later);
@@ -659,9 +658,9 @@ final class BackupTest {
         assertThat(backUp().manifest().id()).isEqualTo("2026-11-21T13-00-00.001Z");
     }
 
-    /** The older remaining backup has a shorter copy of the segment that was open then. */
+    /** The older remaining backup has a shorter copy of the segment that was open at its time. */
     @Test
-    void prune_keepsWhatAnOlderBackupNeeds() throws IOException {
+    void prune_keepsFilesThatAnOlderBackupNeeds() throws IOException {
         backUp();
         fillUpTo(4);
         List<List<String>> before = allPayloads(disk.store());

@@ -4,7 +4,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.sierra.storage.SegmentFrames.Frame;
+import io.sierra.storage.FrameScanner.Frame;
 import io.sierra.storage.check.Damage;
 import io.sierra.storage.check.LogEnd;
 import io.sierra.storage.check.StoreFiles;
@@ -18,12 +18,9 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/**
- * Tests of each row of the tables in the Javadoc of BucketRecovery and of {@link
- * io.sierra.storage.segment.Interruption}, and of the consequences.
- */
+/** Tests each recovery case that docs/internals/recovery.md lists, and its consequences. */
 final class BucketRecoveryTest {
-    /** Places in a frame: in the length, in the body's checksum, in the kind. */
+    /** Offsets within a frame: in the length, in the body's checksum, and in the kind. */
     private static final int LENGTH = 12;
 
     private static final int HEADER_LENGTH = 104;
@@ -33,13 +30,13 @@ final class BucketRecoveryTest {
 
     private static final String LONG_PAYLOAD = "x".repeat(3 * BLOCK);
 
-    /** Digest in {@link StoredEvent}. */
+    /** The digest by which {@link StoredEvent} represents the long payload. */
     private static final String LONG_PAYLOAD_DIGEST =
             StoredEvent.digest(LONG_PAYLOAD.getBytes(UTF_8));
 
     @Test
-    void nothingButZerosBehind_theLogEndsThere() throws IOException {
-        try (StoreOnDisk disk = new StoreOnDisk(2)) {
+    void onlyZerosAfterLastFrame_isTheEndOfTheLog() throws IOException {
+        try (TestStore disk = new TestStore(2)) {
             disk.append(0, "a");
             disk.restart();
             assertThat(disk.findings()).isEmpty();
@@ -50,8 +47,8 @@ final class BucketRecoveryTest {
 
     @ParameterizedTest(name = "byte {0} of the frame")
     @ValueSource(ints = {0, 4, 8, LENGTH, 16, 18, 24, 56, 100, HEADER_LENGTH, HEADER_LENGTH + 50})
-    void noValidFrameBehind_isCutAsTornTail(int place) throws IOException {
-        try (StoreOnDisk disk = new StoreOnDisk(2)) {
+    void invalidLastFrame_isTruncatedAsTornTail(int place) throws IOException {
+        try (TestStore disk = new TestStore(2)) {
             disk.append(0, "told");
             disk.writeUnsynced(0, "not told");
             long torn = disk.entry(0, 1).start();
@@ -74,8 +71,8 @@ final class BucketRecoveryTest {
     }
 
     @Test
-    void validFramesBehindThatNobodyWasToldOf_areCutWithTheTornOne() throws IOException {
-        try (StoreOnDisk disk = new StoreOnDisk(2)) {
+    void unacknowledgedFramesAfterTornFrame_areTruncatedToo() throws IOException {
+        try (TestStore disk = new TestStore(2)) {
             disk.append(0, "told");
             disk.writeUnsynced(0, "lost", "whole1", "whole2");
             Frame lost = disk.entry(0, 1);
@@ -90,10 +87,10 @@ final class BucketRecoveryTest {
         }
     }
 
-    /** The second frame's header is damaged; the first one's must not stand for both. */
+    /** The second frame's header is corrupt, so the first frame's header must not cover both. */
     @Test
-    void rotBehindADamagedBody_isNotPutDownToItsPartition() throws IOException {
-        try (StoreOnDisk disk = new StoreOnDisk(3)) {
+    void corruptHeaderAfterCorruptBody_isNotAttributedToOnePartition() throws IOException {
+        try (TestStore disk = new TestStore(3)) {
             for (int i = 0; i < 3; i++) {
                 disk.append(i, "first");
             }
@@ -106,26 +103,26 @@ final class BucketRecoveryTest {
             disk.flip(0, header.start() + LENGTH);
             disk.start();
 
-            disk.assertOutOfService(body.partitionId());
-            disk.assertOutOfService(header.partitionId());
+            disk.assertOffline(body.partitionId());
+            disk.assertOffline(header.partitionId());
             assertThat(disk.payloads(2)).containsExactly("first", "second");
         }
     }
 
     @Test
-    void rotWithAReadableHeader_concernsItsPartitionOnly() throws IOException {
-        try (StoreOnDisk disk = new StoreOnDisk(3)) {
+    void corruptBodyWithReadableHeader_takesOnlyItsPartitionOffline() throws IOException {
+        try (TestStore disk = new TestStore(3)) {
             disk.append(0, "a0");
             disk.append(1, "b0");
             disk.append(0, "a1");
             Frame rotten = disk.entry(0, 0);
             disk.kill();
             disk.flip(0, rotten.start() + HEADER_LENGTH + 3);
-            for (int start = 0; start < 2; start++) { // the second gives the same answer
+            for (int start = 0; start < 2; start++) { // the second startup must agree
                 disk.start();
                 assertThat(disk.findings())
                         .anyMatch(text -> text.contains("offset " + rotten.start()));
-                disk.assertOutOfService(0);
+                disk.assertOffline(0);
                 assertThat(disk.payloads(1)).hasSize(start + 1);
                 disk.append(1, "more");
                 disk.append(2, "first");
@@ -139,8 +136,8 @@ final class BucketRecoveryTest {
 
     @ParameterizedTest(name = "byte {0} of the frame")
     @ValueSource(ints = {0, 4, 8, LENGTH, LENGTH + 2, 16, 18, 56})
-    void rotWithoutAHeader_concernsPartitionsWithoutALaterProof(int place) throws IOException {
-        try (StoreOnDisk disk = new StoreOnDisk(3)) {
+    void corruptHeader_takesPartitionsWithoutAValidLaterEntryOffline(int place) throws IOException {
+        try (TestStore disk = new TestStore(3)) {
             disk.append(0, "a0");
             disk.append(1, "b0");
             disk.append(2, "c0");
@@ -152,8 +149,8 @@ final class BucketRecoveryTest {
             disk.flip(0, rotten.start() + place);
             disk.start();
 
-            disk.assertOutOfService(2); // c1 lacks its predecessor
-            disk.assertOutOfService(1); // the bad frame may have been b1
+            disk.assertOffline(2); // c1's predecessor is lost
+            disk.assertOffline(1); // the corrupt frame may have been b1
             assertThat(disk.payloads(0)).containsExactly("a0", "a1");
             disk.append(0, "a2");
             byte[] after = disk.bytesOf(0);
@@ -162,15 +159,15 @@ final class BucketRecoveryTest {
                     .as("no byte is changed before the end of the log")
                     .isGreaterThan((int) rotten.end());
             disk.restart();
-            disk.assertOutOfService(2);
-            disk.assertOutOfService(1);
+            disk.assertOffline(2);
+            disk.assertOffline(1);
             assertThat(disk.payloads(0)).containsExactly("a0", "a1", "a2");
         }
     }
 
     @Test
-    void rotInADurableEnd_concernsNobodyThatHasALaterEntry() throws IOException {
-        try (StoreOnDisk disk = new StoreOnDisk(2)) {
+    void corruptDurableEndMarker_sparesPartitionsWithALaterEntry() throws IOException {
+        try (TestStore disk = new TestStore(2)) {
             disk.append(0, "a0");
             disk.bucket().noteDurableEnd();
             long note = disk.frames(0).getLast().start();
@@ -188,8 +185,8 @@ final class BucketRecoveryTest {
     }
 
     @Test
-    void severalGapsAndAZeroedPart_areAllReported() throws IOException {
-        try (StoreOnDisk disk = new StoreOnDisk(3)) {
+    void severalCorruptRanges_areAllReported() throws IOException {
+        try (TestStore disk = new TestStore(3)) {
             for (int i = 0; i < 10; i++) {
                 disk.append(0, "a" + i);
                 disk.append(1, "b" + i);
@@ -203,13 +200,13 @@ final class BucketRecoveryTest {
             assertThat(disk.findings())
                     .filteredOn(text -> text.startsWith("corruption detected"))
                     .hasSize(2);
-            disk.assertOutOfService(0);
-            disk.assertOutOfService(2);
+            disk.assertOffline(0);
+            disk.assertOffline(2);
             assertThat(disk.payloads(1)).hasSize(10);
         }
     }
 
-    /** Start of a block that lies within the body of a frame. */
+    /** Returns the start of a block that lies within the frame's body. */
     private static long blockWithin(Frame frame) {
         long block = (frame.start() / BLOCK + 1) * BLOCK;
         assertThat(frame.end()).isGreaterThan(block + BLOCK);
@@ -217,18 +214,18 @@ final class BucketRecoveryTest {
     }
 
     @Test
-    void badSectorInABody_concernsItsPartitionUntilItCanBeRead() throws IOException {
-        try (StoreOnDisk disk = new StoreOnDisk(3)) {
+    void badSectorInAFrameBody_takesItsPartitionOfflineUntilReadable() throws IOException {
+        try (TestStore disk = new TestStore(3)) {
             disk.append(1, "b0");
             disk.append(0, LONG_PAYLOAD);
             disk.append(1, "b1");
             long bad = blockWithin(disk.entry(0, 1));
             disk.kill();
-            for (int start = 0; start < 2; start++) { // the second gives the same answer
+            for (int start = 0; start < 2; start++) { // the second startup must agree
                 disk.startWithBadSectors(0, bad, bad + 512);
                 assertThat(disk.findings())
                         .anyMatch(text -> text.contains("data.evts: cannot read at " + bad));
-                disk.assertOutOfService(0);
+                disk.assertOffline(0);
                 assertThat(disk.payloads(1)).hasSize(2 + start);
                 disk.append(1, "more");
                 disk.append(2, "c");
@@ -241,16 +238,16 @@ final class BucketRecoveryTest {
         }
     }
 
-    /** An unfinished write looks different: this frame may have been acknowledged. */
+    /** A torn write causes no read error, so this frame may have been acknowledged. */
     @Test
-    void badSectorInTheLastFrame_isNoTornTail() throws IOException {
-        try (StoreOnDisk disk = new StoreOnDisk(2)) {
+    void badSectorInTheLastFrame_isNotATornTail() throws IOException {
+        try (TestStore disk = new TestStore(2)) {
             disk.append(1, "b0");
             disk.append(0, LONG_PAYLOAD);
             long bad = blockWithin(disk.entry(0, 1));
             disk.kill();
             disk.startWithBadSectors(0, bad, bad + 512);
-            disk.assertOutOfService(0);
+            disk.assertOffline(0);
             assertThat(disk.payloads(1)).containsExactly("b0");
             disk.append(1, "b1");
             disk.restart();
@@ -259,33 +256,33 @@ final class BucketRecoveryTest {
         }
     }
 
-    /** A rescue copy of a bad disk has zeros for what could not be read. */
+    /** A rescue copy of a failing disk has zeros in place of unreadable sectors. */
     @ParameterizedTest(name = "block {0} of the last frame")
     @ValueSource(ints = {0, 1})
-    void badSectorInTheLastFrame_isKnownOnACopyOfTheDisk(int block) throws IOException {
-        try (StoreOnDisk disk = new StoreOnDisk(1)) {
+    void badSectorInTheLastFrame_isStillDetectedOnACopyOfTheDisk(int block) throws IOException {
+        try (TestStore disk = new TestStore(1)) {
             disk.append(0, LONG_PAYLOAD);
             disk.append(0, LONG_PAYLOAD);
             long bad = (disk.entry(0, 1).start() / BLOCK + block) * BLOCK;
             disk.kill();
             disk.startWithBadSectors(0, bad, bad + BLOCK);
-            disk.assertOutOfService(0);
+            disk.assertOffline(0);
             disk.kill();
             disk.overwrite(0, bad, BLOCK, 0);
             for (int start = 0; start < 2; start++) {
-                assertThat(StoreOnDisk.reindex(disk.disk())).isEmpty();
+                assertThat(TestStore.reindex(disk.disk())).isEmpty();
                 assertThat(damagesOfNewest(disk)).isNotEmpty();
                 disk.start();
-                disk.assertOutOfService(0);
+                disk.assertOffline(0);
                 disk.kill();
             }
         }
     }
 
-    /** The notes may have recorded a read error where there are zeros now. */
+    /** The unparsable {@code damage.json} may have recorded a read error where zeros are now. */
     @Test
-    void lostNotes_leaveNoProofOfTheLogsEnd() throws IOException {
-        try (StoreOnDisk disk = new StoreOnDisk(1)) {
+    void unparsableCorruptionRecord_makesTheEndOfTheLogUncertain() throws IOException {
+        try (TestStore disk = new TestStore(1)) {
             disk.append(0, LONG_PAYLOAD);
             disk.append(0, LONG_PAYLOAD);
             long bad = (disk.entry(0, 1).start() / BLOCK + 1) * BLOCK;
@@ -297,30 +294,30 @@ final class BucketRecoveryTest {
             disk.disk().delete(notes);
             disk.disk().create(notes).close();
 
-            assertThat(StoreOnDisk.reindex(disk.disk())).isEmpty();
+            assertThat(TestStore.reindex(disk.disk())).isEmpty();
             assertThat(damagesOfNewest(disk)).isNotEmpty();
             disk.start();
-            disk.assertOutOfService(0);
+            disk.assertOffline(0);
             disk.kill();
             assertThat(damagesOfNewest(disk)).isNotEmpty();
         }
     }
 
-    private static List<Damage> damagesOfNewest(StoreOnDisk disk) throws IOException {
+    private static List<Damage> damagesOfNewest(TestStore disk) throws IOException {
         StoreFiles files = StoreFiles.open(disk.disk());
         return LogEnd.scan(files.scan(files.segments(0).getLast())).damages();
     }
 
-    /** The block holds all events, and the only proof that the segment has begun. */
+    /** The bad block holds all events, and the only proof that the segment was fully created. */
     @Test
-    void badSectorWithAllThatASegmentHas_isNoCrashDuringRollOver() throws IOException {
+    void badSectorCoveringAWholeSegment_isNotAnInterruptedRoll() throws IOException {
         int partitions = 200; // makes the checkpoint longer than a block
-        try (StoreOnDisk disk = new StoreOnDisk(partitions)) {
+        try (TestStore disk = new TestStore(partitions)) {
             disk.append(0, "a0");
             assertThat(disk.entry(0, 0).end()).isLessThan(BLOCK);
             disk.kill();
             disk.startWithBadSectors(0, 0, BLOCK);
-            disk.assertOutOfService(0);
+            disk.assertOffline(0);
             disk.restart();
             assertThat(disk.payloads(0)).containsExactly("a0");
             disk.kill();
@@ -328,14 +325,14 @@ final class BucketRecoveryTest {
             disk.kill();
             disk.overwrite(0, 0, BLOCK, 0); // on a copy of the disk
             disk.start();
-            disk.assertOutOfService(0);
+            disk.assertOffline(0);
         }
     }
 
-    /** Either one may prove that the other was acknowledged. */
+    /** The unreadable frame might have proved that the corrupt frame was acknowledged. */
     @Test
-    void badSectorBehindADamagedFrame_isNoTornTail() throws IOException {
-        try (StoreOnDisk disk = new StoreOnDisk(2)) {
+    void badSectorAfterACorruptFrame_isNotATornTail() throws IOException {
+        try (TestStore disk = new TestStore(2)) {
             disk.append(0, "a0");
             disk.append(0, LONG_PAYLOAD);
             disk.append(1, LONG_PAYLOAD);
@@ -344,19 +341,19 @@ final class BucketRecoveryTest {
             disk.flip(0, disk.entry(0, 1).start() + HEADER_LENGTH + 50);
             byte[] before = disk.bytesOf(0);
             disk.startWithBadSectors(0, bad, bad + BLOCK);
-            disk.assertOutOfService(0);
+            disk.assertOffline(0);
             disk.kill();
             assertThat(disk.bytesOf(0)).isEqualTo(before);
             disk.overwrite(0, bad, BLOCK, 0); // on a copy of the disk
             disk.start();
-            disk.assertOutOfService(0);
-            disk.assertOutOfService(1);
+            disk.assertOffline(0);
+            disk.assertOffline(1);
         }
     }
 
     @Test
-    void badSectorWithTheLastHeader_concernsAllPartitions() throws IOException {
-        try (StoreOnDisk disk = new StoreOnDisk(2)) {
+    void badSectorInTheLastFrameHeader_takesAllPartitionsOffline() throws IOException {
+        try (TestStore disk = new TestStore(2)) {
             disk.append(0, LONG_PAYLOAD);
             disk.append(1, "b0");
             disk.append(0, "a1");
@@ -364,8 +361,8 @@ final class BucketRecoveryTest {
             byte[] before = disk.bytesOf(0);
             disk.kill();
             disk.startWithBadSectors(0, bad, bad + BLOCK);
-            disk.assertOutOfService(0);
-            disk.assertOutOfService(1);
+            disk.assertOffline(0);
+            disk.assertOffline(1);
             disk.kill();
             assertThat(disk.bytesOf(0)).isEqualTo(before);
             disk.restart();
@@ -375,15 +372,15 @@ final class BucketRecoveryTest {
     }
 
     @Test
-    void badSectorAtTheBeginning_concernsAllPartitions() throws IOException {
-        try (StoreOnDisk disk = new StoreOnDisk(2)) {
+    void badSectorAtSegmentStart_takesAllPartitionsOffline() throws IOException {
+        try (TestStore disk = new TestStore(2)) {
             disk.append(0, LONG_PAYLOAD);
             disk.append(0, "a1");
             disk.kill();
             disk.startWithBadSectors(0, 0, 512);
             assertThat(disk.findings()).isNotEmpty();
-            disk.assertOutOfService(0);
-            disk.assertOutOfService(1);
+            disk.assertOffline(0);
+            disk.assertOffline(1);
             disk.restart();
             assertThat(disk.payloads(0)).containsExactly(LONG_PAYLOAD_DIGEST, "a1");
             disk.append(1, "b0");
@@ -391,8 +388,8 @@ final class BucketRecoveryTest {
     }
 
     @Test
-    void badSectorInTheRoomBehindTheLog_concernsNobody() throws IOException {
-        try (StoreOnDisk disk = new StoreOnDisk(2)) {
+    void badSectorInUnusedSpace_affectsNoPartition() throws IOException {
+        try (TestStore disk = new TestStore(2)) {
             disk.append(0, "a0");
             disk.kill();
             disk.startWithBadSectors(0, 10 * BLOCK, 11 * BLOCK);
@@ -408,17 +405,17 @@ final class BucketRecoveryTest {
         }
     }
 
-    /** A start rewrites the end of the log, except what it could not read. */
+    /** Startup rewrites the end of the log, but must skip what it could not read. */
     @Test
-    void readErrorsThatPass_loseNothing() throws IOException {
+    void transientReadErrorsAtStartup_loseNoEvents() throws IOException {
         StoreOptions options =
                 StoreOptions.defaults().withPartitioning(1, 1).withSegmentSizeBytes(8 << 20);
         String payload = "x".repeat(900_000);
-        try (StoreOnDisk disk = new StoreOnDisk(options)) {
+        try (TestStore disk = new TestStore(options)) {
             disk.writeUnsynced(0, payload, payload, payload, payload);
             boolean isHit = true;
             for (int nth = 1; isHit; nth++) {
-                try (StoreOnDisk copy = new StoreOnDisk(disk)) {
+                try (TestStore copy = new TestStore(disk)) {
                     copy.kill();
                     isHit = startWithReadErrors(copy, nth);
                     copy.restart();
@@ -428,8 +425,8 @@ final class BucketRecoveryTest {
         }
     }
 
-    /** Fails two reads, as one is retried; false if there were fewer. */
-    private static boolean startWithReadErrors(StoreOnDisk disk, int nth) {
+    /** Fails two reads, because a read is retried once. Returns false if no read failed. */
+    private static boolean startWithReadErrors(TestStore disk, int nth) {
         try {
             disk.startWithFailures(Operation.READ, nth, 2);
         } catch (IOException e) {
@@ -439,8 +436,8 @@ final class BucketRecoveryTest {
     }
 
     @Test
-    void rotInFrontOfATornTail_keepsTheOneAndCutsTheOther() throws IOException {
-        try (StoreOnDisk disk = new StoreOnDisk(2)) {
+    void corruptionBeforeATornTail_isKeptWhileTheTailIsTruncated() throws IOException {
+        try (TestStore disk = new TestStore(2)) {
             disk.append(0, "a0");
             disk.append(1, "b0");
             disk.append(1, "b1");
@@ -451,7 +448,7 @@ final class BucketRecoveryTest {
             disk.flip(0, rotten.start() + HEADER_LENGTH);
             disk.flip(0, torn.start() + HEADER_LENGTH);
             disk.start();
-            disk.assertOutOfService(0);
+            disk.assertOffline(0);
             assertThat(disk.payloads(1)).containsExactly("b0", "b1");
             assertZeroFrom(disk, torn.start() + HEADER_LENGTH);
             disk.append(1, "b2");
@@ -460,8 +457,8 @@ final class BucketRecoveryTest {
 
     /** The truncated frame alone records that the corrupt one's batch was durable. */
     @Test
-    void rotInFrontOfATornTail_isStillRotAtTheNextStart() throws IOException {
-        try (StoreOnDisk disk = new StoreOnDisk(2)) {
+    void corruptionBeforeATornTail_isStillDetectedAtTheNextStartup() throws IOException {
+        try (TestStore disk = new TestStore(2)) {
             disk.writeUnsynced(0, "a0");
             disk.writeUnsynced(1, "b0");
             disk.bucket().sync();
@@ -473,7 +470,7 @@ final class BucketRecoveryTest {
             disk.flip(0, torn.start() + HEADER_LENGTH);
             for (int start = 0; start < 3; start++) {
                 disk.start();
-                disk.assertOutOfService(0);
+                disk.assertOffline(0);
                 assertThat(disk.payloads(1)).containsExactly("b0");
                 disk.kill();
             }
@@ -481,21 +478,21 @@ final class BucketRecoveryTest {
     }
 
     @Test
-    void lastBatchOfAnIdleBucket_isRotAndNotATornTail() throws IOException {
-        try (StoreOnDisk disk = new StoreOnDisk(2)) {
+    void corruptLastBatchOfAnIdleBucket_isNotATornTail() throws IOException {
+        try (TestStore disk = new TestStore(2)) {
             disk.append(0, "a0");
             disk.bucket().noteDurableEnd();
             Frame rotten = disk.entry(0, 0);
             disk.kill();
             disk.flip(0, rotten.start() + HEADER_LENGTH);
             disk.start();
-            disk.assertOutOfService(0);
+            disk.assertOffline(0);
         }
     }
 
     @Test
-    void lastBatchThatWasRecovered_isNotedAsDurableToo() throws IOException {
-        try (StoreOnDisk disk = new StoreOnDisk(2)) {
+    void recoveredLastBatch_getsADurableEndMarker() throws IOException {
+        try (TestStore disk = new TestStore(2)) {
             disk.append(0, "a0");
             disk.restart();
             disk.bucket().noteDurableEnd();
@@ -503,13 +500,13 @@ final class BucketRecoveryTest {
             disk.kill();
             disk.flip(0, rotten.start() + HEADER_LENGTH);
             disk.start();
-            disk.assertOutOfService(0);
+            disk.assertOffline(0);
         }
     }
 
     @Test
-    void damage_isStillKnownAfterARollOver() throws IOException {
-        try (StoreOnDisk disk = new StoreOnDisk(3)) {
+    void corruption_isStillReportedAfterASegmentRoll() throws IOException {
+        try (TestStore disk = new TestStore(3)) {
             disk.append(0, "a0");
             disk.append(1, "b0");
             disk.append(0, "a1");
@@ -522,15 +519,15 @@ final class BucketRecoveryTest {
             }
             disk.awaitIndexes();
             disk.restart();
-            disk.assertOutOfService(0);
+            disk.assertOffline(0);
             disk.append(1, "last");
             disk.append(2, "first");
         }
     }
 
     @Test
-    void whatAKilledProcessHasWritten_isDurableOnceItIsServed() throws IOException {
-        try (StoreOnDisk disk = new StoreOnDisk(1)) {
+    void unsyncedWritesOfAKilledProcess_areSyncedBeforeBeingServed() throws IOException {
+        try (TestStore disk = new TestStore(1)) {
             disk.append(0, "told");
             disk.writeUnsynced(0, "unknown");
             disk.restart();
@@ -541,13 +538,13 @@ final class BucketRecoveryTest {
         }
     }
 
-    /** Data in the page cache is not on the disk then, and no later sync writes it. */
+    /** After a failed sync, cached data is not on the disk, and no later sync writes it. */
     @Test
-    void tailThatCouldNotBeSynced_isCutAgainAndDoesNotComeBack() throws IOException {
-        try (StoreOnDisk disk = new StoreOnDisk(2)) {
+    void tornTail_afterFailedSyncOfTheTruncation_doesNotReappear() throws IOException {
+        try (TestStore disk = new TestStore(2)) {
             disk.append(0, "a");
             disk.bucket().noteDurableEnd(); // prevents a second write
-            // The torn frame ends with a page; its replacement does too, without padding.
+            // The torn frame and its replacement both end on a page boundary, so neither is padded.
             long start = disk.frames(0).getLast().end();
             long overhead = disk.entry(0, 0).end() - disk.entry(0, 0).start() - 8;
             String torn1 = "x".repeat((int) (3 * 4_096 - start - overhead));
@@ -576,10 +573,10 @@ final class BucketRecoveryTest {
     }
 
     @Test
-    void noSegment_isTheFirstStart() throws IOException {
-        try (StoreOnDisk disk = new StoreOnDisk(1)) {
+    void noSegment_isTreatedAsFirstStartup() throws IOException {
+        try (TestStore disk = new TestStore(1)) {
             disk.kill();
-            disk.disk().delete(StoreOnDisk.dataFile(0));
+            disk.disk().delete(TestStore.dataFile(0));
             disk.disk().delete("buckets/00000/segments/0000000000");
             disk.start();
             assertThat(disk.findings()).isEmpty();
@@ -588,40 +585,41 @@ final class BucketRecoveryTest {
     }
 
     @Test
-    void directoryWithoutAFile_isAnUnfinishedRollOver() throws IOException {
-        try (StoreOnDisk disk = new StoreOnDisk(1)) {
+    void emptySegmentDirectory_isTreatedAsInterruptedRoll() throws IOException {
+        try (TestStore disk = new TestStore(1)) {
             disk.append(0, "a");
             disk.kill();
             disk.disk().createDirectories("buckets/00000/segments/0000000001");
-            assertGoesOn(disk);
+            assertAcceptsAppends(disk);
         }
     }
 
     @ParameterizedTest(name = "{0} bytes")
     @ValueSource(ints = {0, 1, 63, 64, 5_000})
-    void fileWithoutHeaderAndFrame_isAnUnfinishedRollOver(int lengthBytes) throws IOException {
-        try (StoreOnDisk disk = new StoreOnDisk(1)) {
+    void segmentWithoutHeaderOrFrames_isTreatedAsInterruptedRoll(int lengthBytes)
+            throws IOException {
+        try (TestStore disk = new TestStore(1)) {
             disk.append(0, "a");
             disk.kill();
             disk.disk().createDirectories("buckets/00000/segments/0000000001");
-            try (DeviceFile file = disk.disk().create(StoreOnDisk.dataFile(1))) {
+            try (DeviceFile file = disk.disk().create(TestStore.dataFile(1))) {
                 file.setSize(lengthBytes);
                 file.sync();
             }
-            assertGoesOn(disk);
+            assertAcceptsAppends(disk);
         }
     }
 
-    /** A segment's beginning is durable before its predecessor is indexed. */
+    /** A segment's header is durable before its predecessor is indexed. */
     @ParameterizedTest(name = "{0} bytes are left")
     @ValueSource(ints = {-2, -1, 0, 63, 64, 5_000})
-    void segmentWithoutABeginningBehindAnIndexedOne_isRot(int lengthBytes) throws IOException {
-        try (StoreOnDisk disk = new StoreOnDisk(2)) {
+    void headerlessSegmentAfterAnIndexedSegment_isCorrupt(int lengthBytes) throws IOException {
+        try (TestStore disk = new TestStore(2)) {
             rollOver(disk);
             disk.append(1, "acknowledged");
             disk.awaitIndexes();
             disk.kill();
-            disk.disk().delete(StoreOnDisk.dataFile(1));
+            disk.disk().delete(TestStore.dataFile(1));
             if (lengthBytes == -2) {
                 disk.disk().delete("buckets/00000/segments/0000000001");
             } else if (lengthBytes >= 0) {
@@ -629,8 +627,8 @@ final class BucketRecoveryTest {
             }
             for (int start = 0; start < 2; start++) {
                 disk.start();
-                disk.assertOutOfService(0);
-                disk.assertOutOfService(1);
+                disk.assertOffline(0);
+                disk.assertOffline(1);
                 assertThat(disk.findings()).anyMatch(text -> text.contains("0000000001/data.evts"));
                 disk.shutDown();
             }
@@ -638,12 +636,11 @@ final class BucketRecoveryTest {
         }
     }
 
-    /** The process died after a failed sync that left the beginning only in the cache. */
+    /** The process died after a failed sync that left the header only in the page cache. */
     @ParameterizedTest(name = "sync {0} of a roll-over")
     @ValueSource(ints = {1, 2, 3, 4})
-    void beginningThatIsOnlyInThePageCache_isDurableBeforeTheIndexThatProvesIt(int nth)
-            throws IOException {
-        try (StoreOnDisk disk = new StoreOnDisk(50)) {
+    void unsyncedSegmentHeader_isSyncedBeforeThePreviousIndexIsWritten(int nth) throws IOException {
+        try (TestStore disk = new TestStore(50)) {
             for (int partition = 0; partition < 50; partition++) {
                 disk.append(partition, "a"); // the checkpoint is longer than a sector
             }
@@ -665,14 +662,14 @@ final class BucketRecoveryTest {
         }
     }
 
-    private static void rollOver(StoreOnDisk disk) {
+    private static void rollOver(TestStore disk) {
         while (disk.bucket().status().segments() < 2) {
             disk.append(0, "x".repeat(20_000));
         }
     }
 
-    /** Requires a roll-over to replace the unfinished segment. */
-    private static void assertGoesOn(StoreOnDisk disk) throws IOException {
+    /** Asserts that a segment roll replaces the partially created segment. */
+    private static void assertAcceptsAppends(TestStore disk) throws IOException {
         disk.start();
         assertThat(disk.bucket().status().segments()).isEqualTo(1);
         assertThat(disk.append(0, "b").firstPartitionSequence()).isEqualTo(1);
@@ -685,24 +682,24 @@ final class BucketRecoveryTest {
         assertThat(disk.payloads(0)).startsWith("a", "b");
     }
 
-    /** At 0 or less the file ends with the previous entry, or in the gap after. */
+    /** For 0 or fewer bytes, the file ends with the previous entry or in its padding. */
     @ParameterizedTest(name = "{0} bytes of the last frame are left")
     @ValueSource(ints = {-1, 0, 1, 50, HEADER_LENGTH, HEADER_LENGTH + 9})
-    void fileThatEndsWithinAFrame_isRotAndNoTornTail(int left) throws IOException {
-        try (StoreOnDisk disk = new StoreOnDisk(2)) {
+    void fileEndingWithinAFrame_isCorruptRatherThanTorn(int left) throws IOException {
+        try (TestStore disk = new TestStore(2)) {
             disk.append(0, "a");
             disk.append(0, "was here");
             long last = disk.entry(0, 1).start();
             disk.kill();
             disk.cut(0, last + left);
-            for (int start = 0; start < 2; start++) { // the second gives the same answer
+            for (int start = 0; start < 2; start++) { // the second startup must agree
                 disk.start();
                 assertThat(disk.findings()).anyMatch(text -> text.contains("offset " + last));
-                disk.assertOutOfService(0);
-                disk.assertOutOfService(1); // other entries may be missing too
+                disk.assertOffline(0);
+                disk.assertOffline(1); // other entries may be missing too
                 disk.kill();
             }
-            try (DeviceFile file = disk.disk().open(StoreOnDisk.dataFile(0))) {
+            try (DeviceFile file = disk.disk().open(TestStore.dataFile(0))) {
                 assertThat(file.size()).isEqualTo(last + left);
             }
         }
@@ -710,8 +707,8 @@ final class BucketRecoveryTest {
 
     @ParameterizedTest(name = "byte {0} of the segment")
     @ValueSource(ints = {0, 5, 7, 13, 20, 40, 63, SegmentHeader.LENGTH_BYTES + LENGTH, 64 + 104})
-    void damagedHead_takesAllPartitionsOutOfService(int place) throws IOException {
-        try (StoreOnDisk disk = new StoreOnDisk(2)) {
+    void corruptSegmentHeaderOrCheckpoint_takesAllPartitionsOffline(int place) throws IOException {
+        try (TestStore disk = new TestStore(2)) {
             while (disk.bucket().status().segments() < 2) {
                 disk.append(0, "x".repeat(20_000));
             }
@@ -722,11 +719,11 @@ final class BucketRecoveryTest {
             for (int start = 0; start < 2; start++) {
                 disk.start();
                 assertThat(disk.findings()).isNotEmpty();
-                disk.assertOutOfService(0);
-                disk.assertOutOfService(1);
+                disk.assertOffline(0);
+                disk.assertOffline(1);
                 disk.kill();
             }
-            disk.flip(1, place); // the bytes are all still there
+            disk.flip(1, place); // undoes the corruption
             disk.start();
             assertThat(disk.payloads(1)).containsExactly("b");
             assertThat(disk.payloads(0)).endsWith("c");
@@ -734,8 +731,8 @@ final class BucketRecoveryTest {
     }
 
     @Test
-    void segmentInWhichNothingIsReadable_isNotTakenForAnUnfinishedRollOver() throws IOException {
-        try (StoreOnDisk disk = new StoreOnDisk(2)) {
+    void completelyCorruptSegment_isNotTreatedAsInterruptedRoll() throws IOException {
+        try (TestStore disk = new TestStore(2)) {
             while (disk.bucket().status().segments() < 2) {
                 disk.append(0, "x".repeat(20_000));
             }
@@ -745,19 +742,19 @@ final class BucketRecoveryTest {
             byte[] before = disk.bytesOf(1);
             for (int start = 0; start < 2; start++) {
                 disk.start();
-                disk.assertOutOfService(0);
-                disk.assertOutOfService(1);
+                disk.assertOffline(0);
+                disk.assertOffline(1);
                 disk.shutDown();
                 assertThat(disk.bytesOf(1)).isEqualTo(before);
             }
         }
     }
 
-    /** The disk mixes files of two copies of a store. */
+    /** The data directory mixes files from two diverged copies of a store. */
     @Test
-    void frameThatFollowsAnotherOne_breaksTheChain() throws IOException {
-        try (StoreOnDisk disk = new StoreOnDisk(1);
-                StoreOnDisk copy = new StoreOnDisk(disk)) {
+    void frameFromADivergedLog_failsTheChainCheck() throws IOException {
+        try (TestStore disk = new TestStore(1);
+                TestStore copy = new TestStore(disk)) {
             disk.append(0, "a0");
             copy.append(0, "A0");
             copy.append(0, "A1");
@@ -766,7 +763,7 @@ final class BucketRecoveryTest {
             disk.append(0, "a2");
             assertThat(disk.entry(0, 1)).isEqualTo(foreign);
             disk.kill();
-            try (DeviceFile file = disk.disk().open(StoreOnDisk.dataFile(0))) {
+            try (DeviceFile file = disk.disk().open(TestStore.dataFile(0))) {
                 int length = (int) (foreign.end() - foreign.start());
                 file.write(
                         ByteBuffer.wrap(copy.bytesOf(0), (int) foreign.start(), length),
@@ -774,11 +771,11 @@ final class BucketRecoveryTest {
             }
             disk.start();
             assertThat(disk.bucket().damageOf(0)).contains("chain");
-            disk.assertOutOfService(0);
+            disk.assertOffline(0);
         }
     }
 
-    private static void assertZeroFrom(StoreOnDisk disk, long offset) throws IOException {
+    private static void assertZeroFrom(TestStore disk, long offset) throws IOException {
         byte[] bytes = disk.bytesOf(0);
         for (long i = offset; i < bytes.length; i++) {
             assertThat(bytes[(int) i]).as("byte %d", i).isZero();

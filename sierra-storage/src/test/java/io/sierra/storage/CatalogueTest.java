@@ -28,7 +28,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/** Streams and times that a store of one bucket knows, and when. */
+/** Tests the stream catalogue and the per-segment time ranges of a store with one bucket. */
 final class CatalogueTest {
     private static final int FAN_OUT = 2;
     private static final int MAX_STEPS = 1_000;
@@ -37,12 +37,12 @@ final class CatalogueTest {
     private static final StoreOptions OPTIONS = TestOptions.smallSegments(4, 1);
 
     private final MemoryDevice disk = new MemoryDevice();
-    private SteppedBackground background = new SteppedBackground(FAN_OUT);
+    private SteppedExecutors background = new SteppedExecutors(FAN_OUT);
     private EventStore store;
 
     @BeforeEach
     void open() throws IOException {
-        background = new SteppedBackground(FAN_OUT);
+        background = new SteppedExecutors(FAN_OUT);
         store =
                 EventStore.open(
                         disk,
@@ -67,7 +67,7 @@ final class CatalogueTest {
         assertThat(background.settle(MAX_STEPS)).isTrue();
     }
 
-    /** An event that takes a quarter of a segment. */
+    /** Appends an event that takes a quarter of a segment. */
     private void append(String stream, long timestampMillis) {
         NewEvent event =
                 new NewEvent(
@@ -90,7 +90,7 @@ final class CatalogueTest {
         return store.buckets().getFirst().store().reader().times();
     }
 
-    /** The times of each sealed segment, as they are known. */
+    /** Returns the currently known timestamp range of each sealed segment. */
     private List<SegmentTimes.Range> ranges() {
         List<SegmentTimes.Range> ranges = new ArrayList<>();
         for (int segment = 0; segment < segments() - 1; segment++) {
@@ -100,7 +100,7 @@ final class CatalogueTest {
     }
 
     @Test
-    void times_ofSealedSegments_areKnown() throws IOException {
+    void timeRanges_areRecordedForSealedSegments() throws IOException {
         for (int n = 0; n < 30; n++) append("stream-" + n, 1_000 - n);
 
         List<SegmentTimes.Range> ranges = ranges();
@@ -116,7 +116,7 @@ final class CatalogueTest {
     }
 
     @Test
-    void times_afterRestart_areThoseOfBefore() throws IOException {
+    void timeRanges_surviveARestart() throws IOException {
         for (int n = 0; n < 30; n++) append("stream-" + n, n);
         List<SegmentTimes.Range> before = ranges();
 
@@ -139,7 +139,7 @@ final class CatalogueTest {
     }
 
     @Test
-    void streams_ofAllSegments_areListedByName() throws IOException {
+    void listStreams_coversAllSegmentsInNameOrder() throws IOException {
         List<String> expected = new ArrayList<>();
         for (int n = 39; n >= 0; n--) append("stream-%02d".formatted(n % 20), n);
         for (int n = 0; n < 20; n++) expected.add("stream-%02d:1".formatted(n));
@@ -154,9 +154,9 @@ final class CatalogueTest {
         assertThat(list(StreamRange.ALL, 1)).containsExactly("stream-00:2");
     }
 
-    /** Every file has its turn, and every part of it. */
+    /** Corrupts each part of each catalogue file in turn. */
     @Test
-    void damagedFile_isMadeAgain() throws IOException {
+    void corruptCatalogueFile_isRebuilt() throws IOException {
         for (int n = 0; n < 30; n++) append("stream-%02d".formatted(n), n);
         List<String> before = list(StreamRange.ALL, 100);
         String path = DIRECTORY + "/" + disk.list(DIRECTORY).getFirst();
@@ -187,7 +187,7 @@ final class CatalogueTest {
     }
 
     @Test
-    void catalogue_isMissing_isMadeAgain() throws IOException {
+    void missingCatalogue_isRebuilt() throws IOException {
         for (int n = 0; n < 30; n++) append("stream-" + n, n);
         List<SegmentTimes.Range> before = ranges();
         close();
@@ -201,9 +201,9 @@ final class CatalogueTest {
         assertThat(ranges()).containsAll(before);
     }
 
-    /** A catalogue made while the disk reads badly lacks streams. */
+    /** A catalogue that was built during read errors lacks streams. */
     @Test
-    void partitionThatIsBackInService_isListedWhole() throws IOException {
+    void partitionThatIsOnlineAgain_isListedCompletely() throws IOException {
         for (int n = 0; n < 30; n++) append("stream-%02d".formatted(n), n);
         List<String> before = list(StreamRange.ALL, 100);
         for (int id = 0; id < OPTIONS.partitioning().partitionCount(); id++) {

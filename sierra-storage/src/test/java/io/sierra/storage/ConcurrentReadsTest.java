@@ -1,6 +1,6 @@
 package io.sierra.storage;
 
-import static io.sierra.storage.StoreOnDisk.key;
+import static io.sierra.storage.TestStore.key;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.sierra.protocol.event.NewEvent;
@@ -26,7 +26,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Readers beside a writer that rolls over all the time, with hardly a mapping kept. */
+/** Tests readers against a writer that rolls segments constantly, with a tiny mapping cache. */
 final class ConcurrentReadsTest {
     private static final int PARTITIONS = 2;
     private static final int STREAMS = 3;
@@ -44,14 +44,14 @@ final class ConcurrentReadsTest {
 
     @ParameterizedTest(name = "-Dsierra.seed={0}, disk in memory")
     @ValueSource(longs = {1, 2})
-    void readersSeeAllBelowTheWatermarkAndNothingElse(long seed) throws Exception {
+    void readers_inMemory_seeExactlyTheEventsBelowTheWatermark(long seed) throws Exception {
         run(new MemoryDevice(), seed);
     }
 
     @ParameterizedTest(name = "-Dsierra.seed={0}, real disk")
     @ValueSource(longs = {3})
-    void readersOfFilesSeeAllBelowTheWatermarkAndNothingElse(long seed, @TempDir Path directory)
-            throws Exception {
+    void readers_onRealFiles_seeExactlyTheEventsBelowTheWatermark(
+            long seed, @TempDir Path directory) throws Exception {
         run(FileDevice.open(directory), seed);
     }
 
@@ -114,7 +114,7 @@ final class ConcurrentReadsTest {
         }
     }
 
-    /** False if indexes have to be written first. */
+    /** Returns false if the append was rejected because indexes are waiting to be written. */
     private static boolean append(BucketStore bucket, int partitionId, List<NewEvent> events) {
         AppendResult result = bucket.stage(key(partitionId), events, 1, 0);
         if (result instanceof AppendResult.Refused(Failure failure)) {

@@ -1,7 +1,7 @@
 package io.sierra.storage;
 
-import static io.sierra.storage.StoreOnDisk.event;
-import static io.sierra.storage.StoreOnDisk.key;
+import static io.sierra.storage.TestStore.event;
+import static io.sierra.storage.TestStore.key;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.sierra.protocol.event.NewEvent;
@@ -20,14 +20,12 @@ import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Random;
-import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 
 /**
- * The process or the power ends at every single operation on the disk while something delicate is
- * under way. The store opens afterwards with everything acknowledged, and goes on.
+ * Kills the process or cuts the power at every I/O operation of each critical scenario. The store
+ * must then open with all acknowledged events, and accept appends.
  */
-@DisplayName("kill -9, SIGTERM or power loss during roll-over, index or meta.json writing, start")
 @IntegrationTest
 final class CrashPointsTest {
     private static final String LARGE = "x".repeat(20_000);
@@ -38,7 +36,7 @@ final class CrashPointsTest {
 
     private static final StoreOptions OPTIONS = TestOptions.smallSegments(2, 1);
 
-    private enum End {
+    private enum CrashKind {
         KILL,
         POWER_LOSS,
         POWER_LOSS_KEEPING_SOME;
@@ -52,14 +50,14 @@ final class CrashPointsTest {
         }
     }
 
-    /** A store that is open, with what it has acknowledged. */
-    private static final class Life {
-        final SteppedBackground background = new SteppedBackground(FAN_OUT);
+    /** An open store, and the payloads that it has acknowledged. */
+    private static final class RunningStore {
+        final SteppedExecutors background = new SteppedExecutors(FAN_OUT);
         final EventStore store;
-        final List<String> told;
+        final List<String> acked;
 
-        Life(Device device, long spareAfterBytes, List<String> told) throws IOException {
-            this.told = told;
+        RunningStore(Device device, long spareAfterBytes, List<String> acked) throws IOException {
+            this.acked = acked;
             this.store =
                     EventStore.open(
                             device,
@@ -68,15 +66,15 @@ final class CrashPointsTest {
                                     spareAfterBytes, SEAL_AT_CLOSE_BYTES, Integer.MAX_VALUE),
                             background,
                             InstantSource.system(),
-                            told.size());
+                            acked.size());
         }
 
         void append(String payload) {
             List<NewEvent> events =
-                    List.of(event(0, payload), event(0, "second of " + told.size()));
+                    List.of(event(0, payload), event(0, "second of " + acked.size()));
             if (store.append(key(0), events) instanceof AppendResult.Appended) {
-                told.add(StoredEvent.digest(NewEvents.utf8(payload)));
-                told.add("second of " + (told.size() - 1));
+                acked.add(StoredEvent.digest(NewEvents.utf8(payload)));
+                acked.add("second of " + (acked.size() - 1));
             }
         }
 
@@ -96,155 +94,155 @@ final class CrashPointsTest {
         }
     }
 
-    /** An order to expire. */
-    private interface Order {
-        void give(StoreWithOrders store) throws IOException;
+    /** An operation that writes a tombstone. */
+    private interface Deletion {
+        void apply(DeletionFixture store) throws IOException;
     }
 
-    private static final List<Order> ORDERS =
+    private static final List<Deletion> DELETIONS =
             List.of(
-                    store -> store.trim(StoreWithOrders.TRIMMED, 9),
-                    store -> store.trimAll(StoreWithOrders.ENDED),
+                    store -> store.trim(DeletionFixture.TRIMMED, 9),
+                    store -> store.trimAll(DeletionFixture.ENDED),
                     store -> store.expire("telemetry-"));
 
-    /** Delicate steps. */
-    private interface Scene {
-        void play(Life life) throws IOException;
+    /** The steps during which the store is crashed. */
+    private interface Scenario {
+        void play(RunningStore running) throws IOException;
     }
 
     @Test
-    void firstStart_withMetaJson() throws IOException {
+    void crashDuringFirstStartup_isRecoverable() throws IOException {
         int points = atEveryOperation(new MemoryDevice(), NO_SPARE, List.of(), _ -> {});
         assertThat(points).isGreaterThan(15);
     }
 
     @Test
-    void rollOver() throws IOException {
+    void crashDuringSegmentRoll_losesNoEvents() throws IOException {
         atEveryOperation(0, NO_SPARE, CrashPointsTest::fillASegment);
     }
 
     @Test
-    void rollOverIntoASegmentMadeBeforehand() throws IOException {
+    void crashDuringRollIntoASpareFile_losesNoEvents() throws IOException {
         atEveryOperation(
                 0,
                 10_000,
-                life -> {
-                    life.append("a little");
-                    life.settle();
-                    fillASegment(life);
+                running -> {
+                    running.append("a little");
+                    running.settle();
+                    fillASegment(running);
                 });
     }
 
     @Test
     @SystemTest
-    void indexesAreWrittenAndMerged() throws IOException {
+    void crashDuringIndexWriteAndMerge_losesNoEvents() throws IOException {
         atEveryOperation(
                 1,
                 NO_SPARE,
-                life -> {
-                    fillASegment(life);
-                    life.settle();
+                running -> {
+                    fillASegment(running);
+                    running.settle();
                 });
     }
 
     @Test
-    void idleBucketNotesItsEnd_andIsClosed() throws IOException {
+    void crashDuringDurableEndMarkerAndClose_losesNoEvents() throws IOException {
         atEveryOperation(
                 0,
                 NO_SPARE,
-                life -> {
-                    life.append("a");
-                    life.store.bucket(0).noteDurableEnd();
-                    life.append("b");
-                    life.store.close();
+                running -> {
+                    running.append("a");
+                    running.store.bucket(0).noteDurableEnd();
+                    running.append("b");
+                    running.store.close();
                 });
     }
 
     @Test
-    void longSegmentIsSealed_andTheStoreClosed() throws IOException {
+    void crashWhileSealingOnClose_losesNoEvents() throws IOException {
         atEveryOperation(
                 0,
                 NO_SPARE,
-                life -> {
+                running -> {
                     for (int i = 0; i < 3; i++) {
-                        life.append(LARGE);
+                        running.append(LARGE);
                     }
-                    life.store.close();
+                    running.store.close();
                 });
     }
 
-    /** A SIGTERM during a batch does this: written, not yet synced, and closed. */
+    /** A SIGTERM during a batch closes the store after a write but before its sync. */
     @Test
-    void closedInTheMiddleOfABatch() throws IOException {
+    void crashWhileClosingMidBatch_losesNoEvents() throws IOException {
         atEveryOperation(
                 0,
                 NO_SPARE,
-                life -> {
-                    life.append("a");
-                    life.store
+                running -> {
+                    running.append("a");
+                    running.store
                             .bucket(0)
                             .stage(key(0), List.of(event(0, "b")), EventStore.ALONE_TERM, 0);
-                    life.store.bucket(0).write();
-                    life.store.close();
+                    running.store.bucket(0).write();
+                    running.store.close();
                 });
     }
 
     @Test
-    void recoveryCutsATornTail_rebuildsAnIndexAndMerges() throws IOException {
+    void crashDuringRecovery_losesNoEvents() throws IOException {
         MemoryDevice disk = new MemoryDevice();
-        List<String> told = new ArrayList<>();
-        Life life = new Life(disk, NO_SPARE, told);
+        List<String> acked = new ArrayList<>();
+        RunningStore running = new RunningStore(disk, NO_SPARE, acked);
         for (int i = 0; i < 3; i++) {
-            fillASegment(life);
+            fillASegment(running);
         }
-        life.settle();
-        long torn = new SegmentFrames(disk).of(lastSegment(disk)).getLast().end();
-        life.store.bucket(0).stage(key(0), List.of(event(0, "torn")), EventStore.ALONE_TERM, 0);
-        life.store.bucket(0).stage(key(1), List.of(event(1, "old")), EventStore.ALONE_TERM, 0);
-        life.store.bucket(0).write();
+        running.settle();
+        long torn = new FrameScanner(disk).of(lastSegment(disk)).getLast().end();
+        running.store.bucket(0).stage(key(0), List.of(event(0, "torn")), EventStore.ALONE_TERM, 0);
+        running.store.bucket(0).stage(key(1), List.of(event(1, "old")), EventStore.ALONE_TERM, 0);
+        running.store.bucket(0).write();
         MemoryDevice killed = disk.copy();
         killed.flipBits(lastSegment(disk).dataFile(), torn + 20, 1);
         killed.delete("buckets/00000/segments/0000000002/stream.sidx");
         atEveryOperation(
                 killed,
                 NO_SPARE,
-                told,
+                acked,
                 started -> {
                     started.append("next");
                     started.settle();
                 });
     }
 
-    /** Orders of all kinds are given, and the segments written again. */
+    /** Writes every kind of expiry tombstone, and compacts the segments. */
     @Test
     @SystemTest
-    void eventsExpire() throws IOException {
+    void crashDuringTrimAndCompaction_keepsAcknowledgedTombstones() throws IOException {
         MemoryDevice prepared = new MemoryDevice();
-        try (StoreWithOrders store = new StoreWithOrders(prepared)) {
+        try (DeletionFixture store = new DeletionFixture(prepared)) {
             store.fill(6);
         }
-        List<StoreWithOrders.State> states = new ArrayList<>();
+        List<DeletionFixture.State> states = new ArrayList<>();
         FaultyDevice whole = new FaultyDevice(prepared.copy());
-        try (StoreWithOrders store = new StoreWithOrders(whole)) {
+        try (DeletionFixture store = new DeletionFixture(whole)) {
             states.add(store.state());
-            for (Order order : ORDERS) {
-                order.give(store);
+            for (Deletion deletion : DELETIONS) {
+                deletion.apply(store);
                 states.add(store.state());
             }
-            store.carryOut();
+            store.compactAll();
         }
         assertThat(states).doesNotHaveDuplicates();
         int[] points = whole.faults().crashPoints();
         assertThat(points).hasSizeGreaterThan(30);
         int ends = 0;
 
-        // Some forty ends of alternating kinds: each takes three starts and a rewrite.
+        // Samples about forty crash points, as each takes three startups and a compaction.
         for (int i = 0; i < points.length; i += Math.ceilDiv(points.length, 40)) {
             int operations = points[i];
-            End end = End.values()[ends++ % End.values().length];
+            CrashKind end = CrashKind.values()[ends++ % CrashKind.values().length];
             MemoryDevice disk = prepared.copy();
             int given = expireUntilCrash(disk, operations);
-            // The order that was under way may be there.
+            // The tombstone that was in flight may or may not have been stored.
             checkAfterExpiry(
                     end.of(disk, operations),
                     states.subList(given, Math.min(given + 2, states.size())),
@@ -252,125 +250,127 @@ final class CrashPointsTest {
         }
     }
 
-    /** Returns the number of orders that were acknowledged. */
+    /** Returns the number of tombstones that were acknowledged before the crash. */
     private static int expireUntilCrash(MemoryDevice disk, int operations) {
         FaultyDevice device = new FaultyDevice(disk);
         device.faults().crashAfter(operations);
         int given = 0;
-        try (StoreWithOrders store = new StoreWithOrders(device)) {
-            for (; given < ORDERS.size(); given++) {
-                ORDERS.get(given).give(store);
+        try (DeletionFixture store = new DeletionFixture(device)) {
+            for (; given < DELETIONS.size(); given++) {
+                DELETIONS.get(given).apply(store);
             }
-            store.letTimePass();
+            store.runDueCompaction();
         } catch (IOException _) {
-            // the life is over
+            // the injected crash
         }
         return given;
     }
 
     private static void checkAfterExpiry(
-            MemoryDevice disk, List<StoreWithOrders.State> possible, String when)
+            MemoryDevice disk, List<DeletionFixture.State> possible, String when)
             throws IOException {
-        StoreWithOrders.State state;
-        try (StoreWithOrders next = new StoreWithOrders(disk)) {
+        DeletionFixture.State state;
+        try (DeletionFixture next = new DeletionFixture(disk)) {
             state = next.state();
             assertThat(state).as(when).isIn(possible);
-            next.carryOut();
+            next.compactAll();
             assertThat(next.state()).as(when).isEqualTo(state);
         }
-        IndexMischief.deleteAll(disk);
-        try (StoreWithOrders again = new StoreWithOrders(disk)) {
+        IndexCorrupter.deleteAll(disk);
+        try (DeletionFixture again = new DeletionFixture(disk)) {
             assertThat(again.state()).as("%s, with new indexes", when).isEqualTo(state);
-            again.append(StoreWithOrders.RULED);
-            assertThat(again.versions(StoreWithOrders.RULED)).as(when).endsWith(6L);
+            again.append(DeletionFixture.RULED);
+            assertThat(again.versions(DeletionFixture.RULED)).as(when).endsWith(6L);
         }
     }
 
     private static SegmentId lastSegment(MemoryDevice disk) throws IOException {
-        return new SegmentFrames(disk).segments(0).getLast();
+        return new FrameScanner(disk).segments(0).getLast();
     }
 
-    private static void fillASegment(Life life) {
+    private static void fillASegment(RunningStore running) {
         for (int i = 0; i < 7; i++) {
-            life.append(LARGE);
+            running.append(LARGE);
         }
     }
 
-    private static int atEveryOperation(int segments, long spareAfterBytes, Scene scene)
+    private static int atEveryOperation(int segments, long spareAfterBytes, Scenario scenario)
             throws IOException {
         MemoryDevice prepared = new MemoryDevice();
-        List<String> told = new ArrayList<>();
-        Life life = new Life(prepared, spareAfterBytes, told);
-        life.append("first");
+        List<String> acked = new ArrayList<>();
+        RunningStore running = new RunningStore(prepared, spareAfterBytes, acked);
+        running.append("first");
         for (int i = 0; i < segments; i++) {
-            fillASegment(life);
+            fillASegment(running);
         }
-        life.settle();
-        life.store.close();
-        int points = atEveryOperation(prepared, spareAfterBytes, told, scene);
+        running.settle();
+        running.store.close();
+        int points = atEveryOperation(prepared, spareAfterBytes, acked, scenario);
         assertThat(points).as("operations").isGreaterThan(5);
         return points;
     }
 
-    /**
-     * Plays the scene again and again, each time ending it a little later: just before the next
-     * operation that changes the disk, when the most has been acknowledged.
-     *
-     * @return number of ends
-     */
+    /** Runs the scenario with a crash before each disk write in turn. Returns the crash count. */
     private static int atEveryOperation(
-            MemoryDevice prepared, long spareAfterBytes, List<String> toldBefore, Scene scene)
+            MemoryDevice prepared,
+            long spareAfterBytes,
+            List<String> ackedBefore,
+            Scenario scenario)
             throws IOException {
         FaultyDevice whole = new FaultyDevice(prepared.copy());
-        play(scene, whole, spareAfterBytes, new ArrayList<>(toldBefore));
+        play(scenario, whole, spareAfterBytes, new ArrayList<>(ackedBefore));
         int[] points = whole.faults().crashPoints();
         for (int operations : points) {
-            for (End end : End.values()) {
+            for (CrashKind end : CrashKind.values()) {
                 MemoryDevice disk = prepared.copy();
                 FaultyDevice device = new FaultyDevice(disk);
                 device.faults().crashAfter(operations);
-                List<String> told = new ArrayList<>(toldBefore);
-                play(scene, device, spareAfterBytes, told);
-                checkAfter(end.of(disk, operations), spareAfterBytes, told, operations, end);
+                List<String> acked = new ArrayList<>(ackedBefore);
+                play(scenario, device, spareAfterBytes, acked);
+                checkAfter(end.of(disk, operations), spareAfterBytes, acked, operations, end);
             }
         }
         return points.length;
     }
 
     private static void play(
-            Scene scene, FaultyDevice device, long spareAfterBytes, List<String> told) {
-        Life life = null;
+            Scenario scenario, FaultyDevice device, long spareAfterBytes, List<String> acked) {
+        RunningStore running = null;
         try {
-            life = new Life(device, spareAfterBytes, told);
-            scene.play(life);
+            running = new RunningStore(device, spareAfterBytes, acked);
+            scenario.play(running);
         } catch (IOException _) {
-            // the life is over
+            // the injected crash
         }
         try {
             device.faults().crashAfter(0);
-            if (life != null) {
-                life.store.close();
+            if (running != null) {
+                running.store.close();
             }
         } catch (IOException _) {
-            // as expected of a store without a disk
+            // expected after the crash
         }
     }
 
     private static void checkAfter(
-            MemoryDevice disk, long spareAfterBytes, List<String> told, int operations, End end)
+            MemoryDevice disk,
+            long spareAfterBytes,
+            List<String> acked,
+            int operations,
+            CrashKind end)
             throws IOException {
-        Life next = new Life(disk, spareAfterBytes, new ArrayList<>(told));
+        RunningStore next = new RunningStore(disk, spareAfterBytes, new ArrayList<>(acked));
         List<String> payloads = next.payloads();
         assertThat(payloads)
                 .as("after %d operations, %s", operations, end)
-                .startsWith(told.toArray(String[]::new));
+                .startsWith(acked.toArray(String[]::new));
         next.settle();
         next.append("next");
         assertThat(next.payloads()).contains("next").hasSize(payloads.size() + 2);
         assertThat(next.store.bucket(0).status().index().pendingSeals()).isZero();
         next.store.close();
 
-        Life again = new Life(disk, spareAfterBytes, told);
+        RunningStore again = new RunningStore(disk, spareAfterBytes, acked);
         assertThat(again.payloads()).hasSize(payloads.size() + 2);
         StreamId stream = StreamId.of("stream-0");
         assertThat(again.store.reader().streamVersion(stream, key(0), Long.MAX_VALUE))

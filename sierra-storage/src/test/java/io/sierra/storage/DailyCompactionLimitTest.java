@@ -17,7 +17,7 @@ final class DailyCompactionLimitTest {
 
     @Test
     void trims_fromTwoThousandSegments_areCompactedOnceADay() throws IOException {
-        try (ExpiringStore fixture = new ExpiringStore(1, /* seed= */ 1)) {
+        try (ExpiryFixture fixture = new ExpiryFixture(1, /* seed= */ 1)) {
             while (openSegment(fixture) < MANY_SEGMENTS - 2) {
                 roll(fixture);
             }
@@ -34,12 +34,12 @@ final class DailyCompactionLimitTest {
         }
     }
 
-    private static int hoursUntilTrimIsCompacted(ExpiringStore fixture) throws IOException {
+    private static int hoursUntilTrimIsCompacted(ExpiryFixture fixture) throws IOException {
         fixture.append("stream", "stream");
         fixture.trim("stream", /* keep= */ 1);
         int hours = 0;
         while (fixture.store.eraseStatus(null).waiting() > 0 && hours < 48) {
-            fixture.pass(ExpiringStore.DELAY_MILLIS);
+            fixture.pass(ExpiryFixture.DELAY_MILLIS);
             hours++;
             for (int round = 0; round < 4; round++) { // a compaction takes several rounds
                 fixture.settle();
@@ -49,14 +49,14 @@ final class DailyCompactionLimitTest {
         return hours;
     }
 
-    private static void roll(ExpiringStore fixture) throws IOException {
+    private static void roll(ExpiryFixture fixture) throws IOException {
         BucketStore bucket = fixture.store.bucket(0);
         bucket.endSegmentSoon(openSegment(fixture));
         bucket.runMaintenance();
         fixture.settle();
     }
 
-    private static int openSegment(ExpiringStore fixture) {
+    private static int openSegment(ExpiryFixture fixture) {
         return fixture.store.bucket(0).status().segments() - 1;
     }
 }

@@ -47,7 +47,7 @@ import java.util.UUID;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Tests the forwarders for API of release 0.1.0. */
+/** Tests the deprecated forwarders that keep the API of earlier releases working. */
 @SuppressWarnings("deprecation")
 final class DeprecatedStorageApiTest {
     private static final StreamId STREAM = StreamId.of("s");
@@ -120,8 +120,8 @@ final class DeprecatedStorageApiTest {
 
     @Test
     void bucketStore_requireInPlace_runsMaintenance() throws IOException {
-        try (StoreOnDisk disk = new StoreOnDisk(1)) {
-            disk.bucket().expect(StoreOnDisk.key(0), List.of(StoreOnDisk.event(0, "first")));
+        try (TestStore disk = new TestStore(1)) {
+            disk.bucket().expect(TestStore.key(0), List.of(TestStore.event(0, "first")));
             disk.append(0, "first");
             disk.bucket().endSegmentSoon(0);
 
@@ -173,7 +173,7 @@ final class DeprecatedStorageApiTest {
     }
 
     @Test
-    void metaMending_opensAStore() throws IOException {
+    void deprecatedMetaFileRepair_opensAStore() throws IOException {
         EventStore.open(directory, OPTIONS).close();
 
         try (StoreFiles files = MetaMending.open(directory, Optional.empty())) {

@@ -17,20 +17,15 @@ import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
-import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/**
- * A disk that fills up. Appends are refused before any damage and resume without restart; a start
- * works on the full disk.
- */
-@DisplayName("disk full")
+/** Tests that a full disk rejects appends cleanly, resumes without a restart, and can start. */
 @IntegrationTest
 final class DiskFullTest {
-    /** Less than the store leaves for the operator, but enough to overwrite its data. */
+    /** Less free space than the store's reserve, but enough to overwrite existing data. */
     private static final long LITTLE = 31L << 20;
 
     private static final long PLENTY = 1L << 40;
@@ -41,7 +36,7 @@ final class DiskFullTest {
     private static final String LARGE_DIGEST = StoredEvent.digest(utf8("x".repeat(50_000)));
 
     /** Appends until the disk is full; returns how many succeeded. */
-    private static int fill(StoreOnDisk disk) {
+    private static int fill(TestStore disk) {
         int appended = 0;
         while (true) {
             AppendResult result = disk.tryAppend(0, "x".repeat(50_000));
@@ -58,8 +53,8 @@ final class DiskFullTest {
     }
 
     @Test
-    void fullDisk_refusesAndResumesByItself() throws IOException {
-        try (StoreOnDisk disk = new StoreOnDisk(LARGE_SEGMENTS)) {
+    void fullDisk_rejectsAppendsAndResumesAutomatically() throws IOException {
+        try (TestStore disk = new TestStore(LARGE_SEGMENTS)) {
             disk.faults().setUsableBytes(LITTLE);
             int appended = fill(disk);
             assertThat(disk.bucket().failure()).isNull();
@@ -75,14 +70,15 @@ final class DiskFullTest {
         }
     }
 
-    /** Others may take the room at any moment, down to the last block. */
+    /** Other processes may use up the space at any moment, down to the last block. */
     @ParameterizedTest(name = "{0} bytes are left")
     @ValueSource(longs = {0, 4_096, 8_192, 100_000, 1 << 20, (32 << 20) + (1 << 20)})
-    void whateverRoomIsLeft_noFrameIsHalfWrittenAndTheNextStartWorks(long room) throws IOException {
-        try (StoreOnDisk disk = new StoreOnDisk(1)) {
+    void anyAmountOfFreeSpace_leavesNoPartialFrameAndAllowsARestart(long freeBytes)
+            throws IOException {
+        try (TestStore disk = new TestStore(1)) {
             List<String> told = new ArrayList<>();
             for (int round = 0; round < 3; round++) {
-                disk.disk().setUsableBytes(room);
+                disk.disk().setUsableBytes(freeBytes);
                 int appended = fill(disk);
                 told.addAll(Collections.nCopies(appended, LARGE_DIGEST));
                 assertThat(disk.bucket().failure()).isNull();
@@ -109,10 +105,10 @@ final class DiskFullTest {
     /** A cluster whose disks are all full still needs a leader. */
     @ParameterizedTest(name = "segments of {0} bytes")
     @ValueSource(longs = {StoreOptions.MIN_SEGMENT_BYTES, 64 << 20})
-    void fullDisk_hasRoomForVotes(long segmentBytes) throws IOException {
+    void fullDisk_stillStoresElectionFrames(long segmentBytes) throws IOException {
         StoreOptions options =
                 StoreOptions.defaults().withPartitioning(2, 1).withSegmentSizeBytes(segmentBytes);
-        try (StoreOnDisk disk = new StoreOnDisk(options)) {
+        try (TestStore disk = new TestStore(options)) {
             disk.disk().setUsableBytes(0);
             fill(disk);
             for (int term = 1; term <= 200; term++) {
@@ -127,7 +123,7 @@ final class DiskFullTest {
     }
 
     @Test
-    void replicaOnAFullDisk_isOpened() throws IOException {
+    void replicaOnAFullDisk_canBeOpened() throws IOException {
         MemoryDevice disk = new MemoryDevice();
         StoreOptions options = LARGE_SEGMENTS.withPartitioning(1, 1);
         EventStore.openReplica(disk, options).close();
@@ -137,10 +133,10 @@ final class DiskFullTest {
         }
     }
 
-    /** Preallocation is useless there. */
+    /** Preallocation reserves no space on a copy-on-write file system. */
     @Test
-    void fullDiskThatCopiesOnWrite_refusesAndResumesByItself() throws IOException {
-        try (StoreOnDisk disk = new StoreOnDisk(LARGE_SEGMENTS, MemoryDevice.copyingOnWrite())) {
+    void fullCopyOnWriteDisk_rejectsAppendsAndResumesAutomatically() throws IOException {
+        try (TestStore disk = new TestStore(LARGE_SEGMENTS, MemoryDevice.copyingOnWrite())) {
             disk.append(0, "told");
             disk.disk().setUsableBytes(LITTLE);
             assertThat(refusal(disk)).isInstanceOf(Failure.DiskFull.class);
@@ -153,12 +149,12 @@ final class DiskFullTest {
         }
     }
 
-    /** Takes the room away between the store's check and its write. */
+    /** Fills the disk between the store's space check and its write. */
     private static AppendResult appendAsTheDiskGetsFull(
-            StoreOnDisk disk, NewEvent event, long usableBytes) throws IOException {
+            TestStore disk, NewEvent event, long usableBytes) throws IOException {
         BucketStore bucket = disk.bucket();
         AppendResult staged =
-                bucket.stage(StoreOnDisk.key(0), List.of(event), EventStore.ALONE_TERM, 0);
+                bucket.stage(TestStore.key(0), List.of(event), EventStore.ALONE_TERM, 0);
         assertThat(staged).isInstanceOf(AppendResult.Appended.class);
         disk.disk().setUsableBytes(usableBytes);
         disk.confirm();
@@ -167,8 +163,8 @@ final class DiskFullTest {
     }
 
     @Test
-    void fullDiskInTheMiddleOfAWrite_isWrittenOnceThereIsRoom() throws IOException {
-        try (StoreOnDisk disk = new StoreOnDisk(LARGE_SEGMENTS, MemoryDevice.copyingOnWrite())) {
+    void diskFullDuringAWrite_completesTheWriteOnceSpaceIsFreed() throws IOException {
+        try (TestStore disk = new TestStore(LARGE_SEGMENTS, MemoryDevice.copyingOnWrite())) {
             disk.append(0, "told");
             NewEvent event = NewEvents.event("stream-0", NewEvents.id(1), "delayed");
             AppendResult unknown = new AppendResult.Refused(new Failure.WriteDelayed(0));
@@ -178,11 +174,11 @@ final class DiskFullTest {
             assertThat(disk.bucket().status().readOnly()).isEqualTo("disk full");
             disk.bucket().noteDurableEnd();
             assertThat(refusal(disk)).isInstanceOf(Failure.DiskFull.class);
-            assertThat(disk.store().append(StoreOnDisk.key(0), List.of(event))).isEqualTo(unknown);
+            assertThat(disk.store().append(TestStore.key(0), List.of(event))).isEqualTo(unknown);
             assertThat(disk.payloads(0)).containsExactly("told");
 
             disk.disk().setUsableBytes(PLENTY);
-            assertThat(disk.append(StoreOnDisk.key(0), List.of(event)).firstPartitionSequence())
+            assertThat(disk.append(TestStore.key(0), List.of(event)).firstPartitionSequence())
                     .isEqualTo(1);
             disk.append(0, "room");
             disk.losePower();
@@ -192,14 +188,14 @@ final class DiskFullTest {
         }
     }
 
-    /** The process ends before there is room. A delayed append survives wholly or not at all. */
+    /** The process ends before space is freed. The delayed append must be atomic. */
     @ParameterizedTest(name = "in an orderly way: {0}")
     @ValueSource(booleans = {true, false})
-    void fullDiskInTheMiddleOfAWriteAndTheEnd_losesNothingThatWasTold(boolean isOrderly)
+    void diskFullDuringAWriteThenShutdown_losesNoAcknowledgedEvent(boolean isOrderly)
             throws IOException {
-        try (StoreOnDisk disk = new StoreOnDisk(LARGE_SEGMENTS, MemoryDevice.copyingOnWrite())) {
+        try (TestStore disk = new TestStore(LARGE_SEGMENTS, MemoryDevice.copyingOnWrite())) {
             disk.append(0, "told");
-            NewEvent event = StoreOnDisk.event(0, "x".repeat(50_000));
+            NewEvent event = TestStore.event(0, "x".repeat(50_000));
             assertThat(appendAsTheDiskGetsFull(disk, event, /* usableBytes= */ 8_192))
                     .isEqualTo(new AppendResult.Refused(new Failure.WriteDelayed(0)));
             if (isOrderly) {
@@ -216,8 +212,8 @@ final class DiskFullTest {
     }
 
     @Test
-    void fullDiskAtARollOver_refusesAndResumesByItself() throws IOException {
-        try (StoreOnDisk disk = new StoreOnDisk(1)) {
+    void diskFullDuringASegmentRoll_rejectsAppendsAndResumes() throws IOException {
+        try (TestStore disk = new TestStore(1)) {
             disk.faults().setUsableBytes(LITTLE);
             int appended = fill(disk);
             assertThat(disk.bucket().status().readOnly()).isEqualTo("disk full");
@@ -235,7 +231,7 @@ final class DiskFullTest {
 
     @Test
     void restartOnAFullDisk_servesReads() throws IOException {
-        try (StoreOnDisk disk = new StoreOnDisk(LARGE_SEGMENTS)) {
+        try (TestStore disk = new TestStore(LARGE_SEGMENTS)) {
             disk.append(0, "a");
             disk.append(1, "b");
             disk.shutDown();
@@ -250,8 +246,8 @@ final class DiskFullTest {
 
     /** Truncating the tail only overwrites bytes that the file has. */
     @Test
-    void restartOnAFullDiskWithATornTail_cutsIt() throws IOException {
-        try (StoreOnDisk disk = new StoreOnDisk(LARGE_SEGMENTS)) {
+    void restartOnAFullDisk_truncatesATornTail() throws IOException {
+        try (TestStore disk = new TestStore(LARGE_SEGMENTS)) {
             disk.append(0, "a");
             disk.writeUnsynced(0, "torn");
             long torn = disk.entry(0, 1).start();
@@ -264,8 +260,8 @@ final class DiskFullTest {
     }
 
     @Test
-    void restartOnAFullDiskWithoutIndexes_servesReadsAndWritesThemLater() throws IOException {
-        try (StoreOnDisk disk = new StoreOnDisk(1)) {
+    void restartOnAFullDisk_servesReadsAndWritesMissingIndexesLater() throws IOException {
+        try (TestStore disk = new TestStore(1)) {
             disk.faults().failAt(Operation.CREATE, "idx");
             while (disk.bucket().status().segments() < 4) {
                 disk.append(0, "x".repeat(50_000));
@@ -284,15 +280,15 @@ final class DiskFullTest {
         }
     }
 
-    /** A kill may leave a new segment with its size and no data: all of it is a hole. */
+    /** A kill may leave a new segment with its full size but no data: an entirely sparse file. */
     @Test
-    void segmentThatIsAHole_isNotMapped() throws IOException {
-        try (StoreOnDisk disk = new StoreOnDisk(1)) {
+    void sparseSegment_isNotMemoryMapped() throws IOException {
+        try (TestStore disk = new TestStore(1)) {
             disk.append(0, "told");
             disk.kill();
             disk.disk().createDirectories(new SegmentId(0, 1, 0).directory());
             disk.create(1, new byte[1 << 16]);
-            disk.startWithUnreadableMappings(StoreOnDisk.dataFile(1));
+            disk.startWithUnreadableMappings(TestStore.dataFile(1));
             assertThat(disk.payloads(0)).containsExactly("told");
             assertThat(disk.findings()).isEmpty();
             disk.faults().heal();
@@ -301,10 +297,10 @@ final class DiskFullTest {
     }
 
     @Test
-    void newStoreOnAFullDisk_saysWhatIsMissing() throws IOException {
-        try (StoreOnDisk disk = new StoreOnDisk(1)) {
+    void newStoreOnAFullDisk_failsWithAClearMessage() throws IOException {
+        try (TestStore disk = new TestStore(1)) {
             disk.kill();
-            disk.disk().delete(StoreOnDisk.dataFile(0));
+            disk.disk().delete(TestStore.dataFile(0));
             assertThatThrownBy(() -> disk.startWithUsableBytes(LITTLE))
                     .isInstanceOf(IOException.class)
                     .hasMessageEndingWith(
@@ -315,8 +311,8 @@ final class DiskFullTest {
     }
 
     @Test
-    void failingAllocation_isToldInTheDisksWordsAndNotTheEndOfTheBucket() throws IOException {
-        try (StoreOnDisk disk = new StoreOnDisk(LARGE_SEGMENTS)) {
+    void failedAllocation_reportsTheIoErrorAndDoesNotFailTheBucket() throws IOException {
+        try (TestStore disk = new TestStore(LARGE_SEGMENTS)) {
             disk.faults().failFrom(Operation.SET_SIZE, 1);
             requireAllocationFailed(disk, "SET_SIZE fails as told");
             disk.faults().setUsableBytes(LITTLE);
@@ -328,12 +324,12 @@ final class DiskFullTest {
         }
     }
 
-    /** Too many open files have this effect. */
+    /** This happens, for example, when the process has too many open files. */
     @ParameterizedTest
     @EnumSource(names = {"CREATE", "OPEN", "CREATE_DIRECTORIES", "SYNC", "SYNC_DIRECTORY"})
-    void segmentThatCannotBeMade_isToldInTheDisksWordsAndMadeLater(Operation operation)
+    void failedSegmentCreation_reportsTheIoErrorAndIsRetried(Operation operation)
             throws IOException {
-        try (StoreOnDisk disk = new StoreOnDisk(1)) {
+        try (TestStore disk = new TestStore(1)) {
             disk.faults().failAt(operation, "segments/0000000001");
             requireAllocationFailed(disk, operation + " fails as told");
             int events = disk.payloads(0).size();
@@ -345,7 +341,7 @@ final class DiskFullTest {
         }
     }
 
-    private static void requireAllocationFailed(StoreOnDisk disk, String reason) {
+    private static void requireAllocationFailed(TestStore disk, String reason) {
         Failure refusal = refusal(disk);
         while (refusal == null) {
             refusal = refusal(disk);
@@ -359,8 +355,8 @@ final class DiskFullTest {
     }
 
     @Test
-    void indexesThatCannotBeWritten_areTriedAgain() throws IOException {
-        try (StoreOnDisk disk = new StoreOnDisk(1)) {
+    void failedIndexWrites_areRetried() throws IOException {
+        try (TestStore disk = new TestStore(1)) {
             disk.faults().failAt(Operation.CREATE, "idx");
             while (disk.bucket().status().segments() < 4) {
                 disk.append(0, "x".repeat(50_000));
@@ -376,8 +372,8 @@ final class DiskFullTest {
     }
 
     @Test
-    void indexesThatCannotBeWritten_makeTheBucketReadOnlyAndItResumesByItself() throws IOException {
-        try (StoreOnDisk disk = new StoreOnDisk(1)) {
+    void failedIndexWrites_makeTheBucketReadOnlyUntilTheySucceed() throws IOException {
+        try (TestStore disk = new TestStore(1)) {
             disk.faults().failAt(Operation.CREATE, "idx");
             Failure refusal = fillUntilIndexesAreMissed(disk);
 
@@ -395,8 +391,8 @@ final class DiskFullTest {
         }
     }
 
-    /** Appends until a refusal has another reason than indexes being written. */
-    private static Failure fillUntilIndexesAreMissed(StoreOnDisk disk) {
+    /** Appends until a rejection has a cause other than temporary index back-pressure. */
+    private static Failure fillUntilIndexesAreMissed(TestStore disk) {
         Failure failure = null;
         while (failure == null || failure instanceof Failure.MailboxFull) {
             failure = refusal(disk);
@@ -404,7 +400,7 @@ final class DiskFullTest {
         return failure;
     }
 
-    private static @Nullable Failure refusal(StoreOnDisk disk) {
+    private static @Nullable Failure refusal(TestStore disk) {
         return disk.tryAppend(0, "x".repeat(50_000)) instanceof AppendResult.Refused(Failure why)
                 ? why
                 : null;

@@ -24,7 +24,7 @@ final class EmbeddedExample {
                             new NewEvent(
                                     orders,
                                     utf8("OrderPlaced"),
-                                    null, // the store makes up an id
+                                    null, // the store generates an id
                                     new ExpectedVersion.Empty(),
                                     NewEvent.NOW,
                                     utf8("{\"total\": 12}"),
@@ -45,7 +45,7 @@ final class EmbeddedExample {
                         ByteBuffer payload = ByteBuffer.allocate(event.payloadLengthBytes());
                         event.copyPayload(payload);
                         payloads.add(StandardCharsets.UTF_8.decode(payload.flip()).toString());
-                        return true; // go on
+                        return true; // continue the scan
                     });
             return payloads;
         }

@@ -36,7 +36,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** A store in a program whose threads are interrupted, end too early, or run out of memory. */
+/** Tests an embedded store whose callers are interrupted, close it early, or run out of memory. */
 final class EmbeddedStoreTest {
     private static final StreamId ORDER = StreamId.of("order-1");
 
@@ -56,13 +56,13 @@ final class EmbeddedStoreTest {
                 : -1;
     }
 
-    /** Streams of each bucket, as their partitions are spread. */
+    /** Returns stream names that together cover every bucket. */
     private static List<String> streams() {
         return IntStream.range(0, 40).mapToObj(n -> "größe-" + n).toList();
     }
 
     @Test
-    void close_whileThreadsAppendAndRead_keepsWhatWasAcknowledged() throws IOException {
+    void close_duringAppendsAndReads_keepsAcknowledgedEvents() throws IOException {
         AtomicLong acknowledged = new AtomicLong(-1);
         for (int round = 0; round < 10; round++) {
             EventStore store = open();
@@ -102,7 +102,7 @@ final class EmbeddedStoreTest {
     }
 
     @Test
-    void closedStore_saysSo() throws IOException {
+    void closedStore_rejectsCallsWithAClearError() throws IOException {
         EventStore store = open();
         store.append(event("order-1"));
         store.close();
@@ -120,7 +120,7 @@ final class EmbeddedStoreTest {
     }
 
     @Test
-    void eventWithANullField_throwsAtItsCaller_andOthersGoOn() throws IOException {
+    void eventWithNullField_throwsInTheCallerOnly() throws IOException {
         byte[] none = {};
         ExpectedVersion any = ExpectedVersion.any();
         try (EventStore store = open()) {
@@ -142,7 +142,7 @@ final class EmbeddedStoreTest {
         }
     }
 
-    @SuppressWarnings("NullAway") // as a program without such checks
+    @SuppressWarnings("NullAway") // like an application without null checks
     private static NewEvent withNulls(
             byte @Nullable [] name,
             @Nullable ExpectedVersion expected,
@@ -151,10 +151,10 @@ final class EmbeddedStoreTest {
         return new NewEvent(ORDER, name, null, expected, NewEvent.NOW, payload, metadata);
     }
 
-    /** The first erasure is noted among the store's features, by the thread that writes. */
+    /** The first erasure enables a format feature on the bucket thread, which must not block. */
     @Test
     @Timeout(value = 60, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
-    void programThatLocksItsStore_getsItsAnswers() throws IOException {
+    void callerHoldingTheStoreMonitor_doesNotDeadlock() throws IOException {
         try (EventStore store = open()) {
             synchronized (store) {
                 store.append(event("order-1"));
@@ -164,7 +164,7 @@ final class EmbeddedStoreTest {
     }
 
     @Test
-    void errorWhileThreadsAreStarted_leavesNoSecondWriter() throws IOException {
+    void errorWhileStartingThreads_doesNotCreateASecondWriter() throws IOException {
         List<Thread> threads = new ArrayList<>();
         try (EventStore store =
                 EventStore.open(
@@ -183,7 +183,7 @@ final class EmbeddedStoreTest {
         assertThat(threads).noneMatch(Thread::isAlive);
     }
 
-    /** Background whose caller reaches the end of its stack when the first thread runs. */
+    /** Returns executors that throw a StackOverflowError after the first thread has started. */
     private static BackgroundExecutors overflowingAtFirstStart(List<Thread> threads) {
         BackgroundExecutors real = BackgroundExecutors.threads();
         return new BackgroundExecutors() {
@@ -229,7 +229,7 @@ final class EmbeddedStoreTest {
     }
 
     @Test
-    void errorWhileItOpens_leavesTheDirectoryFree() throws IOException {
+    void errorDuringOpen_releasesTheDirectoryLock() throws IOException {
         FaultyDevice device = new FaultyDevice(FileDevice.open(directory));
         device.faults().runBefore(Operation.LIST, 1, EmbeddedStoreTest::runOutOfMemory);
         assertThatThrownBy(() -> EventStore.open(device, StoreOptions.defaults()))
@@ -240,14 +240,14 @@ final class EmbeddedStoreTest {
     }
 
     @Test
-    void errorWhileABucketCloses_closesTheOthers() throws IOException {
+    void errorWhileClosingABucket_stillClosesOtherBuckets() throws IOException {
         FaultyDevice device = new FaultyDevice(FileDevice.open(directory));
         try (EventStore store = open()) {
             streams().forEach(stream -> store.append(event(stream)));
         }
         EventStore store = EventStore.open(device, StoreOptions.defaults());
         BucketStore first = store.bucket(0);
-        first.stage(StoreOnDisk.key(0), List.of(event("order-1")), EventStore.ALONE_TERM, 0);
+        first.stage(TestStore.key(0), List.of(event("order-1")), EventStore.ALONE_TERM, 0);
         device.faults().runBefore(Operation.WRITE, 9, EmbeddedStoreTest::runOutOfMemory);
         assertThatThrownBy(store::close).isInstanceOf(OutOfMemoryError.class);
         for (String stream : streams()) {
@@ -261,7 +261,7 @@ final class EmbeddedStoreTest {
     }
 
     @Test
-    void interruptedThread_createsAStore() throws IOException {
+    void interruptedThread_canCreateAStore() throws IOException {
         Thread.currentThread().interrupt();
         try (EventStore store =
                 EventStore.open(directory.resolve("new/orders"), StoreOptions.defaults())) {
@@ -271,10 +271,10 @@ final class EmbeddedStoreTest {
         }
     }
 
-    /** Their heads find no place in the cache; a search among those for each would take minutes. */
+    /** Most heads overflow the cache. A linear search among those would take minutes. */
     @Test
     @Timeout(value = 60, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
-    void manyMoreStreamsInABatchThanInTheCache_areAppendedTo() throws IOException {
+    void batchWithFarMoreStreamsThanTheHeadCache_completesQuickly() throws IOException {
         List<NewEvent> events =
                 IntStream.range(0, 150_000)
                         .mapToObj(n -> NewEvents.event("{客户}:" + n, ""))
@@ -288,7 +288,7 @@ final class EmbeddedStoreTest {
     }
 
     @Test
-    void interruptedThread_getsTrueAnswers_andStaysInterrupted() throws IOException {
+    void interruptedThread_getsCorrectResultsAndStaysInterrupted() throws IOException {
         Thread.currentThread().interrupt();
         try (EventStore store = open()) {
             for (String stream : streams()) {
@@ -308,7 +308,7 @@ final class EmbeddedStoreTest {
     }
 
     @Test
-    void appendAsync_keepsTheOrder_andAnswersElsewhere() throws IOException {
+    void appendAsync_preservesOrderAndCompletesOffTheBucketThread() throws IOException {
         try (EventStore store = open()) {
             List<CompletableFuture<AppendResult>> answers = new ArrayList<>();
             List<String> threads = Collections.synchronizedList(new ArrayList<>());
@@ -328,9 +328,9 @@ final class EmbeddedStoreTest {
         }
     }
 
-    /** The error comes on the thread that writes, as a full heap may cause it anywhere. */
+    /** The error is thrown on the bucket thread, as a full heap could do at any point. */
     @Test
-    void errorInAWrite_endsWritesToThatBucketAlone() throws IOException {
+    void errorDuringAWrite_failsOnlyThatBucket() throws IOException {
         FaultyDevice device = new FaultyDevice(FileDevice.open(directory));
         try (EventStore store = EventStore.open(device, StoreOptions.defaults())) {
             streams().forEach(stream -> store.append(event(stream)));
@@ -363,7 +363,7 @@ final class EmbeddedStoreTest {
     }
 
     @Test
-    void bucketThatCannotBeRead_doesNotKeepOthersFromOpening() throws IOException {
+    void unreadableBucket_doesNotPreventOtherBucketsFromOpening() throws IOException {
         try (EventStore store = open()) {
             streams().forEach(stream -> store.append(event(stream)));
         }

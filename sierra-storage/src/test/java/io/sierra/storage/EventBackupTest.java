@@ -38,7 +38,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/** Backups of events read from another store, and stores restored from them. */
+/** Tests logical backups, which are built from a store's events instead of its files. */
 final class EventBackupTest {
     private static final Instant NOON = Instant.parse("2026-11-21T12:00:00Z");
     private static final UUID SOURCE = new UUID(0x7000, Long.MIN_VALUE);
@@ -48,11 +48,11 @@ final class EventBackupTest {
 
     private final MemoryDevice target = new MemoryDevice();
     private final List<Long> asked = new ArrayList<>();
-    private StoreOnDisk source;
+    private TestStore source;
 
     @BeforeEach
     void open() throws IOException {
-        source = new StoreOnDisk(OPTIONS);
+        source = new TestStore(OPTIONS);
     }
 
     @AfterEach
@@ -60,15 +60,15 @@ final class EventBackupTest {
         source.close();
     }
 
-    /** Single events and transactions, in all partitions but the last. */
+    /** Appends single events and transactions to all partitions but the last. */
     private void append(int rounds) {
         for (int round = 0; round < rounds; round++) {
             for (int id = 0; id < PARTITIONS - 1; id++) {
                 List<NewEvent> events = new ArrayList<>();
                 for (int i = 0; i <= round % 3; i++) {
-                    events.add(StoreOnDisk.event(id, round + "." + i + "x".repeat(2_000)));
+                    events.add(TestStore.event(id, round + "." + i + "x".repeat(2_000)));
                 }
-                source.append(StoreOnDisk.key(id), events);
+                source.append(TestStore.key(id), events);
             }
         }
     }
@@ -137,12 +137,12 @@ final class EventBackupTest {
     }
 
     @Test
-    void longId_isToldInTheManifest() throws IOException {
+    void longStreamId_addsItsFeatureToTheManifest() throws IOException {
         append(1);
         assertThat(backUp().manifest().store().features()).isEmpty();
-        NewEvent event = StoreOnDisk.event(0, "x");
+        NewEvent event = TestStore.event(0, "x");
         source.append(
-                StoreOnDisk.key(0),
+                TestStore.key(0),
                 List.of(
                         new NewEvent(
                                 StreamId.of("x".repeat(65)),
@@ -156,21 +156,21 @@ final class EventBackupTest {
     }
 
     @Test
-    void rules_areToldInTheManifest() throws IOException {
+    void retentionPolicy_addsTheExpiryFeatureToTheManifest() throws IOException {
         source.append(OwnStreams.KEY_OF_RULES, List.of(NewEvents.event("$retention", "{}")));
         assertThat(backUp().manifest().store().features()).containsExactly(Features.EXPIRED);
     }
 
     @Test
-    void orderToErase_isToldInTheManifest() throws IOException {
-        NewEvent event = StoreOnDisk.event(0, "x");
+    void erasureTombstone_addsItsFeatureToTheManifest() throws IOException {
+        NewEvent event = TestStore.event(0, "x");
         source.append(event.streamId().defaultPartitionKey(), List.of(event));
         assertThat(source.store().erase(event.streamId(), 0, 0)).isEqualTo(1);
         assertThat(backUp().manifest().store().features()).containsExactly(Features.ERASURES);
     }
 
     @Test
-    void takeover_isToldInTheManifest_andInThoseThatBuildOnIt() throws IOException {
+    void systemStreamTakeover_addsItsFeatureToAllLaterManifests() throws IOException {
         PartitionKey own = OwnStreams.USERS.defaultPartitionKey();
         PartitionKey stray =
                 new PartitionKey(~own.mostSignificantBits(), own.leastSignificantBits());
@@ -183,12 +183,12 @@ final class EventBackupTest {
     }
 
     @Test
-    void strayEventsAlone_needNoFeature() throws IOException {
-        source.append(StoreOnDisk.key(0), List.of(NewEvents.event("$users", "stray")));
+    void clientEventsInASystemStream_needNoFeature() throws IOException {
+        source.append(TestStore.key(0), List.of(NewEvents.event("$users", "stray")));
         assertThat(backUp().manifest().store().features()).isEmpty();
     }
 
-    /** All readable events of a store, by partition. */
+    /** Returns all readable events of a store, ordered by partition. */
     private static List<StoredEvent> events(EventStore store) throws IOException {
         List<StoredEvent> events = new ArrayList<>();
         for (int id = 0; id < PARTITIONS; id++) {
@@ -229,14 +229,14 @@ final class EventBackupTest {
             assertThat(events(store)).isEqualTo(expected);
             assertThat(store.recoveryFindings(0)).isEmpty();
             for (int id = 0; id < PARTITIONS; id++) {
-                assertThat(store.append(StoreOnDisk.key(id), List.of(StoreOnDisk.event(id, "on"))))
+                assertThat(store.append(TestStore.key(id), List.of(TestStore.event(id, "on"))))
                         .isInstanceOf(AppendResult.Appended.class);
             }
         }
     }
 
     @Test
-    void restoredStore_hasTheSameEvents_alsoOfEarlierBackups() throws IOException {
+    void restore_ofEachIncrementalBackup_hasTheEventsOfItsTime() throws IOException {
         append(40);
         List<StoredEvent> before = events(source.store());
         Backup.Result first = backUp();
@@ -252,7 +252,7 @@ final class EventBackupTest {
     }
 
     @Test
-    void nothingNew_isNoCopy() throws IOException {
+    void backupWithoutNewEvents_copiesNoFiles() throws IOException {
         append(5);
         Backup.Result first = backUp();
         Backup.Result second = backUp();
@@ -272,11 +272,11 @@ final class EventBackupTest {
     }
 
     @Test
-    void storeThatWentAnotherWay_needsAnotherTarget() throws IOException {
+    void backupOfADivergedStore_requiresANewTarget() throws IOException {
         append(5);
         backUp();
         source.close();
-        source = new StoreOnDisk(OPTIONS);
+        source = new TestStore(OPTIONS);
         append(3);
         assertThatThrownBy(this::backUp).hasMessageContaining("use a new target");
         append(6);

@@ -26,7 +26,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/** Counts of a store of several buckets, against a list of all that was appended. */
+/** Checks the event counts of a multi-bucket store against a list of all appended events. */
 final class EventCountTest {
     private static final int FAN_OUT = 2;
     private static final int MAX_STEPS = 1_000;
@@ -37,14 +37,14 @@ final class EventCountTest {
     private final MemoryDevice disk = new MemoryDevice();
     private final Random random = new Random(7);
     private final List<Appended> appended = new ArrayList<>();
-    private SteppedBackground background = new SteppedBackground(FAN_OUT);
+    private SteppedExecutors background = new SteppedExecutors(FAN_OUT);
     private EventStore store;
 
     private record Appended(String stream, PartitionKey key, String name, String day) {}
 
     @BeforeEach
     void open() throws IOException {
-        background = new SteppedBackground(FAN_OUT);
+        background = new SteppedExecutors(FAN_OUT);
         store =
                 EventStore.open(
                         disk,
@@ -60,7 +60,7 @@ final class EventCountTest {
         store.close();
     }
 
-    /** One to three events, to streams of one partition key. */
+    /** Appends one to three events to streams that share a partition key. */
     private void append() {
         String category = random.nextBoolean() ? "order-" : "user-";
         PartitionKey key = keyIn(random.nextInt(5));
@@ -83,7 +83,6 @@ final class EventCountTest {
         assertThat(store.append(key, events)).isInstanceOf(AppendResult.Appended.class);
     }
 
-    /** A key of this partition. */
     private static PartitionKey keyIn(int partitionId) {
         return PartitionKey.of(new UUID(0, Long.MIN_VALUE | (long) partitionId << 46));
     }
@@ -124,9 +123,9 @@ final class EventCountTest {
         return groups;
     }
 
-    /** Some events are in files of the catalogue, some are only in the log. */
+    /** Some events are in catalogue files, and others are only in the log. */
     @Test
-    void counts_atAnyTime_areThoseOfAllThatWasAppended() throws IOException {
+    void counts_alwaysMatchTheAppendedEvents() throws IOException {
         check();
         for (int n = 0; n < 120; n++) {
             append();
@@ -141,7 +140,7 @@ final class EventCountTest {
     }
 
     @Test
-    void counts_afterRestart_areThoseOfBefore() throws IOException {
+    void counts_surviveARestart() throws IOException {
         for (int n = 0; n < 60; n++) {
             append();
             if (n % 20 == 0) {

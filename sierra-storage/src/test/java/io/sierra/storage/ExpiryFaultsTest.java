@@ -1,6 +1,6 @@
 package io.sierra.storage;
 
-import static io.sierra.storage.ExpiringStore.DELAY_MILLIS;
+import static io.sierra.storage.ExpiryFixture.DELAY_MILLIS;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -23,54 +23,52 @@ import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
 import java.util.Objects;
-import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Expiry beside readers, other orders, damage and failures of the disk. */
-@DisplayName("expiry under faults")
+/** Tests expiry together with concurrent readers, erasures, corruption and disk failures. */
 final class ExpiryFaultsTest {
     private static final String SENSOR = "t-größe-客户";
-    private static final String NEW_FILE = ExpiringStore.BUCKET + "/erasing.evts";
+    private static final String NEW_FILE = ExpiryFixture.BUCKET + "/erasing.evts";
 
-    private static void append(ExpiringStore world, String stream, int count) {
+    private static void append(ExpiryFixture fixture, String stream, int count) {
         for (int i = 0; i < count; i++) {
-            world.append(stream);
+            fixture.append(stream);
         }
     }
 
-    private static void carryOut(ExpiringStore world) {
+    private static void compactAll(ExpiryFixture fixture) {
         try {
-            world.carryOut();
+            fixture.compactAll();
         } catch (IOException e) {
             throw new UncheckedIOException(e);
         }
     }
 
-    /** Each rewrite joins runs that the scan's places and its file still have apart. */
+    /** Compaction merges expired runs that are still separate in the scan's open file. */
     @ParameterizedTest(name = "backwards: {0}")
     @ValueSource(booleans = {false, true})
-    void scan_besideRewrites_seesAllThatStays(boolean isBackwards) throws IOException {
-        try (ExpiringStore world = new ExpiringStore(1, 1)) {
+    void scan_duringCompaction_returnsAllSurvivingEvents(boolean isBackwards) throws IOException {
+        try (ExpiryFixture fixture = new ExpiryFixture(1, 1)) {
             List<Long> staying = new ArrayList<>();
             for (long sequence = 0; sequence < 300; sequence++) {
-                world.append(sequence % 25 == 0 ? "order-1" : "t-" + sequence % 3);
+                fixture.append(sequence % 25 == 0 ? "order-1" : "t-" + sequence % 3);
                 if (sequence % 25 == 0) staying.add(sequence);
             }
-            world.trimAll("t-0");
-            world.carryOut();
-            world.trimAll("t-1");
-            world.trimAll("t-2");
+            fixture.trimAll("t-0");
+            fixture.compactAll();
+            fixture.trimAll("t-1");
+            fixture.trimAll("t-2");
             List<Long> seen = new ArrayList<>();
 
-            world.store.scanPartition(
+            fixture.store.scanPartition(
                     0,
                     new ScanRange(0, 299, isBackwards),
                     Long.MAX_VALUE,
                     event -> {
                         seen.add(event.partitionSequence());
-                        if (seen.size() == 2) carryOut(world);
+                        if (seen.size() == 2) compactAll(fixture);
                         return true;
                     });
 
@@ -79,22 +77,22 @@ final class ExpiryFaultsTest {
     }
 
     @Test
-    void eraseAndTrim_ofTheSameEvents_leaveTheRestErased() throws IOException {
+    void eraseAndTrimOfOverlappingRanges_leaveTheSurvivorsErased() throws IOException {
         StreamId sensor = StreamId.of(SENSOR);
-        try (ExpiringStore world = new ExpiringStore(1, 1)) {
-            append(world, SENSOR, 10);
-            world.store.erase(sensor, 2, 7);
-            world.pass(DELAY_MILLIS / 2);
-            world.trim(SENSOR, 5);
-            world.pass(DELAY_MILLIS / 2);
-            world.settle();
-            world.pass(1_000);
-            world.settle();
-            world.restart();
-            world.carryOut();
+        try (ExpiryFixture fixture = new ExpiryFixture(1, 1)) {
+            append(fixture, SENSOR, 10);
+            fixture.store.erase(sensor, 2, 7);
+            fixture.pass(DELAY_MILLIS / 2);
+            fixture.trim(SENSOR, 5);
+            fixture.pass(DELAY_MILLIS / 2);
+            fixture.settle();
+            fixture.pass(1_000);
+            fixture.settle();
+            fixture.restart();
+            fixture.compactAll();
 
             List<String> seen = new ArrayList<>();
-            world.store.scanStream(
+            fixture.store.scanStream(
                     sensor,
                     new ScanRange(0, Long.MAX_VALUE, /* isBackwards= */ false),
                     Long.MAX_VALUE,
@@ -104,84 +102,84 @@ final class ExpiryFaultsTest {
     }
 
     @Test
-    void damage_holdsUpOnlyTheOrderForItsEvent_whichStaysHidden() throws IOException {
-        try (ExpiringStore world = new ExpiringStore(1, 1)) {
-            append(world, SENSOR, 20);
-            append(world, "order-1", 200);
-            world.settle();
-            world.trimAll(SENSOR);
-            world.trim("order-1", 1);
-            world.device.flipBits(new SegmentId(0, 0, 0).dataFile(), 5_000, 1);
+    void corruption_blocksOnlyTheTombstoneOfTheAffectedStream() throws IOException {
+        try (ExpiryFixture fixture = new ExpiryFixture(1, 1)) {
+            append(fixture, SENSOR, 20);
+            append(fixture, "order-1", 200);
+            fixture.settle();
+            fixture.trimAll(SENSOR);
+            fixture.trim("order-1", 1);
+            fixture.device.flipBits(new SegmentId(0, 0, 0).dataFile(), 5_000, 1);
 
             for (int i = 0; i < 4; i++) {
-                world.pass(DELAY_MILLIS);
-                world.settle();
+                fixture.pass(DELAY_MILLIS);
+                fixture.settle();
             }
 
-            assertThat(world.store.eraseStatus(StreamId.of("order-1")).waiting()).isZero();
-            assertThat(world.store.eraseStatus(StreamId.of(SENSOR)).problem()).contains("damage");
+            assertThat(fixture.store.eraseStatus(StreamId.of("order-1")).waiting()).isZero();
+            assertThat(fixture.store.eraseStatus(StreamId.of(SENSOR)).problem()).contains("damage");
         }
     }
 
     @Test
-    void failedNoteOfTheCatalogue_leavesNoNewFile() throws IOException {
-        try (ExpiringStore world = new ExpiringStore(1, 1)) {
-            append(world, SENSOR, 200);
-            world.trim(SENSOR, 199);
-            world.settle();
-            world.device.faults().failAt(Faults.Operation.CREATE, ".expired-");
+    void failedCatalogueUpdate_deletesTheTemporarySegmentFile() throws IOException {
+        try (ExpiryFixture fixture = new ExpiryFixture(1, 1)) {
+            append(fixture, SENSOR, 200);
+            fixture.trim(SENSOR, 199);
+            fixture.settle();
+            fixture.device.faults().failAt(Faults.Operation.CREATE, ".expired-");
 
-            world.pass(DELAY_MILLIS);
-            world.background.stepRebuilding();
+            fixture.pass(DELAY_MILLIS);
+            fixture.background.stepRebuilding();
 
-            assertThat(world.store.eraseStatus(null).problem()).isNotNull();
-            assertThat(world.disk.exists(NEW_FILE)).isFalse();
-            world.device.faults().heal();
-            world.carryOut();
-            world.compareAll();
+            assertThat(fixture.store.eraseStatus(null).problem()).isNotNull();
+            assertThat(fixture.disk.exists(NEW_FILE)).isFalse();
+            fixture.device.faults().heal();
+            fixture.compactAll();
+            fixture.compareAll();
         }
     }
 
-    /** A stop waits for the step under way, and so do the other buckets. */
+    /** Shutdown and other buckets wait for the current step, so a step must be short. */
     @Test
-    void prefixWithoutEvents_takesOneSegmentInAStep() throws IOException {
-        try (ExpiringStore world = new ExpiringStore(1, 1)) {
-            append(world, "order-1", 500);
-            world.expire("t-", 0, 0);
-            world.settle();
-            world.pass(DELAY_MILLIS);
+    void prefixTombstoneWithoutMatches_compactsOneSegmentPerStep() throws IOException {
+        try (ExpiryFixture fixture = new ExpiryFixture(1, 1)) {
+            append(fixture, "order-1", 500);
+            fixture.expire("t-", 0, 0);
+            fixture.settle();
+            fixture.pass(DELAY_MILLIS);
 
-            world.background.stepRebuilding();
-            int left = world.store.eraseStatus(null).segmentsLeft();
-            world.background.stepRebuilding();
+            fixture.background.stepRebuilding();
+            int left = fixture.store.eraseStatus(null).segmentsLeft();
+            fixture.background.stepRebuilding();
 
-            assertThat(world.store.eraseStatus(null).segmentsLeft()).isEqualTo(left - 1);
+            assertThat(fixture.store.eraseStatus(null).segmentsLeft()).isEqualTo(left - 1);
         }
     }
 
     @Test
-    void lifeStart_staysIfAnOlderOrderIsStoredLater() throws IOException {
+    void generationStart_isUnchangedByAnOlderDeletionStoredLater() throws IOException {
         StreamId sensor = StreamId.of(SENSOR);
         PartitionKey key = sensor.defaultPartitionKey();
-        try (ExpiringStore world = new ExpiringStore(1, 1)) {
-            EventReader reader = world.store.reader();
-            append(world, SENSOR, 2);
+        try (ExpiryFixture fixture = new ExpiryFixture(1, 1)) {
+            EventReader reader = fixture.store.reader();
+            append(fixture, SENSOR, 2);
             EraseOrder slow =
                     Objects.requireNonNull(
                             ExpiryOrders.trimAll(
                                     reader, 0, sensor, key, reader.watermark(0), null, null));
-            append(world, SENSOR, 1);
-            world.trimAll(SENSOR);
-            world.settle();
+            append(fixture, SENSOR, 1);
+            fixture.trimAll(SENSOR);
+            fixture.settle();
 
-            world.store.append(slow.partitionKey(), List.of(slow.event()));
+            fixture.store.append(slow.partitionKey(), List.of(slow.event()));
 
             assertThat(reader.lifeStart(sensor, key)).isEqualTo(3);
         }
     }
 
     @Test
-    void scan_overManyHiddenEvents_leavesTheSharedThreads() throws IOException {
+    void scanOverManyTrimmedEvents_isMovedOffTheSharedReaderThreads() throws IOException {
         ScanRange all = new ScanRange(0, Long.MAX_VALUE, /* isBackwards= */ false);
         try (EventStore store =
                 EventStore.open(

@@ -29,13 +29,11 @@ import java.util.Random;
 import java.util.Set;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
-import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Expired events are gone for readers at once, and from the files later; numbers go on. */
-@DisplayName("expiry of events")
+/** Tests that expired events are hidden at once and compacted later, without reuse of versions. */
 final class ExpiryTest {
     private static final StreamId SENSOR = StreamId.of("sensor-größe-客户");
     private static final StreamId ORDER = StreamId.of("order-1");
@@ -43,13 +41,13 @@ final class ExpiryTest {
     private static final int SETTLE_LIMIT = 2_000;
 
     private final MemoryDevice disk = new MemoryDevice();
-    private SteppedBackground background = new SteppedBackground(2);
+    private SteppedExecutors background = new SteppedExecutors(2);
     private long nowMillis = 1_700_000_000_000L;
     private int partitions = 1;
     private int ids;
 
     private EventStore open() throws IOException {
-        background = new SteppedBackground(2);
+        background = new SteppedExecutors(2);
         return EventStore.open(
                 disk,
                 TestOptions.smallSegments(partitions, 1).withEraseDelayMillis(HOUR),
@@ -112,9 +110,9 @@ final class ExpiryTest {
         }
     }
 
-    private void carryOut(EventStore store) throws IOException {
+    private void compactAll(EventStore store) throws IOException {
         pass(store, HOUR);
-        pass(store, HOUR); // readers follow the orders no more
+        pass(store, HOUR); // until readers no longer need the tombstones
         assertThat(store.eraseStatus(null)).isEqualTo(EraseStatus.NOTHING);
     }
 
@@ -125,7 +123,7 @@ final class ExpiryTest {
     }
 
     @Test
-    void trim_hidesAtOnce_andTakesTheBytesLater() throws IOException {
+    void trim_hidesEventsImmediatelyAndRemovesTheirBytesLater() throws IOException {
         try (EventStore store = open()) {
             append(store, SENSOR, 400);
             append(store, ORDER, 1);
@@ -137,9 +135,9 @@ final class ExpiryTest {
             assertThat(versions(store, SENSOR)).containsExactly(398L, 399L);
             assertThat(store.get(id(7), _ -> true)).isFalse();
             assertThat(store.trim(SENSOR, 398)).isZero();
-            assertThat(Markers.in(disk, "reading 7.")).isNotEmpty();
-            carryOut(store);
-            assertThat(Markers.in(disk, "reading 7.")).isEmpty();
+            assertThat(DiskSearch.in(disk, "reading 7.")).isNotEmpty();
+            compactAll(store);
+            assertThat(DiskSearch.in(disk, "reading 7.")).isEmpty();
             assertThat(versions(store, SENSOR)).containsExactly(398L, 399L);
             try (DeviceFile file = disk.open(new SegmentId(0, 0, 0).dataFile())) {
                 assertThat(file.size()).isLessThan(1_000);
@@ -148,7 +146,7 @@ final class ExpiryTest {
     }
 
     @Test
-    void deletedStream_goesOnBehindItsLastVersion() throws IOException {
+    void deletedStream_continuesAfterItsLastVersion() throws IOException {
         try (EventStore store = open()) {
             append(store, SENSOR, 58);
             assertThat(tryToAppend(store, SENSOR, ExpectedVersion.empty()))
@@ -156,7 +154,7 @@ final class ExpiryTest {
             assertThat(store.trimAll(SENSOR)).isEqualTo(58);
             assertThat(tryToAppend(store, SENSOR, ExpectedVersion.exists()))
                     .isInstanceOf(AppendResult.Refused.class);
-            carryOut(store);
+            compactAll(store);
         }
         deleteIndexes();
         try (EventStore store = open()) {
@@ -180,7 +178,7 @@ final class ExpiryTest {
     }
 
     @Test
-    void trimAll_takesTheSnapshots_andEndsALifeWithoutEvents() throws IOException {
+    void trimAll_ofAnEmptiedStream_deletesSnapshotsAndEndsTheGeneration() throws IOException {
         StreamId snapshots = StreamId.of(ORDER + "~");
         PartitionKey key = ORDER.defaultPartitionKey();
         try (EventStore store = open()) {
@@ -195,70 +193,70 @@ final class ExpiryTest {
 
             assertThat(store.get(id(77), _ -> true)).isFalse();
             assertThat(store.reader().lifeStart(ORDER, key)).isEqualTo(3);
-            carryOut(store);
-            assertThat(Markers.in(disk, "reading 77.")).isEmpty();
+            compactAll(store);
+            assertThat(DiskSearch.in(disk, "reading 77.")).isEmpty();
             assertThat(store.get(id(78), _ -> true)).isTrue();
         }
     }
 
     @Test
-    void id_isKnownForTheWholeDelay_alsoIfAnEarlierOrderIsDue() throws IOException {
+    void trimmedEventId_isDeduplicatedForTheWholeEraseDelay() throws IOException {
         try (EventStore store = open()) {
             append(store, SENSOR, 5);
             store.trim(SENSOR, 1);
             pass(store, HOUR / 2);
             store.trim(SENSOR, 3);
             pass(store, HOUR / 2);
-            assertThat(Markers.in(disk, "reading 0.")).isEmpty();
+            assertThat(DiskSearch.in(disk, "reading 0.")).isEmpty();
 
             store.append(event(SENSOR, 2, ExpectedVersion.any()));
             assertThat(store.streamVersion(SENSOR)).isEqualTo(4);
         }
         try (EventStore store = open()) {
             assertThat(versions(store, SENSOR)).containsExactly(3L, 4L);
-            carryOut(store);
+            compactAll(store);
             store.append(event(SENSOR, 2, ExpectedVersion.any()));
             assertThat(versions(store, SENSOR)).containsExactly(3L, 4L, 5L);
         }
     }
 
     @Test
-    void startWithoutNotes_doesNotKeepAllOrdersThatWereEverGiven() throws IOException {
-        int orders = 1_200;
+    void startupWithoutCompactionCheckpoint_skipsAppliedTombstones() throws IOException {
+        int tombstones = 1_200;
         try (EventStore store = open()) {
-            for (int i = 1; i <= orders; i++) {
+            for (int i = 1; i <= tombstones; i++) {
                 append(store, SENSOR, 1);
                 store.trim(SENSOR, i);
             }
-            carryOut(store);
+            compactAll(store);
             append(store, SENSOR, 2);
-            store.trim(SENSOR, orders + 1);
+            store.trim(SENSOR, tombstones + 1);
         }
         EraseNotes.forget(disk, 0);
         nowMillis += 2 * HOUR;
 
         try (EventStore store = open()) {
             assertThat(store.eraseStatus(null).waiting()).isEqualTo(1_000 + 1);
-            assertThat(versions(store, SENSOR)).containsExactly(orders + 1L);
-            carryOut(store);
-            assertThat(versions(store, SENSOR)).containsExactly(orders + 1L);
+            assertThat(versions(store, SENSOR)).containsExactly(tombstones + 1L);
+            compactAll(store);
+            assertThat(versions(store, SENSOR)).containsExactly(tombstones + 1L);
         }
     }
 
-    /** An event of the model. */
-    private record Given(StreamId stream, long version, int partitionId, long sequence, int id) {}
+    private record ModelEvent(
+            StreamId stream, long version, int partitionId, long sequence, int id) {}
 
-    /** Random appends, orders, rewrites and starts, against a list of what should be there. */
+    /** Checks random appends, trims, compactions and restarts against a model. */
     @ParameterizedTest
     @ValueSource(longs = {1, 2, 3, 4})
-    void readers_seeAllThatNoOrderNames_andNothingElse(long seed) throws IOException {
+    void readers_seeExactlyTheEventsThatNoTombstoneCovers(long seed) throws IOException {
         partitions = 3;
         Random random = new Random(seed);
         List<StreamId> streams =
                 Stream.of("t-{1}a", "t-{1}b", "t-{1}keep", "t-2", "t-3", "u-{1}", "u-5", "u-6")
                         .map(StreamId::of)
                         .toList();
-        List<Given> there = new ArrayList<>();
+        List<ModelEvent> live = new ArrayList<>();
         Map<StreamId, Long> lastVersions = new HashMap<>();
         for (int start = 0; start < 4; start++) {
             try (EventStore store = open()) {
@@ -272,11 +270,11 @@ final class ExpiryTest {
                         case 0, 1, 2 -> {
                             long before = last + 1 - random.nextInt(4);
                             store.trim(stream, before);
-                            there.removeIf(e -> e.stream.equals(stream) && e.version < before);
+                            live.removeIf(e -> e.stream.equals(stream) && e.version < before);
                         }
                         case 3 -> {
                             store.trimAll(stream);
-                            there.removeIf(e -> e.stream.equals(stream));
+                            live.removeIf(e -> e.stream.equals(stream));
                         }
                         case 4 -> {
                             long end = store.reader().watermark(partitionId) - random.nextInt(9);
@@ -289,38 +287,38 @@ final class ExpiryTest {
                                                     List.of("t-{1}k*", "t-3"),
                                                     0,
                                                     end)));
-                            there.removeIf(e ->
+                            live.removeIf(e ->
                                     e.partitionId == partitionId
                                             && e.sequence < end
                                             && e.stream.toString().matches("t-(2|.1.[ab])"));
                         }
                         case 5, 6 -> {
                             pass(store, HOUR / 2);
-                            compare(store, streams, there, lastVersions);
+                            compare(store, streams, live, lastVersions);
                         }
-                        default -> there.addAll(appendSome(store, stream, random, lastVersions));
+                        default -> live.addAll(appendSome(store, stream, random, lastVersions));
                     }
                 }
-                compare(store, streams, there, lastVersions);
+                compare(store, streams, live, lastVersions);
             }
             if (random.nextBoolean()) {
                 deleteIndexes();
             }
         }
         try (EventStore store = open()) {
-            carryOut(store);
-            compare(store, streams, there, lastVersions);
-            Set<Integer> kept = there.stream().map(Given::id).collect(Collectors.toSet());
+            compactAll(store);
+            compare(store, streams, live, lastVersions);
+            Set<Integer> kept = live.stream().map(ModelEvent::id).collect(Collectors.toSet());
             for (int id = 0; id < ids; id += 5) {
                 assertThat(store.get(id(id), _ -> true)).isEqualTo(kept.contains(id));
-                assertThat(Markers.in(disk, "reading " + id + ".").isEmpty())
+                assertThat(DiskSearch.in(disk, "reading " + id + ".").isEmpty())
                         .isEqualTo(!kept.contains(id));
             }
         }
     }
 
-    /** Appends an event, and now and then those of other streams with its tag. */
-    private List<Given> appendSome(
+    /** Appends an event, sometimes in a transaction with other streams of the same tag. */
+    private List<ModelEvent> appendSome(
             EventStore store, StreamId stream, Random random, Map<StreamId, Long> lastVersions) {
         List<StreamId> streams = new ArrayList<>(List.of(stream));
         while (stream.toString().contains("{") && random.nextInt(3) == 0) {
@@ -335,12 +333,12 @@ final class ExpiryTest {
                                 streams.stream()
                                         .map(s -> event(s, ids++, ExpectedVersion.any()))
                                         .toList());
-        List<Given> given = new ArrayList<>();
+        List<ModelEvent> given = new ArrayList<>();
         for (int i = 0; i < streams.size(); i++) {
             long version = lastVersions.merge(streams.get(i), 0L, (last, _) -> last + 1);
             assertThat(appended.events().get(i).streamVersion()).isEqualTo(version);
             given.add(
-                    new Given(
+                    new ModelEvent(
                             streams.get(i),
                             version,
                             appended.partitionId(),
@@ -353,15 +351,15 @@ final class ExpiryTest {
     private void compare(
             EventStore store,
             List<StreamId> streams,
-            List<Given> there,
+            List<ModelEvent> live,
             Map<StreamId, Long> lastVersions)
             throws IOException {
         for (StreamId stream : streams) {
             assertThat(versions(store, stream))
                     .isEqualTo(
-                            there.stream()
+                            live.stream()
                                     .filter(e -> e.stream.equals(stream))
-                                    .map(Given::version)
+                                    .map(ModelEvent::version)
                                     .toList());
             assertThat(store.streamVersion(stream))
                     .isEqualTo(lastVersions.getOrDefault(stream, -1L));
@@ -369,7 +367,10 @@ final class ExpiryTest {
         for (int partitionId = 0; partitionId < partitions; partitionId++) {
             int id = partitionId;
             List<Long> expected =
-                    there.stream().filter(e -> e.partitionId == id).map(Given::sequence).toList();
+                    live.stream()
+                            .filter(e -> e.partitionId == id)
+                            .map(ModelEvent::sequence)
+                            .toList();
             for (boolean isBackwards : new boolean[] {false, true}) {
                 List<Long> seen = new ArrayList<>();
                 store.scanPartition(

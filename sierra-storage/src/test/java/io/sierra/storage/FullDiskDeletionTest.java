@@ -24,9 +24,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/**
- * Deleting events frees a full disk. The clock stands still, so no compaction delay ever passes.
- */
+/** Tests that deletion frees a full disk without waiting for the compaction delay. */
 final class FullDiskDeletionTest {
     private static final long MIB = 1 << 20;
     private static final long RESERVE = 32 * MIB;
@@ -34,7 +32,7 @@ final class FullDiskDeletionTest {
     private static final StreamId KEPT = StreamId.of("客户");
 
     private final MemoryDevice disk = new MemoryDevice();
-    private SteppedBackground background = new SteppedBackground(2);
+    private SteppedExecutors background = new SteppedExecutors(2);
     private long segmentBytes;
     private long nowMillis = 1_700_000_000_000L;
     private @Nullable EventStore store;
@@ -45,7 +43,7 @@ final class FullDiskDeletionTest {
 
     private void open(long segmentSizeBytes) throws IOException {
         segmentBytes = segmentSizeBytes;
-        background = new SteppedBackground(2);
+        background = new SteppedExecutors(2);
         store =
                 EventStore.open(
                         new FaultyDevice(disk),
@@ -90,7 +88,7 @@ final class FullDiskDeletionTest {
         }
     }
 
-    /** Lets a few seconds of background work happen. */
+    /** Runs a few seconds' worth of background work. */
     private void work() throws IOException {
         for (int second = 0; second < 5; second++) {
             nowMillis += 1_000;
@@ -101,7 +99,7 @@ final class FullDiskDeletionTest {
 
     @ParameterizedTest(name = "segments of {0} bytes, restart: {1}")
     @CsvSource({"131072, false", "131072, true", "268435456, false", "268435456, true"})
-    void trim_isAccepted_andAppendsResume(long segmentSizeBytes, boolean restarts)
+    void trimOnAFullDisk_isAcceptedAndAppendsResume(long segmentSizeBytes, boolean restarts)
             throws IOException {
         disk.setUsableBytes(RESERVE + 5 * MIB);
         open(segmentSizeBytes);
@@ -110,7 +108,7 @@ final class FullDiskDeletionTest {
         if (restarts) {
             store().close();
             open(segmentBytes);
-            fill(LOG); // closing has returned the unused part of the open segment
+            fill(LOG); // closing released the unused part of the open segment
         }
 
         assertThat(store().trimAll(LOG)).isPositive();
@@ -120,11 +118,11 @@ final class FullDiskDeletionTest {
         assertThat(store().eraseStatus(null)).isEqualTo(EraseStatus.NOTHING);
         assertThat(append(KEPT, 50_000)).isTrue();
         assertThat(store().streamVersion(KEPT)).isEqualTo(1);
-        SimulatedBackups.requireWhole(disk.copy());
+        BackupSimulator.assertVerifies(disk.copy());
     }
 
     @Test
-    void tombstones_fillSegmentsOfTheirOwn() throws IOException {
+    void tombstonesOnAFullDisk_canRollIntoNewSegments() throws IOException {
         disk.setUsableBytes(RESERVE + 3 * MIB);
         open(StoreOptions.MIN_SEGMENT_BYTES);
         for (int i = 0; i < 700; i++) {
@@ -139,7 +137,7 @@ final class FullDiskDeletionTest {
     }
 
     @Test
-    void segmentWithFewestSurvivors_makesRoomForTheOthers() throws IOException {
+    void segmentWithFewestSurvivors_isCompactedFirstToFreeSpace() throws IOException {
         open(4 * MIB);
         append(LOG, 10);
         for (int i = 0; i < 80; i++) {
@@ -159,7 +157,8 @@ final class FullDiskDeletionTest {
 
     @ParameterizedTest(name = "operator frees space: {0}")
     @ValueSource(booleans = {true, false})
-    void ifNoSegmentFits_statusSaysHowMuchToFree(boolean freesSpace) throws IOException {
+    void ifNoCompactedSegmentFits_statusReportsTheBytesToFree(boolean freesSpace)
+            throws IOException {
         open(StoreOptions.defaults().segmentSizeBytes());
         append(LOG, 10);
         for (int i = 0; i < 120; i++) {
@@ -181,6 +180,6 @@ final class FullDiskDeletionTest {
         work();
 
         assertThat(store().eraseStatus(null)).isEqualTo(EraseStatus.NOTHING);
-        SimulatedBackups.requireWhole(disk.copy());
+        BackupSimulator.assertVerifies(disk.copy());
     }
 }

@@ -12,11 +12,11 @@ import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** A store in a process of its own, whose heap is really full. */
+/** Runs an embedded store in a child JVM whose heap is actually exhausted. */
 @IntegrationTest
 final class FullHeapTest {
     @Test
-    void heapThatIsFullBetweenAppends_costsNoBucket(@TempDir Path directory) throws Exception {
+    void fullHeapBetweenAppends_doesNotFailTheBucket(@TempDir Path directory) throws Exception {
         Process program =
                 new ProcessBuilder(
                                 ProcessHandle.current().info().command().orElseThrow(),
@@ -24,7 +24,7 @@ final class FullHeapTest {
                                 "-XX:+UseSerialGC",
                                 "-cp",
                                 System.getProperty("java.class.path"),
-                                Program.class.getName(),
+                                HeapFillingMain.class.getName(),
                                 directory.toString())
                         .redirectErrorStream(true)
                         .start();
@@ -35,20 +35,20 @@ final class FullHeapTest {
         }
     }
 
-    /** Appends, keeps the heap full while the store has things to do when idle, appends again. */
-    static final class Program {
+    /** Appends, keeps the heap full during the store's idle work, and appends again. */
+    static final class HeapFillingMain {
         private static final long FULL_NANOS = TimeUnit.MILLISECONDS.toNanos(2_500);
 
         @SuppressWarnings("unused")
         private static @Nullable Object hog;
 
-        private Program() {}
+        private HeapFillingMain() {}
 
         public static void main(String[] arguments) throws IOException {
             try (EventStore store =
                     EventStore.open(Path.of(arguments[0]), StoreOptions.defaults())) {
                 store.append(NewEvents.event("order-1", "first"));
-                LockSupport.parkNanos(1); // loads what it needs while there is room
+                LockSupport.parkNanos(1); // loads its classes while memory is available
                 fill();
                 LockSupport.parkNanos(FULL_NANOS);
                 hog = null;
@@ -66,7 +66,7 @@ final class FullHeapTest {
                         hog = next;
                     }
                 } catch (OutOfMemoryError _) {
-                    // Shorter ones may fit.
+                    // Smaller arrays may still fit.
                 }
             }
         }

@@ -2,7 +2,7 @@ package io.sierra.storage;
 
 import static io.sierra.storage.NewEvents.event;
 import static io.sierra.storage.NewEvents.id;
-import static io.sierra.storage.StoreOnDisk.key;
+import static io.sierra.storage.TestStore.key;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.sierra.protocol.event.NewEvent;
@@ -20,10 +20,10 @@ import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
-/** A repeated event id gets the first answer again, or a conflict. */
+/** Tests that an append with a known event id gets the original result, or a conflict. */
 final class IdempotencyTest {
-    /** Step between the first append and its repeat. */
-    enum Between {
+    /** What happens between the original append and its retry. */
+    enum RetryGap {
         NOTHING,
         CONFIRMATION,
         RESTART,
@@ -31,12 +31,12 @@ final class IdempotencyTest {
         MERGED_SEGMENTS
     }
 
-    /** Appends in one batch until it has to be confirmed. */
+    /** Stages appends in one batch until the test commits it. */
     private static final class Batch implements AutoCloseable {
-        private final StoreOnDisk disk;
+        private final TestStore disk;
 
         Batch() throws IOException {
-            this.disk = new StoreOnDisk(2);
+            this.disk = new TestStore(2);
         }
 
         AppendResult append(PartitionKey key, NewEvent... events) {
@@ -44,7 +44,7 @@ final class IdempotencyTest {
         }
 
         @SuppressWarnings("deprecation") // The released signature has to keep working.
-        AppendResult appendJudgingIdsLast(NewEvent event) {
+        AppendResult appendReportingIdConflictLast(NewEvent event) {
             return bucket().stage(
                             key(0),
                             List.of(event),
@@ -59,8 +59,8 @@ final class IdempotencyTest {
             return disk.bucket();
         }
 
-        void pass(Between between) throws IOException {
-            if (between == Between.NOTHING) {
+        void pass(RetryGap between) throws IOException {
+            if (between == RetryGap.NOTHING) {
                 return;
             }
             confirm();
@@ -106,7 +106,8 @@ final class IdempotencyTest {
 
     @ParameterizedTest
     @EnumSource
-    void singleEvent_givesTheFirstAnswerWhateverItExpects(Between between) throws IOException {
+    void retry_returnsTheOriginalResultRegardlessOfExpectedVersion(RetryGap between)
+            throws IOException {
         try (Batch batch = new Batch()) {
             AppendResult first = batch.append(key(0), event("a", id(1), "x"));
             batch.append(key(0), event("a", id(2), "y"));
@@ -126,7 +127,7 @@ final class IdempotencyTest {
 
     @ParameterizedTest
     @EnumSource
-    void singleEventWithOtherContent_isAConflict(Between between) throws IOException {
+    void sameIdWithDifferentContent_isAConflict(RetryGap between) throws IOException {
         try (Batch batch = new Batch()) {
             NewEvent event = event("a", id(1), "x");
             batch.append(key(0), event("a", id(9), "before"));
@@ -149,10 +150,10 @@ final class IdempotencyTest {
         }
     }
 
-    /** A client that may not read the event can probe for it only by appending. */
+    /** A client that may not read the event can probe for its id only by actually appending. */
     @ParameterizedTest
     @EnumSource
-    void idOfAnotherStream_judgedLast_isAConflictOnlyIfAllElseIsRight(Between between)
+    void idOfAHiddenStream_conflictsOnlyIfTheAppendIsOtherwiseValid(RetryGap between)
             throws IOException {
         try (Batch batch = new Batch()) {
             AppendResult first = batch.append(key(0), event("a", id(1), "x"));
@@ -160,7 +161,7 @@ final class IdempotencyTest {
             NewEvent probe = event("b", id(1), "x");
             NewEvent wrong = with(probe, new ExpectedVersion.Exactly(99), 555);
 
-            assertThat(batch.appendJudgingIdsLast(wrong))
+            assertThat(batch.appendReportingIdConflictLast(wrong))
                     .isEqualTo(
                             batch.append(
                                     key(0),
@@ -169,9 +170,9 @@ final class IdempotencyTest {
                                             new ExpectedVersion.Exactly(99),
                                             555)));
             assertConflict(batch.append(key(0), wrong), id(1), "a", 0);
-            assertConflict(batch.appendJudgingIdsLast(probe), id(1), "a", 0);
+            assertConflict(batch.appendReportingIdConflictLast(probe), id(1), "a", 0);
             NewEvent repeat = with(event("a", id(1), "x"), new ExpectedVersion.Exactly(99), 555);
-            assertThat(batch.appendJudgingIdsLast(repeat)).isEqualTo(first);
+            assertThat(batch.appendReportingIdConflictLast(repeat)).isEqualTo(first);
             batch.confirm();
             assertThat(batch.watermark(0)).isEqualTo(1);
         }
@@ -179,7 +180,7 @@ final class IdempotencyTest {
 
     @ParameterizedTest
     @EnumSource
-    void transaction_isRepeatedAsAWholeOrConflicts(Between between) throws IOException {
+    void retriedTransaction_mustMatchCompletelyOrConflicts(RetryGap between) throws IOException {
         try (Batch batch = new Batch()) {
             NewEvent[] events = {event("a", id(1), "1"), event("b", "2"), event("a", id(3), "3")};
             AppendResult first = batch.append(key(0), events);
@@ -206,7 +207,8 @@ final class IdempotencyTest {
 
     @ParameterizedTest
     @EnumSource
-    void oneEventOfATransaction_givesItsPartOfTheAnswer(Between between) throws IOException {
+    void retryOfOneEventOfATransaction_returnsThatEventsResult(RetryGap between)
+            throws IOException {
         try (Batch batch = new Batch()) {
             batch.append(key(0), event("z", "zero"));
             AppendResult.Appended first =
@@ -222,7 +224,7 @@ final class IdempotencyTest {
 
     @ParameterizedTest
     @EnumSource
-    void sameIdInTwoPartitions_isTwoEvents(Between between) throws IOException {
+    void sameIdInTwoPartitions_storesTwoEvents(RetryGap between) throws IOException {
         try (Batch batch = new Batch()) {
             AppendResult first = batch.append(key(0), event("a", id(1), "0"));
             AppendResult second = batch.append(key(1), event("a", id(1), "1"));
@@ -236,7 +238,7 @@ final class IdempotencyTest {
 
     @ParameterizedTest
     @EnumSource
-    void sameIdTwiceInOneTransaction_isRefused(Between between) throws IOException {
+    void sameIdTwiceInOneTransaction_isRejected(RetryGap between) throws IOException {
         try (Batch batch = new Batch()) {
             NewEvent stored = event("a", id(1), "1");
             batch.append(key(0), stored);

@@ -19,7 +19,6 @@ import java.util.Set;
 import java.util.UUID;
 import java.util.random.RandomGenerator;
 import org.junit.jupiter.api.BeforeEach;
-import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -42,13 +41,13 @@ final class MetaFileTest {
         EventStore.open(disk, OPTIONS).close();
     }
 
-    private void assertRefused(StoreOptions options, String... texts) throws IOException {
+    private void assertRejected(StoreOptions options, String... texts) throws IOException {
         String before = metaJson();
         assertThatThrownBy(() -> EventStore.open(disk, options))
                 .isInstanceOf(IOException.class)
                 .hasMessageContainingAll(texts);
         assertThat(metaJson()).isEqualTo(before);
-        EventStore.open(disk, OPTIONS).close(); // nothing is locked or spoilt
+        EventStore.open(disk, OPTIONS).close(); // the store is neither locked nor changed
     }
 
     private String metaJson() throws IOException {
@@ -67,17 +66,16 @@ final class MetaFileTest {
     }
 
     @Test
-    @DisplayName("partition.count, bucket.count or segment size is changed: refused with reason")
-    void otherOptions_areRefusedWithTheReason() throws IOException {
-        assertRefused(
+    void open_withDifferentLayout_isRejectedWithTheReason() throws IOException {
+        assertRejected(
                 OPTIONS.withPartitioning(16, 2), "meta.json", "partition.count", "= 8", "with 16");
-        assertRefused(OPTIONS.withPartitioning(8, 4), "bucket.count", "= 2", "with 4");
-        assertRefused(
+        assertRejected(OPTIONS.withPartitioning(8, 4), "bucket.count", "= 2", "with 4");
+        assertRejected(
                 OPTIONS.withSegmentSizeBytes(2 << 20), "segment.size_bytes", "1048576", "2097152");
     }
 
     @Test
-    void closeWithLayout_emptyStore_isANewOneWithThat() throws IOException {
+    void closeWithLayout_emptyStore_recreatesItWithTheNewLayout() throws IOException {
         EventStore.open(disk, OPTIONS).closeWithLayout(4, 2 << 20);
 
         MetaFile meta = MetaFile.read(disk);
@@ -92,7 +90,7 @@ final class MetaFileTest {
     }
 
     @Test
-    void closeWithLayout_endedAnywhere_leavesAStoreWithOneOfTheTwo() throws IOException {
+    void closeWithLayout_crashAtAnyStep_leavesTheOldOrNewLayout() throws IOException {
         StoreOptions other = OPTIONS.withPartitioning(4, 2);
         for (int operations = 0; ; operations++) {
             MemoryDevice memory = new MemoryDevice();
@@ -120,7 +118,7 @@ final class MetaFileTest {
     }
 
     @Test
-    void closeWithLayout_storeWithEvents_staysAsItIs() throws IOException {
+    void closeWithLayout_storeWithEvents_failsAndChangesNothing() throws IOException {
         EventStore store = EventStore.open(disk, OPTIONS);
         store.append(NewEvents.event("客户", "{}"));
         assertThatThrownBy(() -> store.closeWithLayout(4, 2 << 20))
@@ -146,20 +144,20 @@ final class MetaFileTest {
                 "{\"format_version\": 1, \"store_id\": \"x\", \"partition_count\": 8,"
                         + " \"bucket_count\": 2, \"segment_size_bytes\": 1048576}"
             })
-    void damagedFile_isRefused(String json) throws IOException {
+    void corruptMetaJson_isRejected(String json) throws IOException {
         write(json);
         assertDamaged();
     }
 
     @Test
-    void completeFile_isRead() throws IOException {
+    void validMetaJson_isParsed() throws IOException {
         write(COMPLETE);
         assertThat(MetaFile.read(disk))
                 .isEqualTo(new MetaFile(1, UUID.fromString(STORE_ID), 8, 2, 1 << 20));
     }
 
     @Test
-    void moreThanTheFile_isRefused() throws IOException {
+    void metaJsonWithExtraOrInconsistentContent_isRejected() throws IOException {
         for (String json :
                 List.of(
                         COMPLETE + " {}",
@@ -174,9 +172,9 @@ final class MetaFileTest {
         }
     }
 
-    /** Other versions read the file, and manifests have the same fields. */
+    /** Other releases read this file, and backup manifests have the same fields. */
     @Test
-    void file_isWrittenAsItAlwaysWas() throws IOException {
+    void write_producesTheReleasedFileFormat() throws IOException {
         new MetaFile(1, UUID.fromString(STORE_ID), 8, 2, 1 << 20).write(disk);
         assertThat(metaJson())
                 .isEqualTo(
@@ -199,7 +197,7 @@ final class MetaFileTest {
     }
 
     @Test
-    void segmentsThatACheckpointWouldFill_areRefused() {
+    void segmentSizeTooSmallForTheCheckpoint_isRejected() {
         assertThatThrownBy(() ->
                         OPTIONS.withSegmentSizeBytes(StoreOptions.MIN_SEGMENT_BYTES)
                                 .withPartitioning(4_000, 1))
@@ -208,16 +206,16 @@ final class MetaFileTest {
     }
 
     @Test
-    void newerFormat_isRefused() throws IOException {
+    void newerFormatVersion_isRejected() throws IOException {
         write(COMPLETE.replaceFirst("\"format_version\" *: *1", "\"format_version\" : 4"));
         assertThatThrownBy(() -> EventStore.open(disk, OPTIONS))
                 .isInstanceOf(IOException.class)
                 .hasMessageContaining("format version 4");
     }
 
-    /** A newer format is no damage, so this version must not rewrite the file. */
+    /** A newer format must not count as corrupt, or this release might overwrite the file. */
     @Test
-    void newerFormatWithOtherFields_isNotTakenForDamaged() throws IOException {
+    void newerFormatWithUnknownFields_isNotReportedAsCorrupt() throws IOException {
         write(COMPLETE.replace(": 1,", ": 4, \"sizes\": [1],"));
         assertThatThrownBy(() -> MetaFile.readIfUndamaged(disk))
                 .isInstanceOf(IOException.class)
@@ -229,9 +227,9 @@ final class MetaFileTest {
                         "does not support (new): use the version that wrote the store");
     }
 
-    /** Programs that know no features open a store as long as it needs none. */
+    /** Releases without feature support can then open any store that needs no features. */
     @Test
-    void features_areInTheOldestFormatThatCanSaySo() throws IOException {
+    void features_areStoredInTheOldestFormatThatSupportsThem() throws IOException {
         MetaFile old = new MetaFile(1, UUID.fromString(STORE_ID), 8, 2, 1 << 20);
         assertThat(old.with(Set.of())).isEqualTo(old);
         assertThat(old.withAlso(Features.REPLICAS).formatVersion()).isEqualTo(2);
@@ -245,7 +243,7 @@ final class MetaFileTest {
     }
 
     @Test
-    void missingFileBesideBuckets_isRefused() throws IOException {
+    void missingMetaJsonWithExistingBuckets_isRejected() throws IOException {
         disk.delete("meta.json");
         assertThatThrownBy(() -> EventStore.open(disk, OPTIONS))
                 .isInstanceOf(IOException.class)
@@ -266,7 +264,7 @@ final class MetaFileTest {
     }
 
     @Test
-    void secondProcess_isRefused(@TempDir Path directory) throws IOException {
+    void secondOpenOfTheSameDirectory_isRejected(@TempDir Path directory) throws IOException {
         try (EventStore store = EventStore.open(directory, OPTIONS)) {
             assertThat(store.partitioning().partitionCount()).isEqualTo(8);
             assertThatThrownBy(() -> EventStore.open(directory, OPTIONS))
@@ -280,7 +278,7 @@ final class MetaFileTest {
     }
 
     @Test
-    void firstStartThatIsCutOffAnywhere_canBeRepeated() throws IOException {
+    void powerLossDuringFirstStartup_allowsAnotherStartup() throws IOException {
         for (int operations = 0; ; operations++) {
             MemoryDevice empty = new MemoryDevice();
             FaultyDevice device = new FaultyDevice(empty);
@@ -295,9 +293,9 @@ final class MetaFileTest {
         }
     }
 
-    /** The process ends at any point, the next one goes on with what is not synced yet. */
+    /** The next process continues with unsynced files, and then loses power. */
     @Test
-    void firstStartThatIsKilledAnywhere_leavesNothingThatAPowerLossTakesLater() throws IOException {
+    void killDuringFirstStartup_leavesNoUnsyncedFilesBehind() throws IOException {
         NewEvent event = NewEvents.event("stream", "payload");
         for (int operations = 0; ; operations++) {
             MemoryDevice memory = new MemoryDevice();
@@ -308,7 +306,7 @@ final class MetaFileTest {
                 assertThat(store.append(event)).isInstanceOf(AppendResult.Appended.class);
                 memory = memory.crashLosingAllUnsynced();
             } catch (IOException _) {
-                assertThat(operations).isNotNegative(); // a close needs a disk
+                assertThat(operations).isNotNegative(); // close() fails after the power loss
             }
             try (EventStore store = EventStore.open(memory, OPTIONS)) {
                 assertThat(store.streamVersion(event.streamId()))

@@ -24,14 +24,14 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Files of sealed segments are gone. Segment n holds entries of partition n and of partition 4. */
+/** Tests missing sealed segments. Segment n holds entries of partition n and of partition 4. */
 final class MissingSegmentTest {
     private static final int FILLER = 4;
-    private StoreOnDisk disk;
+    private TestStore disk;
 
     @BeforeEach
     void fillThreeSegments() throws IOException {
-        disk = new StoreOnDisk(5);
+        disk = new TestStore(5);
         for (int segment = 0; segment < 3; segment++) {
             disk.append(segment, "in " + segment);
             while (disk.bucket().status().segments() == segment + 1) {
@@ -50,8 +50,8 @@ final class MissingSegmentTest {
 
     @ParameterizedTest(name = "segment {0}")
     @ValueSource(ints = {0, 1, 2})
-    void partitionsThatMovedInIt_areOutOfServiceAndNoOthers(int missing) throws IOException {
-        disk.disk().delete(StoreOnDisk.dataFile(missing));
+    void missingSegment_takesOnlyItsPartitionsOffline(int missing) throws IOException {
+        disk.disk().delete(TestStore.dataFile(missing));
 
         assertOutOfServiceAfterEachStart(missing);
         assertThat(disk.findings())
@@ -59,14 +59,14 @@ final class MissingSegmentTest {
                         assertThat(text)
                                 .contains(
                                         "partitions [" + missing + "]",
-                                        StoreOnDisk.dataFile(missing) + " is missing",
+                                        TestStore.dataFile(missing) + " is missing",
                                         "sequences 0 to 0"));
     }
 
     @ParameterizedTest(name = "segment {0}")
     @ValueSource(ints = {0, 1, 2})
-    void withoutIndexes_itIsTheSame(int missing) throws IOException {
-        disk.disk().delete(StoreOnDisk.dataFile(missing));
+    void missingSegmentAndIndexes_takeOnlyItsPartitionsOffline(int missing) throws IOException {
+        disk.disk().delete(TestStore.dataFile(missing));
         for (int segment = 0; segment < 3; segment++) {
             deleteIndexes(segment);
         }
@@ -76,18 +76,18 @@ final class MissingSegmentTest {
 
     @ParameterizedTest(name = "segment {0}")
     @ValueSource(ints = {0, 1, 2})
-    void withoutItsDirectory_itIsTheSame(int missing) throws IOException {
+    void missingSegmentDirectory_takesOnlyItsPartitionsOffline(int missing) throws IOException {
         deleteDirectory(missing);
 
         assertOutOfServiceAfterEachStart(missing);
     }
 
-    /** An index proves that it existed, and no tool may take the rest for the whole. */
+    /** An index proves that the segment existed, so no tool may treat the rest as complete. */
     @ParameterizedTest
     @ValueSource(strings = {"file", "directory", "zeros"})
-    void newestSegment_isMissedByEveryTool(String lost) throws IOException {
+    void missingNewestSegment_isReportedByEveryTool(String lost) throws IOException {
         switch (lost) {
-            case "file" -> disk.disk().delete(StoreOnDisk.dataFile(3));
+            case "file" -> disk.disk().delete(TestStore.dataFile(3));
             case "directory" -> deleteDirectory(3);
             default -> disk.overwrite(3, 0, 1 << 18, 0);
         }
@@ -95,7 +95,7 @@ final class MissingSegmentTest {
         List<Finding> findings = RepairTest.verify(disk.disk());
         assertThat(findings).hasSize(1);
         assertThat(findings.getFirst().problem())
-                .contains(StoreOnDisk.dataFile(3), "its contents are unknown");
+                .contains(TestStore.dataFile(3), "its contents are unknown");
 
         List<String> damages = new ArrayList<>();
         UUID storeId = MetaFile.read(disk.disk()).storeId();
@@ -113,10 +113,10 @@ final class MissingSegmentTest {
                     .extracting(BackupManifest.PartitionEnd::partitionId)
                     .containsExactly(0, 1, 2, FILLER);
         }
-        assertThat(damages).singleElement().asString().contains(StoreOnDisk.dataFile(3));
+        assertThat(damages).singleElement().asString().contains(TestStore.dataFile(3));
 
         assertThatThrownBy(() -> StatsReader.read(StoreFiles.open(disk.disk()), 1, _ -> {}))
-                .hasMessageContainingAll(StoreOnDisk.dataFile(3), "is missing", "verify");
+                .hasMessageContainingAll(TestStore.dataFile(3), "is missing", "verify");
     }
 
     private static BackupListener addingTo(List<String> damages) {
@@ -128,37 +128,37 @@ final class MissingSegmentTest {
         };
     }
 
-    /** The length alone proves it, without reading indexes or contents. */
+    /** The file length alone reveals the truncation, without reading indexes or frames. */
     @ParameterizedTest(name = "segment {0}")
     @ValueSource(ints = {0, 1, 2})
-    void fileThatIsTooShort_isNoticedAtTheStart(int cut) throws IOException {
-        try (DeviceFile file = disk.disk().open(StoreOnDisk.dataFile(cut))) {
+    void truncatedSealedSegment_isDetectedAtStartup(int cut) throws IOException {
+        try (DeviceFile file = disk.disk().open(TestStore.dataFile(cut))) {
             file.setSize(disk.entry(cut, 2).start() + 40);
             file.sync();
         }
 
         disk.start();
-        disk.assertOutOfService(FILLER);
+        disk.assertOffline(FILLER);
         for (int partition = 0; partition < 4; partition++) {
             assertThat(disk.payloads(partition)).startsWith("in " + partition);
         }
     }
 
     @Test
-    void severalDirectoriesInARow_concernThePartitionsOfAllOfThem() throws IOException {
+    void consecutiveMissingDirectories_takeAllTheirPartitionsOffline() throws IOException {
         deleteDirectory(0);
         deleteDirectory(1);
 
         disk.start();
-        disk.assertOutOfService(0);
-        disk.assertOutOfService(1);
-        disk.assertOutOfService(FILLER);
+        disk.assertOffline(0);
+        disk.assertOffline(1);
+        disk.assertOffline(FILLER);
         assertThat(disk.payloads(2)).containsExactly("in 2");
     }
 
-    /** The number of missing segments is unknown. */
+    /** In this case the number of missing segments is unknown. */
     @Test
-    void directoriesMissingBeforeAnEmptyOne_areRefused() throws IOException {
+    void missingDirectoriesBeforeAnEmptyDirectory_failStartup() throws IOException {
         disk.disk().createDirectories("buckets/00000/segments/0000000005");
         deleteIndexes(3);
 
@@ -169,7 +169,7 @@ final class MissingSegmentTest {
     }
 
     @Test
-    void whatIsNoSegment_isRefused() throws IOException {
+    void unrelatedFileInTheSegmentsDirectory_failsStartup() throws IOException {
         disk.disk().createDirectories("buckets/00000/segments/old");
 
         assertThatThrownBy(disk::start)
@@ -187,56 +187,56 @@ final class MissingSegmentTest {
     }
 
     @Test
-    void severalInARow_concernThePartitionsOfAllOfThem() throws IOException {
-        disk.disk().delete(StoreOnDisk.dataFile(0));
-        disk.disk().delete(StoreOnDisk.dataFile(1));
+    void consecutiveMissingSegments_takeAllTheirPartitionsOffline() throws IOException {
+        disk.disk().delete(TestStore.dataFile(0));
+        disk.disk().delete(TestStore.dataFile(1));
 
         disk.start();
-        disk.assertOutOfService(0);
-        disk.assertOutOfService(1);
-        disk.assertOutOfService(FILLER);
+        disk.assertOffline(0);
+        disk.assertOffline(1);
+        disk.assertOffline(FILLER);
         assertThat(disk.payloads(2)).containsExactly("in 2");
         assertThat(disk.payloads(3)).containsExactly("in 3");
     }
 
-    /** Later entries or the next checkpoint tell where the partitions stood after it. */
+    /** Later entries or the next checkpoint give the positions after the missing segment. */
     @Test
-    void withADamagedSuccessor_theOneBehindTells() throws IOException {
-        disk.disk().delete(StoreOnDisk.dataFile(1));
+    void missingSegmentWithCorruptSuccessor_usesLaterPositions() throws IOException {
+        disk.disk().delete(TestStore.dataFile(1));
         disk.flip(2, 80);
 
         assertOutOfServiceAfterEachStart(1);
     }
 
-    /** No record is left of where the partitions stood after it. */
+    /** Nothing records the partitions' positions after the missing segment. */
     @Test
-    void withoutASuccessorThatTells_allPartitionsAreOutOfService() throws IOException {
-        disk.disk().delete(StoreOnDisk.dataFile(1));
+    void missingSegmentWithoutLaterPositions_takesAllPartitionsOffline() throws IOException {
+        disk.disk().delete(TestStore.dataFile(1));
         disk.flip(2, 80);
         disk.flip(3, 80);
 
         disk.start();
         for (int partition = 0; partition < 5; partition++) {
-            disk.assertOutOfService(partition);
+            disk.assertOffline(partition);
         }
     }
 
     @Test
-    void lossThatCannotBeNoted_isFoundByTheNextStart() throws IOException {
-        disk.disk().delete(StoreOnDisk.dataFile(1));
+    void lossThatCannotBeRecorded_isDetectedAgainAtNextStartup() throws IOException {
+        disk.disk().delete(TestStore.dataFile(1));
         disk.startWithFault(Operation.CREATE, "damage");
-        disk.assertOutOfService(1);
+        disk.assertOffline(1);
         disk.kill();
         assertOutOfServiceAfterEachStart(1);
         disk.losePower();
         assertOutOfServiceAfterEachStart(1);
     }
 
-    /** The index made in the meantime does not cover the file. */
+    /** The index that was built while the file was missing does not cover the file. */
     @Test
-    void fileThatComesBack_isIndexedAgain() throws IOException {
+    void restoredSegmentFile_isIndexedAgain() throws IOException {
         byte[] bytes = disk.bytesOf(1);
-        disk.disk().delete(StoreOnDisk.dataFile(1));
+        disk.disk().delete(TestStore.dataFile(1));
         deleteIndexes(1);
         disk.start();
         disk.awaitIndexes();
@@ -258,15 +258,15 @@ final class MissingSegmentTest {
                     disk.append(partition, "more");
                 }
             }
-            disk.assertOutOfService(missing);
-            disk.assertOutOfService(FILLER);
+            disk.assertOffline(missing);
+            disk.assertOffline(FILLER);
             disk.kill();
         }
         disk.start();
     }
 
     private void deleteIndexes(int segment) throws IOException {
-        String directory = StoreOnDisk.dataFile(segment).replace("/data.evts", "");
+        String directory = TestStore.dataFile(segment).replace("/data.evts", "");
         for (String name : disk.disk().list(directory)) {
             if (!name.equals("data.evts")) {
                 disk.disk().delete(directory + "/" + name);

@@ -7,11 +7,10 @@ import io.sierra.protocol.version.ExpectedVersion;
 import java.nio.charset.StandardCharsets;
 import org.jspecify.annotations.Nullable;
 
-/** Short ways to make events for tests. */
+/** Factory methods for test events. */
 public final class NewEvents {
     private NewEvents() {}
 
-    /** An event of a stream, any version, with this payload. */
     public static NewEvent event(String stream, String payload) {
         return event(stream, null, new ExpectedVersion.Any(), utf8(payload));
     }
@@ -20,12 +19,10 @@ public final class NewEvents {
         return event(stream, null, expected, utf8("payload"));
     }
 
-    /** An event with an id of its client. */
     public static NewEvent event(String stream, EventId id, String payload) {
         return event(stream, id, new ExpectedVersion.Any(), utf8(payload));
     }
 
-    /** An event with everything that tests vary. */
     public static NewEvent event(
             String stream, @Nullable EventId id, ExpectedVersion expected, byte[] payload) {
         return new NewEvent(

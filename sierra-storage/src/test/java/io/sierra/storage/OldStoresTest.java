@@ -42,15 +42,12 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/**
- * Stores of earlier versions open whole. Each is named after the commit that wrote it; the archives
- * are described beside them.
- */
+/** Opens stores written by earlier releases. The README beside the archives describes them. */
 @IntegrationTest
 final class OldStoresTest {
     private static final int NANOS_PER_MILLI = 1_000_000;
 
-    /** An event as it was acknowledged: everything that clients see of it. */
+    /** An acknowledged event, with every field that clients see. */
     private record OldEvent(
             int partitionId,
             long partitionSequence,
@@ -117,7 +114,7 @@ final class OldStoresTest {
 
     @ParameterizedTest
     @ValueSource(strings = {"e30364e", "11e02d9", "7fcc902"})
-    void store_opensWholeAndGoesOn(String commit) throws IOException {
+    void oldStore_opensWithAllEventsAndAcceptsAppends(String commit) throws IOException {
         Device disk = unpack(commit, "store/");
         List<OldEvent> old = events(commit);
         int added;
@@ -132,12 +129,12 @@ final class OldStoresTest {
             assertThat(all.stream().filter(new HashSet<>(old)::contains)).isEqualTo(old);
             assertIndexesFind(store, all);
         }
-        assertThat(Heard.ofVerify(disk).findings).isEmpty();
+        assertThat(CheckRecorder.ofVerify(disk).findings).isEmpty();
     }
 
     @ParameterizedTest
     @ValueSource(strings = {"e30364e", "7fcc902"})
-    void backup_isRestoredWholeAndGoesOn(String commit) throws IOException {
+    void oldBackup_restoresAllEventsAndAcceptsAppends(String commit) throws IOException {
         Device disk = new MemoryDevice();
         BackupTarget target = BackupTarget.open(unpack(commit, "backup/"));
         BackupManifest manifest = target.manifest(Optional.empty());
@@ -154,18 +151,18 @@ final class OldStoresTest {
             assertIndexesFind(store, old);
             appendMore(store, old);
         }
-        assertThat(Heard.ofVerify(disk).findings).isEmpty();
+        assertThat(CheckRecorder.ofVerify(disk).findings).isEmpty();
     }
 
-    /** No stream there was given a key of its own. */
+    /** No stream in that store was appended with an explicit partition key. */
     @Test
-    void tags_stillDecideAboutKeys() throws IOException {
+    void oldStoreWithTags_stillDerivesKeysFromTags() throws IOException {
         KeyRule rule = MetaFile.read(unpack("7fcc902", "store/")).keyRule();
         assertThat(events("7fcc902"))
                 .allMatch(event -> rule.keyOf(StreamId.of(event.streamId())).equals(event.key()));
     }
 
-    /** A disk with the contents of one directory of an archive. */
+    /** Returns a disk with the contents of one directory of a test archive. */
     private static Device unpack(String commit, String directory) throws IOException {
         Device disk = new MemoryDevice();
         try (ZipInputStream zip = archive(commit)) {
@@ -259,7 +256,7 @@ final class OldStoresTest {
         }
     }
 
-    /** Appends to a stream of each partition, for more than a segment; returns how many events. */
+    /** Appends more than a segment, across all partitions. Returns the number of events. */
     private static int appendMore(EventStore store, List<OldEvent> events) {
         Map<Integer, OldEvent> last = new TreeMap<>();
         events.forEach(event -> last.put(event.partitionId(), event));

@@ -29,7 +29,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
-/** Counts and lists of many streams, whose catalogue is in parts, merged files and memory. */
+/** Tests counts and lists of many streams, whose catalogue spans parts, merged files and memory. */
 @IntegrationTest
 final class PrefixCountTest {
     private static final int PARTITIONS = 5;
@@ -51,16 +51,16 @@ final class PrefixCountTest {
     private static final SegmentLengths LENGTHS =
             new SegmentLengths(Long.MAX_VALUE, Long.MAX_VALUE, 3_000, /* maxParts= */ 4);
 
-    /** Number of events by partition, of each name. */
+    /** For each stream name, the number of events in each partition. */
     private final NavigableMap<String, int[]> streams = new TreeMap<>();
 
     private MemoryDevice disk = new MemoryDevice();
-    private SteppedBackground background = new SteppedBackground(2);
+    private SteppedExecutors background = new SteppedExecutors(2);
     private EventStore store;
 
     @BeforeEach
     void open() throws IOException {
-        background = new SteppedBackground(2);
+        background = new SteppedExecutors(2);
         store =
                 EventStore.open(
                         disk, OPTIONS, LENGTHS, background, InstantSource.system(), streams.size());
@@ -79,7 +79,7 @@ final class PrefixCountTest {
             events.add(NewEvents.event(name, ""));
             streams.computeIfAbsent(name, _ -> new int[PARTITIONS])[partitionId]++;
         }
-        assertThat(store.append(StoreOnDisk.key(partitionId), events))
+        assertThat(store.append(TestStore.key(partitionId), events))
                 .isInstanceOf(AppendResult.Appended.class);
     }
 
@@ -130,7 +130,7 @@ final class PrefixCountTest {
     @ParameterizedTest
     @MethodSource("seeds")
     @Scaled
-    void throughMergesCrashesAndDamage_eachEventIsCountedOnce(long seed) throws IOException {
+    void eachEventIsCountedOnce_acrossMergesCrashesAndCorruption(long seed) throws IOException {
         Random random = new Random(seed);
         for (int round = 0; round < 130; round++) {
             append(random);
@@ -150,7 +150,7 @@ final class PrefixCountTest {
         try {
             store.close();
         } catch (IOException _) {
-            // as expected of a store without a disk
+            // expected after the crash
         }
         disk = after;
         List<String> files = disk.list(DIRECTORY);
@@ -160,9 +160,9 @@ final class PrefixCountTest {
         open();
     }
 
-    /** A damaged block in the middle of the range shows whether it is read. */
+    /** A corrupt block in the middle of the range would fail the count if it were read. */
     @Test
-    void count_readsOnlyTheEndsOfItsRange() throws IOException {
+    void prefixCount_readsOnlyTheFirstAndLastBlocksOfItsRange() throws IOException {
         Random random = new Random(1);
         while (!disk.list(DIRECTORY).contains("0000000000-0000000003.cidx")) {
             append(random);
@@ -172,7 +172,7 @@ final class PrefixCountTest {
         String bytes = new String(AtomicFile.read(disk, path), StandardCharsets.ISO_8859_1);
         long[] ends = new long[PARTITIONS];
         Arrays.setAll(ends, store.reader()::watermark);
-        check("o", ends); // has the first rows of some blocks kept
+        check("o", ends); // caches the first rows of some blocks
         disk.flipBits(path, bytes.indexOf("order-5"), 1);
 
         check("o", ends);

@@ -16,18 +16,18 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/** Announced reads give the same as others. */
+/** Tests that read-ahead hints do not change the results of reads. */
 final class ReadAheadTest {
     private static final int PARTITIONS = 2;
     private static final int EVENTS = 40;
     private static final String PAYLOAD = "x".repeat(9_000);
 
     private final List<EventId> ids = new ArrayList<>();
-    private StoreOnDisk disk;
+    private TestStore disk;
 
     @BeforeEach
     void fill() throws IOException {
-        disk = new StoreOnDisk(PARTITIONS);
+        disk = new TestStore(PARTITIONS);
         for (int i = 0; i < EVENTS; i++) {
             ids.add(disk.append(i % PARTITIONS, PAYLOAD + i).events().getFirst().id());
         }
@@ -45,8 +45,8 @@ final class ReadAheadTest {
         ahead.get(new EventId(1, 2));
         for (int id = 0; id < PARTITIONS; id++) {
             StreamId stream = StreamId.of("stream-" + id);
-            ahead.streamVersion(stream, StoreOnDisk.key(id));
-            ahead.scanStream(stream, StoreOnDisk.key(id), 3);
+            ahead.streamVersion(stream, TestStore.key(id));
+            ahead.scanStream(stream, TestStore.key(id), 3);
             ahead.scanPartition(id, 5);
             ahead.scanPartition(id, EVENTS);
         }
@@ -67,7 +67,7 @@ final class ReadAheadTest {
         }
     }
 
-    /** Repeats the reads, since one fetch may leave something that the next meets. */
+    /** Repeats the reads, because state left by one fetch could affect the next. */
     private void assertAnnouncedReadsGiveAll(ReadAhead ahead) throws IOException {
         for (int round = 0; round < 3; round++) {
             announceAll(ahead);
@@ -76,13 +76,13 @@ final class ReadAheadTest {
     }
 
     @Test
-    void announcedReads_giveWhatIsThere() throws IOException {
+    void readsAfterReadAhead_returnAllEvents() throws IOException {
         assertAnnouncedReadsGiveAll(disk.store().reader().readAhead());
     }
 
-    /** A failed fetch's places are not touched later, when they may be unmapped. */
+    /** The addresses of a failed fetch must not be touched later, when they may be unmapped. */
     @Test
-    void fetchThatFails_isSilentAndTheNextOneWorks() throws IOException {
+    void failedFetch_isIgnoredAndTheNextFetchWorks() throws IOException {
         disk.restart();
         ReadAhead ahead = disk.store().reader().readAhead();
         for (int nth = 1; nth <= 4; nth++) {
@@ -105,22 +105,22 @@ final class ReadAheadTest {
 
     private long version(int partitionId, long watermark, ReadHint hint) throws IOException {
         StreamId stream = StreamId.of("stream-" + partitionId);
-        PartitionKey key = StoreOnDisk.key(partitionId);
+        PartitionKey key = TestStore.key(partitionId);
         return disk.store().reader().streamVersion(stream, key, watermark, hint);
     }
 
     @Test
-    void hints_leadToWhatThereIs() throws IOException {
+    void hints_locateExistingEventsAndReportMissingEvents() throws IOException {
         EventId unknown = new EventId(1, 2);
         ReadAhead ahead = disk.store().reader().readAhead();
         for (int i = 0; i < 3; i++) {
-            ahead.get(ids.get(i)); // repeated, to show that hints are of the last fetch
+            ahead.get(ids.get(i)); // repeated, to show that hints come from the last fetch
             ahead.fetch();
         }
         ahead.get(ids.get(7));
-        ahead.streamVersion(StreamId.of("stream-1"), StoreOnDisk.key(1));
+        ahead.streamVersion(StreamId.of("stream-1"), TestStore.key(1));
         ahead.get(unknown);
-        ahead.streamVersion(StreamId.of("unknown"), StoreOnDisk.key(1));
+        ahead.streamVersion(StreamId.of("unknown"), TestStore.key(1));
         ahead.fetch();
 
         assertThat(ahead.hint(0).known()).isTrue();
@@ -135,16 +135,16 @@ final class ReadAheadTest {
 
     /** Indexes may hold more than an early watermark allows, or less than a later one. */
     @Test
-    void hints_giveWhatAReadWithoutThemGives() throws IOException {
+    void readsWithStaleHints_matchReadsWithoutHints() throws IOException {
         long early = watermark(0);
         disk.append(0, PAYLOAD);
         long late = watermark(0);
         ReadAhead ahead = disk.store().reader().readAhead();
-        ahead.streamVersion(StreamId.of("stream-0"), StoreOnDisk.key(0));
+        ahead.streamVersion(StreamId.of("stream-0"), TestStore.key(0));
         ahead.get(ids.get(3));
         ahead.fetch();
         for (int i = 0; i < EVENTS; i++) {
-            disk.append(0, PAYLOAD); // into segments that did not exist
+            disk.append(0, PAYLOAD); // into newly created segments
         }
         disk.awaitIndexes();
         for (long watermark : List.of(early, late)) {
@@ -154,9 +154,9 @@ final class ReadAheadTest {
         assertThat(get(ids.get(3), ahead.hint(1))).hasSize(1);
     }
 
-    /** The index has its key: no frame is read if nothing was published meanwhile. */
+    /** The index knows the stream's key, so no frame is read unless the watermark is older. */
     @Test
-    void endOfAStreamWithItsDefaultKey_isReadUpToTheWatermark() throws IOException {
+    void streamVersionWithDefaultKey_usesTheIndexAndTheWatermark() throws IOException {
         StreamId stream = StreamId.of("of-its-own");
         PartitionKey key = stream.defaultPartitionKey();
         int partitionId = disk.store().partitioning().partitionOf(key);
@@ -165,7 +165,7 @@ final class ReadAheadTest {
         disk.append(key, List.of(event(stream), event(stream)));
         long late = watermark(partitionId);
         for (int i = 0; i < EVENTS; i++) {
-            disk.append(1 - partitionId, PAYLOAD); // until all of it is sealed
+            disk.append(1 - partitionId, PAYLOAD); // until the stream's segment is sealed
         }
         disk.restart();
         disk.awaitIndexes();
@@ -188,7 +188,7 @@ final class ReadAheadTest {
     }
 
     @Test
-    void hintThatLeadsElsewhere_isNotTakenForTheEvent() throws IOException {
+    void hintForAnotherEvent_isIgnored() throws IOException {
         ReadAhead ahead = disk.store().reader().readAhead();
         ahead.get(ids.get(3));
         ahead.fetch();
@@ -197,14 +197,14 @@ final class ReadAheadTest {
     }
 
     @Test
-    void partitionOutOfService_isAnnouncedInVain() throws IOException {
+    void readAheadOfAnOfflinePartition_isHarmless() throws IOException {
         disk.bucket().failPartition(0, "broken by a test");
         announceAll(disk.store().reader().readAhead());
         assertThat(disk.payloads(1)).hasSize(EVENTS / PARTITIONS);
     }
 
     @Test
-    void closedStore_isAnnouncedInVain() throws IOException {
+    void readAheadOnAClosedStore_isHarmless() throws IOException {
         ReadAhead ahead = disk.store().reader().readAhead();
         disk.shutDown();
         announceAll(ahead);

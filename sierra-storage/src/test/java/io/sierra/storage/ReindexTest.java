@@ -18,18 +18,18 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Rebuilds of a closed store's indexes, some of them interrupted. */
+/** Tests offline index rebuilds, including interrupted rebuilds. */
 @IntegrationTest
 final class ReindexTest {
     private static final int SEGMENTS = 9;
     private static final int PARTITIONS = 2;
 
-    private StoreOnDisk disk;
+    private TestStore disk;
     private List<List<String>> before = List.of();
 
     @BeforeEach
     void fillSegments() throws IOException {
-        disk = new StoreOnDisk(PARTITIONS);
+        disk = new TestStore(PARTITIONS);
         while (disk.bucket().status().segments() < SEGMENTS) {
             disk.append(disk.bucket().status().segments() % PARTITIONS, "x".repeat(30_000));
             disk.awaitMerges();
@@ -54,21 +54,21 @@ final class ReindexTest {
 
     @ParameterizedTest(name = "-Dsierra.seed={0}")
     @MethodSource("seeds")
-    void damagedIndexes_areWholeAgain(long seed) throws IOException {
-        List<String> mischief = new IndexMischief(new Random(seed)).play(disk.disk(), 1);
+    void reindex_repairsCorruptIndexes(long seed) throws IOException {
+        List<String> changes = new IndexCorrupter(new Random(seed)).corrupt(disk.disk(), 1);
 
-        assertThat(StoreOnDisk.reindex(disk.disk())).isEmpty();
-        assertThat(Heard.ofVerify(disk.disk()).findings).as("%s", mischief).isEmpty();
+        assertThat(TestStore.reindex(disk.disk())).isEmpty();
+        assertThat(CheckRecorder.ofVerify(disk.disk()).findings).as("%s", changes).isEmpty();
         disk.start();
         assertThat(disk.bucket().status().index().rebuilds()).isZero();
         assertThat(payloads()).isEqualTo(before);
     }
 
-    /** A server can use what a power loss leaves, and a repeated command repairs it. */
+    /** A server can open what a power loss leaves, and a second reindex completes the work. */
     @ParameterizedTest(name = "all that was not synced is lost: {0}")
     @ValueSource(booleans = {true, false})
     @SystemTest
-    void interruptedAnywhere_leavesAStoreThatOpens(boolean losing) throws IOException {
+    void reindexInterruptedAtAnyStep_leavesAStoreThatOpens(boolean losing) throws IOException {
         MemoryDevice whole = disk.disk().crashKeepingAllUnsynced();
         boolean interrupted = true;
         int interruptions = 0;
@@ -77,7 +77,7 @@ final class ReindexTest {
             FaultyDevice faulty = new FaultyDevice(attempt);
             faulty.faults().crashAfter(operations);
             try {
-                StoreOnDisk.reindex(faulty);
+                TestStore.reindex(faulty);
                 interrupted = false;
             } catch (IOException e) {
                 assertThat(e).hasStackTraceContaining("crashed as told");
@@ -89,26 +89,26 @@ final class ReindexTest {
                 assertThat(store.bucket(0).damageOf(0)).isNull();
                 assertThat(store.bucket(0).status().index().rebuilds()).isZero();
             }
-            assertThat(StoreOnDisk.reindex(left)).isEmpty();
-            assertThat(Heard.ofVerify(left).findings).isEmpty();
+            assertThat(TestStore.reindex(left)).isEmpty();
+            assertThat(CheckRecorder.ofVerify(left).findings).isEmpty();
         }
         assertThat(interruptions).isGreaterThan(10);
     }
 
     @Test
-    void lostEvents_areNotedUntilTheyAreBack() throws IOException {
+    void reindex_recordsLostEventsUntilTheyAreRestored() throws IOException {
         long offset = disk.entry(3, 1).start();
         int partition = disk.entry(3, 1).partitionId();
         disk.flip(3, offset + 200);
 
-        assertThat(StoreOnDisk.reindex(disk.disk())).containsOnlyKeys(partition);
+        assertThat(TestStore.reindex(disk.disk())).containsOnlyKeys(partition);
         assertThat(StoreFiles.open(disk.disk()).damageNotes(0)).containsOnlyKeys(partition);
         disk.start();
-        disk.assertOutOfService(partition);
+        disk.assertOffline(partition);
         disk.shutDown();
 
         disk.flip(3, offset + 200);
-        assertThat(StoreOnDisk.reindex(disk.disk())).isEmpty();
+        assertThat(TestStore.reindex(disk.disk())).isEmpty();
         assertThat(StoreFiles.open(disk.disk()).damageNotes(0)).isEmpty();
         disk.start();
         assertThat(payloads()).isEqualTo(before);

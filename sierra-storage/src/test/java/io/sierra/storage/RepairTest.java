@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.sierra.protocol.reply.AppendResult;
-import io.sierra.storage.SegmentFrames.Frame;
+import io.sierra.storage.FrameScanner.Frame;
 import io.sierra.storage.backup.Backup;
 import io.sierra.storage.backup.BackupListener;
 import io.sierra.storage.backup.BackupTarget;
@@ -39,10 +39,10 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.EnumSource.Mode;
 
-/** A damaged store gets back all that its backups have, wherever the repair is killed. */
+/** Tests that a repair restores everything that the backups have, even if it is interrupted. */
 @IntegrationTest
 final class RepairTest {
-    /** Each {@link Harm} after which the rest of the log is unknown. */
+    /** Matches each {@link CorruptionKind} after which the end of the log is unknown. */
     private static final String LOST_END = "OPEN_(CUT_.*|MISSING|ZEROED|DIRECTORY_MISSING)";
 
     private static final Instant NOON = Instant.parse("2026-11-21T12:00:00Z");
@@ -51,13 +51,13 @@ final class RepairTest {
 
     private static final StoreOptions OPTIONS = TestOptions.smallSegments(PARTITIONS, 1);
 
-    private StoreOnDisk disk;
+    private TestStore disk;
     private final MemoryDevice target = new MemoryDevice();
     private List<List<String>> expected = List.of();
 
     @BeforeEach
     void fill() throws IOException {
-        disk = new StoreOnDisk(PARTITIONS);
+        disk = new TestStore(PARTITIONS);
         fillUpTo(SEGMENTS);
     }
 
@@ -77,7 +77,7 @@ final class RepairTest {
 
     private void beginAgainWithSixEntriesInSegment1() throws IOException {
         disk.close();
-        disk = new StoreOnDisk(PARTITIONS);
+        disk = new TestStore(PARTITIONS);
         while (disk.bucket().status().segments() < 2) {
             append(0, "x".repeat(9_000));
         }
@@ -104,7 +104,7 @@ final class RepairTest {
         }
     }
 
-    private static List<List<String>> payloads(StoreOnDisk store) throws IOException {
+    private static List<List<String>> payloads(TestStore store) throws IOException {
         List<List<String>> payloads = new ArrayList<>();
         for (int id = 0; id < PARTITIONS; id++) {
             payloads.add(store.payloads(id));
@@ -129,41 +129,41 @@ final class RepairTest {
     }
 
     static List<Finding> verify(Device device) throws IOException {
-        return List.copyOf(Heard.ofVerify(device).findings);
+        return List.copyOf(CheckRecorder.ofVerify(device).findings);
     }
 
-    private void assertWhole(MemoryDevice device) throws IOException {
+    private void assertIntact(MemoryDevice device) throws IOException {
         assertThat(verify(device)).isEmpty();
         try (EventStore store = EventStore.open(device, OPTIONS)) {
             for (int id = 0; id < PARTITIONS; id++) {
-                assertThat(StoreOnDisk.payloads(store, id)).isEqualTo(expected.get(id));
-                assertThat(store.append(StoreOnDisk.key(id), List.of(StoreOnDisk.event(id, "on"))))
+                assertThat(TestStore.payloads(store, id)).isEqualTo(expected.get(id));
+                assertThat(store.append(TestStore.key(id), List.of(TestStore.event(id, "on"))))
                         .isInstanceOf(AppendResult.Appended.class);
             }
         }
         assertThat(verify(device)).isEmpty();
     }
 
-    /** A partition is as it was, or out of service. */
+    /** Asserts that each partition is either complete or offline. */
     private void assertServesNoHole(MemoryDevice device) throws IOException {
         try (EventStore store = EventStore.open(device, OPTIONS)) {
             for (int id = 0; id < PARTITIONS; id++) {
                 if (store.bucket(0).damageOf(id) == null) {
-                    assertThat(StoreOnDisk.payloads(store, id)).isEqualTo(expected.get(id));
+                    assertThat(TestStore.payloads(store, id)).isEqualTo(expected.get(id));
                 }
             }
         }
     }
 
-    private void harm(Harm harm) throws IOException {
+    private void corrupt(CorruptionKind corruption) throws IOException {
         disk.bucket().noteDurableEnd();
         expected = payloads(disk);
         disk.shutDown();
-        harm.doTo(disk);
+        corruption.applyTo(disk);
     }
 
-    /** Lets a server rebuild the index, see the loss and take it out of service. */
-    private void letAServerNotice() throws IOException {
+    /** Makes a server rebuild the index, detect the loss and take the partition offline. */
+    private void detectLossInServer() throws IOException {
         disk.disk().delete("buckets/00000/segments/0000000001/index.eidx");
         disk.start();
         disk.awaitIndexes();
@@ -189,21 +189,21 @@ final class RepairTest {
     }
 
     @ParameterizedTest
-    @EnumSource(value = Harm.class, mode = Mode.MATCH_NONE, names = LOST_END)
-    void whatABackupHas_isRestored(Harm harm) throws IOException {
+    @EnumSource(value = CorruptionKind.class, mode = Mode.MATCH_NONE, names = LOST_END)
+    void repair_restoresCorruptDataFromABackup(CorruptionKind corruption) throws IOException {
         backUp();
-        harm(harm);
+        corrupt(corruption);
         RepairPlan plan = repair(disk.disk());
 
         assertThat(plan.lost()).isEmpty();
         assertThat(new RepairReport(StoreFiles.open(disk.disk()), plan).lines())
                 .contains("nothing is lost");
-        assertWhole(disk.disk());
+        assertIntact(disk.disk());
     }
 
-    /** The copy is as long as the file, and its durable end proves that nothing came after. */
+    /** The backup is as long as the file, and its durable-end marker proves that it is complete. */
     @Test
-    void openSegmentThatIsAllDamaged_isPutBackFromABackupAfterAnOrderlyStop() throws IOException {
+    void fullyCorruptOpenSegment_isRestoredFromAnOfflineBackup() throws IOException {
         expected = payloads(disk);
         disk.shutDown();
         backUp();
@@ -212,72 +212,74 @@ final class RepairTest {
         disk.overwrite(open, SegmentHeader.LENGTH_BYTES, length, 0xEE);
 
         assertThat(repair(disk.disk()).lost()).isEmpty();
-        assertWhole(disk.disk());
+        assertIntact(disk.disk());
     }
 
-    /** The copy of segment 1 is partial: it was open then. */
+    /** The backup has only a part of segment 1, which was still open at the time. */
     @ParameterizedTest
     @EnumSource(
-            value = Harm.class,
+            value = CorruptionKind.class,
             names = {"BODY", "HEADER_OF_A_FRAME", "SEVERAL_FRAMES", "SEGMENT_HEADER", "CHECKPOINT"})
-    void copyOfThePartThatIsDamaged_isEnough(Harm harm) throws IOException {
+    void partialBackupOfASegment_repairsCorruptionWithinThatPart(CorruptionKind corruption)
+            throws IOException {
         beginAgainWithSixEntriesInSegment1();
         backUp();
         fillUpTo(SEGMENTS);
-        harm(harm);
+        corrupt(corruption);
 
         assertThat(repair(disk.disk()).lost()).isEmpty();
-        assertWhole(disk.disk());
+        assertIntact(disk.disk());
     }
 
     @ParameterizedTest
     @EnumSource(
-            value = Harm.class,
+            value = CorruptionKind.class,
             names = {"BODY", "HEADER_OF_A_FRAME", "SEVERAL_FRAMES", "LAST_FRAME", "OPEN_BODY"})
-    void partitionsThatAServerTookOutOfService_areBack(Harm harm) throws IOException {
+    void repair_bringsOfflinePartitionsBackOnline(CorruptionKind corruption) throws IOException {
         backUp();
-        harm(harm);
-        letAServerNotice();
+        corrupt(corruption);
+        detectLossInServer();
         assertThat(verify(disk.disk())).isNotEmpty();
-        backUp(); // of the damaged store; what the target has stays
+        backUp(); // of the corrupt store; the intact copies stay
 
         assertThat(repair(disk.disk()).lost()).isEmpty();
-        assertWhole(disk.disk());
+        assertIntact(disk.disk());
         assertThat(disk.disk().exists("buckets/00000/damage.json")).isFalse();
     }
 
     @ParameterizedTest
     @EnumSource(
-            value = Harm.class,
+            value = CorruptionKind.class,
             names = {"TWO_PLACES", "MISSING", "OPEN_BODY"})
     @Scaled
-    void repairThatIsKilledAnywhere_isCompletedByTheNext(Harm harm) throws IOException {
+    void repairKilledAtAnyStep_isCompletedByTheNextRepair(CorruptionKind corruption)
+            throws IOException {
         backUp();
-        harm(harm);
-        if (harm != Harm.MISSING) { // a server refuses that
-            letAServerNotice();
+        corrupt(corruption);
+        if (corruption != CorruptionKind.MISSING) { // a server would refuse to start
+            detectLossInServer();
         }
-        Random random = new Random(harm.name().hashCode());
-        KilledRepairs.carryOut(
+        Random random = new Random(corruption.name().hashCode());
+        RepairCrashRunner.carryOut(
                 disk.disk(),
                 MetaFile.read(disk.disk()),
                 plan(disk.disk()),
                 NOON,
                 (killed, _) -> {
                     MemoryDevice found = killed.crash(random);
-                    if (random.nextBoolean() && harm != Harm.MISSING) {
+                    if (random.nextBoolean() && corruption != CorruptionKind.MISSING) {
                         assertServesNoHole(found);
                     }
                     assertThat(repair(found).lost()).isEmpty();
-                    assertWhole(found);
+                    assertIntact(found);
                 });
     }
 
     @Test
-    void backupOfTheRepairedStore_hasNothingOutOfService() throws IOException {
+    void backupAfterRepair_hasNoOfflinePartition() throws IOException {
         backUp();
-        harm(Harm.BODY);
-        letAServerNotice();
+        corrupt(CorruptionKind.BODY);
+        detectLossInServer();
         backUp();
         repair(disk.disk());
         backUp();
@@ -285,13 +287,13 @@ final class RepairTest {
         MemoryDevice restored = new MemoryDevice();
         BackupTarget backups = BackupTarget.open(target);
         Restore.restore(backups, backups.manifest(Optional.empty()), restored, BackupListener.NONE);
-        assertWhole(restored);
+        assertIntact(restored);
     }
 
     @Test
-    void bytesThatAreDone_areThosePlanned() throws IOException {
+    void reportedProgress_addsUpToThePlannedBytes() throws IOException {
         backUp();
-        harm(Harm.BODY);
+        corrupt(CorruptionKind.BODY);
         disk.disk().flipBits("buckets/00000/segments/0000000000/stream.sidx", 20, 1);
         StoreFiles files = StoreFiles.open(disk.disk());
         RepairPlan plan = plan(disk.disk());
@@ -306,9 +308,9 @@ final class RepairTest {
     }
 
     @Test
-    void whatIsReplaced_isKeptBesideAReport() throws IOException {
+    void repair_keepsTheReplacedFilesAndWritesAReport() throws IOException {
         backUp();
-        harm(Harm.BODY);
+        corrupt(CorruptionKind.BODY);
         byte[] damaged = disk.bytesOf(1);
         StoreFiles files = StoreFiles.open(disk.disk());
         String side = RepairRun.carryOut(files, plan(disk.disk()), NOON, _ -> {});
@@ -327,9 +329,9 @@ final class RepairTest {
     }
 
     @Test
-    void plan_changesNothing() throws IOException {
+    void planningARepair_writesNothing() throws IOException {
         backUp();
-        harm(Harm.TWO_PLACES);
+        corrupt(CorruptionKind.TWO_PLACES);
         FaultyDevice readOnly = new FaultyDevice(disk.disk());
         readOnly.faults().setReadOnlyAfter(0);
 
@@ -338,8 +340,8 @@ final class RepairTest {
     }
 
     @Test
-    void whatNoBackupHas_isNamedAndStaysOutOfService() throws IOException {
-        harm(Harm.BODY);
+    void lossThatNoBackupCovers_isReportedAndStaysOffline() throws IOException {
+        corrupt(CorruptionKind.BODY);
         Loss lost = firstLost();
         BackupTarget.openOrCreate(target, MetaFile.read(disk.disk()).storeId()).close();
         RepairPlan plan = repair(disk.disk());
@@ -359,7 +361,7 @@ final class RepairTest {
     }
 
     @Test
-    void copyOfAStoreThatWentAnotherWay_isNotUsed() throws IOException {
+    void backupOfADivergedStore_isNotUsed() throws IOException {
         disk.shutDown();
         MemoryDevice fork = disk.disk().copy();
         disk.start();
@@ -369,14 +371,14 @@ final class RepairTest {
         try (EventStore store = EventStore.open(fork, OPTIONS)) {
             for (int i = 0; store.bucket(0).status().segments() < SEGMENTS + 2; i++) {
                 store.append(
-                        StoreOnDisk.key(i % PARTITIONS),
-                        List.of(StoreOnDisk.event(i % PARTITIONS, "z".repeat(9_000))));
+                        TestStore.key(i % PARTITIONS),
+                        List.of(TestStore.event(i % PARTITIONS, "z".repeat(9_000))));
                 while (store.bucket(0).status().index().pendingSeals() > 0) {
                     Polling.pause();
                 }
             }
         }
-        fork.delete(StoreOnDisk.dataFile(SEGMENTS));
+        fork.delete(TestStore.dataFile(SEGMENTS));
         RepairPlan plan = plan(fork);
 
         assertThat(plan.segments()).isEmpty();
@@ -385,12 +387,12 @@ final class RepairTest {
                 .anyMatch(p -> p.contains("its end does not match the start of the next segment"));
     }
 
-    /** Backs up a copy of the store whose owner has accepted the same loss. */
-    private void backUpACopyWithAnAcceptedLoss(Harm harm) throws IOException {
+    /** Backs up a copy of the store in which the same loss has been accepted. */
+    private void backUpACopyWithAnAcceptedLoss(CorruptionKind corruption) throws IOException {
         disk.bucket().noteDurableEnd();
         disk.shutDown();
         MemoryDevice whole = disk.disk().copy();
-        harm.doTo(disk);
+        corruption.applyTo(disk);
         RepairPlan plan =
                 RepairPlanner.plan(
                         StoreFiles.open(disk.disk()), Optional.empty(), Optional.of(NOON), _ -> {});
@@ -401,15 +403,15 @@ final class RepairTest {
         disk.start();
     }
 
-    /** Entries of the newest segment after the backup, if any, are unknown. */
+    /** It is unknown whether the newest segment had further entries after the backup. */
     @ParameterizedTest
-    @EnumSource(value = Harm.class, mode = Mode.MATCH_ANY, names = LOST_END)
-    void endOfTheLogThatABackupHas_isPutBackAndWhatIsBehindItStaysInDoubt(Harm harm)
+    @EnumSource(value = CorruptionKind.class, mode = Mode.MATCH_ANY, names = LOST_END)
+    void lostLogEnd_isRestoredFromBackup_butPartitionsStayOffline(CorruptionKind corruption)
             throws IOException {
         backUp();
         List<List<String>> backedUp = payloads(disk);
         append(0, "after the backup");
-        harm(harm);
+        corrupt(corruption);
         RepairPlan plan = repair(disk.disk());
 
         assertThat(plan.lost()).isNotEmpty();
@@ -422,54 +424,55 @@ final class RepairTest {
         assertThat(plan(disk.disk()).lost()).isNotEmpty();
         disk.start();
         for (int id = 0; id < PARTITIONS; id++) {
-            disk.assertOutOfService(id);
+            disk.assertOffline(id);
         }
         disk.shutDown();
-        giveUp(Optional.empty());
-        assertGoesOnBehindAllThatWasGiven(backedUp);
+        acceptLoss(Optional.empty());
+        assertReusesNoSequence(backedUp);
     }
 
     @ParameterizedTest
-    @EnumSource(value = Harm.class, mode = Mode.MATCH_ANY, names = LOST_END)
-    void endOfTheLogThatABackupHas_isNotGivenUp(Harm harm) throws IOException {
+    @EnumSource(value = CorruptionKind.class, mode = Mode.MATCH_ANY, names = LOST_END)
+    void acceptLoss_stillRestoresTheLogEndFromABackup(CorruptionKind corruption)
+            throws IOException {
         backUp();
         List<List<String>> backedUp = payloads(disk);
         append(0, "after the backup");
-        harm(harm);
+        corrupt(corruption);
 
-        giveUp(Optional.of(BackupTarget.open(target)));
-        assertGoesOnBehindAllThatWasGiven(backedUp);
+        acceptLoss(Optional.of(BackupTarget.open(target)));
+        assertReusesNoSequence(backedUp);
     }
 
-    /** A small store has one segment, and no index. */
+    /** A small store has one segment and no index. */
     @Test
-    void onlySegmentThatIsMissing_isPutBack() throws IOException {
+    void missingOnlySegment_isRestoredFromBackup() throws IOException {
         disk.close();
-        disk = new StoreOnDisk(PARTITIONS);
+        disk = new TestStore(PARTITIONS);
         append(0, "a");
         append(1, "b");
         backUp();
         List<List<String>> backedUp = payloads(disk);
-        harm(Harm.OPEN_DIRECTORY_MISSING);
+        corrupt(CorruptionKind.OPEN_DIRECTORY_MISSING);
 
         assertThat(repair(disk.disk()).lost()).isNotEmpty();
-        giveUp(Optional.empty());
-        assertGoesOnBehindAllThatWasGiven(backedUp);
+        acceptLoss(Optional.empty());
+        assertReusesNoSequence(backedUp);
     }
 
     @ParameterizedTest
     @EnumSource(
-            value = Harm.class,
+            value = CorruptionKind.class,
             names = {"OPEN_MISSING", "OPEN_ZEROED", "OPEN_DIRECTORY_MISSING"})
-    void newestSegmentThatNoBackupHas_isLost(Harm harm) throws IOException {
-        harm(harm);
+    void newestSegmentWithoutBackup_isReportedAsLost(CorruptionKind corruption) throws IOException {
+        corrupt(corruption);
         BackupTarget.openOrCreate(target, MetaFile.read(disk.disk()).storeId()).close();
 
         assertThat(plan(disk.disk()).lost())
-                .anyMatch(finding -> finding.file().endsWith(StoreOnDisk.dataFile(SEGMENTS - 1)));
+                .anyMatch(finding -> finding.file().endsWith(TestStore.dataFile(SEGMENTS - 1)));
     }
 
-    private void giveUp(Optional<BackupTarget> backups) throws IOException {
+    private void acceptLoss(Optional<BackupTarget> backups) throws IOException {
         RepairPlan plan =
                 RepairPlanner.plan(
                         StoreFiles.open(disk.disk()), backups, Optional.of(NOON), _ -> {});
@@ -478,7 +481,7 @@ final class RepairTest {
         RepairRun.carryOut(StoreFiles.open(disk.disk()), plan, NOON, _ -> {});
     }
 
-    private void assertGoesOnBehindAllThatWasGiven(List<List<String>> left) throws IOException {
+    private void assertReusesNoSequence(List<List<String>> left) throws IOException {
         assertThat(verify(disk.disk())).isEmpty();
         disk.start();
         for (int id = 0; id < PARTITIONS; id++) {
@@ -489,7 +492,7 @@ final class RepairTest {
     }
 
     @Test
-    void copiesThatTellDifferentEndsOfTheLog_areNotUsed() throws IOException {
+    void backupsThatDisagreeOnTheLogEnd_areNotUsed() throws IOException {
         MemoryDevice fork = forkAndBackUp();
         MemoryDevice here = disk.disk();
         disk.replaceDisk(fork);
@@ -499,7 +502,7 @@ final class RepairTest {
         disk.shutDown();
         disk.replaceDisk(here);
         disk.start();
-        harm(Harm.OPEN_CUT_OFF);
+        corrupt(CorruptionKind.OPEN_CUT_OFF);
         RepairPlan plan = plan(disk.disk());
 
         assertThat(plan.segments()).isEmpty();
@@ -509,7 +512,7 @@ final class RepairTest {
     }
 
     @Test
-    void newestSegmentOfAStoreThatWentAnotherWay_isNotUsed() throws IOException {
+    void newestSegmentOfADivergedBackup_isNotUsed() throws IOException {
         disk.shutDown();
         MemoryDevice fork = disk.disk().copy();
         disk.start();
@@ -520,7 +523,7 @@ final class RepairTest {
         disk.start();
         append(1, "away");
         fillUpTo(SEGMENTS + 1);
-        harm(Harm.OPEN_MISSING);
+        corrupt(CorruptionKind.OPEN_MISSING);
         RepairPlan plan = plan(disk.disk());
 
         assertThat(plan.segments()).isEmpty();
@@ -531,26 +534,28 @@ final class RepairTest {
 
     @ParameterizedTest
     @EnumSource(
-            value = Harm.class,
+            value = CorruptionKind.class,
             names = {"BODY", "SEVERAL_FRAMES", "SEGMENT_HEADER", "MISSING"})
-    void wholeCopy_isPreferredToANewerOneWithAnAcceptedLoss(Harm harm) throws IOException {
+    void completeBackup_isPreferredToANewerBackupWithAcceptedLoss(CorruptionKind corruption)
+            throws IOException {
         backUp();
-        backUpACopyWithAnAcceptedLoss(Harm.SEVERAL_FRAMES);
-        harm(harm);
+        backUpACopyWithAnAcceptedLoss(CorruptionKind.SEVERAL_FRAMES);
+        corrupt(corruption);
         RepairPlan plan = repair(disk.disk());
 
         assertThat(plan.lost()).isEmpty();
         assertThat(linesOf(plan)).contains("nothing is lost");
-        assertWhole(disk.disk());
+        assertIntact(disk.disk());
     }
 
     @ParameterizedTest
     @EnumSource(
-            value = Harm.class,
+            value = CorruptionKind.class,
             names = {"SEVERAL_FRAMES", "MISSING"})
-    void whatOnlyACopyWithAnAcceptedLossHas_isTakenAndTheLossTold(Harm harm) throws IOException {
-        backUpACopyWithAnAcceptedLoss(Harm.SEVERAL_FRAMES);
-        harm(harm);
+    void onlyBackupHasAnAcceptedLoss_isUsedAndTheLossIsReported(CorruptionKind corruption)
+            throws IOException {
+        backUpACopyWithAnAcceptedLoss(CorruptionKind.SEVERAL_FRAMES);
+        corrupt(corruption);
         RepairPlan plan = repair(disk.disk());
 
         assertThat(plan.lost()).isEmpty();
@@ -558,13 +563,13 @@ final class RepairTest {
                 .anyMatch(line -> line.startsWith("  data loss accepted before the backup: part"))
                 .contains("nothing else is lost")
                 .doesNotContain("nothing is lost");
-        Heard heard = Heard.ofVerify(disk.disk());
-        assertThat(heard.findings).isEmpty();
-        assertThat(heard.notes).anyMatch(note -> note.contains("accepted data loss"));
+        CheckRecorder recorder = CheckRecorder.ofVerify(disk.disk());
+        assertThat(recorder.findings).isEmpty();
+        assertThat(recorder.notes).anyMatch(note -> note.contains("accepted data loss"));
         long events = 0;
         try (EventStore store = EventStore.open(disk.disk(), OPTIONS)) {
             for (int id = 0; id < PARTITIONS; id++) {
-                List<String> left = StoreOnDisk.payloads(store, id);
+                List<String> left = TestStore.payloads(store, id);
                 assertThat(expected.get(id)).containsAll(left);
                 events += expected.get(id).size() - left.size();
             }
@@ -582,7 +587,7 @@ final class RepairTest {
     }
 
     @Test
-    void copyOfAnotherEndOfTheOpenSegment_isNotUsed() throws IOException {
+    void backupWithADivergedOpenSegment_isNotUsed() throws IOException {
         MemoryDevice fork = forkAndBackUp();
         long offset =
                 disk.frames(SEGMENTS - 1).stream()
@@ -594,7 +599,7 @@ final class RepairTest {
             appendThree(store, "away");
             store.bucket(0).noteDurableEnd();
         }
-        fork.flipBits(StoreOnDisk.dataFile(SEGMENTS - 1), offset + 120, 1);
+        fork.flipBits(TestStore.dataFile(SEGMENTS - 1), offset + 120, 1);
         RepairPlan plan = plan(fork);
 
         assertThat(plan.segments()).isEmpty();
@@ -603,7 +608,7 @@ final class RepairTest {
                 .anyMatch(p -> p.contains("its log differs from the store's log"));
     }
 
-    /** Copies the store, then appends three events, backs up and closes; returns the copy. */
+    /** Copies the store, then appends three events, backs up and closes. Returns the copy. */
     private MemoryDevice forkAndBackUp() throws IOException {
         disk.shutDown();
         MemoryDevice fork = disk.disk().copy();
@@ -616,18 +621,18 @@ final class RepairTest {
 
     private static void appendThree(EventStore store, String payload) {
         for (int id = 0; id < PARTITIONS; id++) {
-            assertThat(store.append(StoreOnDisk.key(id), List.of(StoreOnDisk.event(id, payload))))
+            assertThat(store.append(TestStore.key(id), List.of(TestStore.event(id, payload))))
                     .isInstanceOf(AppendResult.Appended.class);
         }
     }
 
     @Test
-    void rottenCopy_isNotUsedAndAnOlderOneIs() throws IOException {
+    void corruptBackupCopy_isSkippedForAnOlderCopy() throws IOException {
         beginAgainWithSixEntriesInSegment1();
         backUp();
         fillUpTo(SEGMENTS);
         backUp();
-        harm(Harm.BODY);
+        corrupt(CorruptionKind.BODY);
         for (String name : target.list("segments/00000")) {
             String path = "segments/00000/" + name;
             if (name.startsWith("0000000001") && target.openForReading(path).size() > 100_000) {
@@ -638,13 +643,13 @@ final class RepairTest {
 
         assertThat(plan.problems()).anyMatch(p -> p.contains("it is also corrupt"));
         assertThat(plan.lost()).isEmpty();
-        assertWhole(disk.disk());
+        assertIntact(disk.disk());
     }
 
     @Test
-    void fullDisk_isRefusedBeforeAnythingIsChanged() throws IOException {
+    void repairOnAFullDisk_failsBeforeChangingAnything() throws IOException {
         backUp();
-        harm(Harm.BODY);
+        corrupt(CorruptionKind.BODY);
         RepairPlan plan = plan(disk.disk());
         FaultyDevice full = new FaultyDevice(disk.disk());
         full.faults().setUsableBytes(100_000);
@@ -655,24 +660,24 @@ final class RepairTest {
     }
 
     @Test
-    void wholeStore_needsNoRepair() throws IOException {
+    void intactStore_needsNoRepair() throws IOException {
         backUp();
-        harm(Harm.SEGMENT_HEADER);
-        Harm.SEGMENT_HEADER.doTo(disk); // flips the same bits back
+        corrupt(CorruptionKind.SEGMENT_HEADER);
+        CorruptionKind.SEGMENT_HEADER.applyTo(disk); // flips the same bits back
         RepairPlan plan = plan(disk.disk());
 
         assertThat(plan.isEmpty()).isTrue();
         assertThat(plan.lost()).isEmpty();
     }
 
-    /** A file may have been brought back by hand. */
+    /** An operator may have restored the file by hand. */
     @Test
-    void damageThatIsGone_needsNoBackup() throws IOException {
-        harm(Harm.SEGMENT_HEADER);
-        Harm.SEGMENT_HEADER.doTo(disk);
+    void corruptionThatHasDisappeared_isRepairedWithoutABackup() throws IOException {
+        corrupt(CorruptionKind.SEGMENT_HEADER);
+        CorruptionKind.SEGMENT_HEADER.applyTo(disk);
         long offset = disk.entry(1, 2).end() - 20;
         disk.flip(1, offset);
-        letAServerNotice();
+        detectLossInServer();
         disk.flip(1, offset);
         RepairPlan plan =
                 RepairPlanner.plan(
@@ -680,17 +685,17 @@ final class RepairTest {
         RepairRun.carryOut(StoreFiles.open(disk.disk()), plan, NOON, _ -> {});
 
         assertThat(plan.lost()).isEmpty();
-        assertWhole(disk.disk());
+        assertIntact(disk.disk());
     }
 
-    /** A server may have taken a refusal of the file system for a bad sector. */
+    /** A server may have mistaken another file system error for a bad sector. */
     @Test
-    void damageThatNeverWas_isTakenBack() throws IOException {
+    void falseCorruptionReport_isClearedByRepair() throws IOException {
         disk.store().reportDamage(1, "not of whole blocks");
-        fillIfAnythingServes(SEGMENTS + 2); // the checkpoints of new segments say it too
+        fillIfAnythingServes(SEGMENTS + 2); // new checkpoints record the corruption too
         disk.bucket().noteDurableEnd();
         disk.restart();
-        disk.assertOutOfService(1);
+        disk.assertOffline(1);
         disk.shutDown();
         RepairPlan plan =
                 RepairPlanner.plan(
@@ -701,6 +706,6 @@ final class RepairTest {
         disk.start();
         expected = payloads(disk);
         disk.shutDown();
-        assertWhole(disk.disk());
+        assertIntact(disk.disk());
     }
 }

@@ -22,7 +22,7 @@ import java.util.Objects;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
-/** Two stores with the same logs: one writes the entries that the other has made. */
+/** Tests a follower's store that receives the log entries of a leader's store. */
 final class ReplicatedLogsTest {
     private static final int PARTITION = 1;
     private static final long FIRST_TERM = 1_024;
@@ -72,14 +72,14 @@ final class ReplicatedLogsTest {
 
         private AppendResult tryAppend(int partitionId, String payload) {
             return bucket().stage(
-                            StoreOnDisk.key(partitionId),
-                            List.of(StoreOnDisk.event(partitionId, payload)),
+                            TestStore.key(partitionId),
+                            List.of(TestStore.event(partitionId, payload)),
                             FIRST_TERM,
                             0);
         }
 
-        /** Appends as many events as may wait for a quorum, which they never get. */
-        void appendAllThatMayWait() throws IOException {
+        /** Appends without committing until the limit on uncommitted bytes is reached. */
+        void fillUncommittedLimit() throws IOException {
             AppendResult result = tryAppend(PARTITION, "wrong");
             while (result instanceof AppendResult.Appended) {
                 makeDurable();
@@ -121,12 +121,12 @@ final class ReplicatedLogsTest {
         }
 
         List<String> payloads() throws IOException {
-            return StoreOnDisk.payloads(store, PARTITION);
+            return TestStore.payloads(store, PARTITION);
         }
 
         void close() throws IOException {
             store.close();
-            assertThat(Heard.ofVerify(disk).findings).isEmpty();
+            assertThat(CheckRecorder.ofVerify(disk).findings).isEmpty();
         }
     }
 
@@ -141,9 +141,9 @@ final class ReplicatedLogsTest {
         leader.appended.clear();
     }
 
-    /** Later entries prove that no entry is lost, but nothing of promises. */
+    /** Later entries prove that no entry is lost, but say nothing about lost promises. */
     @Test
-    void damagedPromise_takesTheReplicaOutOfService() throws IOException {
+    void corruptPromise_takesTheReplicaOffline() throws IOException {
         for (long term : List.of(FIRST_TERM, LATER_TERM)) {
             assertThat(follower.logs().promise(PARTITION, term)).isTrue();
             follower.makeDurable();
@@ -152,24 +152,24 @@ final class ReplicatedLogsTest {
             follower.append(payload);
             follower.confirmAll();
         }
-        SegmentFrames frames = new SegmentFrames(follower.disk);
+        FrameScanner frames = new FrameScanner(follower.disk);
         long promise =
                 frames.of(frames.segments(0).getFirst()).stream()
                         .filter(frame -> frame.kind() == FrameKind.REPLICAS)
                         .toList()
                         .get(1)
                         .start();
-        follower.disk.flipBits(StoreOnDisk.dataFile(0), promise + 20, 1);
+        follower.disk.flipBits(TestStore.dataFile(0), promise + 20, 1);
 
         follower.losePower();
 
         assertThat(follower.bucket().damageOf(PARTITION)).contains("at offset " + promise);
         follower.disk.flipBits(
-                StoreOnDisk.dataFile(0), promise + 20, 1); // the end verifies the disk
+                TestStore.dataFile(0), promise + 20, 1); // the teardown verifies the disk
     }
 
     @Test
-    void append_entriesOfALeader_areThereOnceConfirmed() throws IOException {
+    void append_entriesOfALeader_areVisibleOnceCommitted() throws IOException {
         leader.append("first");
         leader.append("second");
         replicate();
@@ -181,7 +181,7 @@ final class ReplicatedLogsTest {
     }
 
     @Test
-    void append_entryAtAnUnconfirmedIndex_takesItsPlaceAndThatOfAllBehind() throws IOException {
+    void append_atAnUncommittedIndex_replacesThatEntryAndAllLater() throws IOException {
         leader.append("kept");
         replicate();
         follower.append("wrong");
@@ -198,7 +198,7 @@ final class ReplicatedLogsTest {
     }
 
     @Test
-    void append_entryThatIsNotNext_isRefused() throws IOException {
+    void append_entryThatDoesNotContinueTheLog_isRejected() throws IOException {
         leader.append("missing");
         leader.append("second");
         EncodedEntry second = leader.appended.getLast();
@@ -210,7 +210,7 @@ final class ReplicatedLogsTest {
     }
 
     @Test
-    void promiseAndConfiguration_afterManySegmentsAndALossOfPower_areKnown() throws IOException {
+    void promiseAndConfiguration_surviveSegmentRollsAndPowerLoss() throws IOException {
         ReplicatedLogs logs = follower.logs();
         byte[] members = "members".getBytes(StandardCharsets.UTF_8);
         assertThat(logs.promise(PARTITION, LATER_TERM)).isTrue();
@@ -227,9 +227,9 @@ final class ReplicatedLogsTest {
         follower.confirmAll();
     }
 
-    /** The next leader must not take the last event for an unacknowledged one. */
+    /** The next leader must not mistake the last event for an unacknowledged event. */
     @Test
-    void lastEvent_thatIsConfirmedAndNoted_isConfirmedAfterALossOfPower() throws IOException {
+    void lastCommittedEvent_staysCommittedAfterEndMarkerAndPowerLoss() throws IOException {
         assertThat(follower.logs().promise(PARTITION, LATER_TERM)).isTrue();
         follower.append("last");
         follower.confirmAll();
@@ -242,7 +242,7 @@ final class ReplicatedLogsTest {
     }
 
     @Test
-    void promise_notSynced_isLostWithThePower() throws IOException {
+    void unsyncedPromise_isLostInAPowerLoss() throws IOException {
         assertThat(follower.logs().promise(PARTITION, LATER_TERM)).isTrue();
         follower.bucket().write();
         MemoryDevice before = follower.disk;
@@ -252,7 +252,7 @@ final class ReplicatedLogsTest {
     }
 
     @Test
-    void configuration_thatIsReplaced_givesWayToTheOneBefore() throws IOException {
+    void replacedConfiguration_revertsToThePreviousConfiguration() throws IOException {
         ReplicatedLogs logs = follower.logs();
         byte[] first = {1};
         byte[] second = {2};
@@ -270,7 +270,7 @@ final class ReplicatedLogsTest {
     }
 
     @Test
-    void read_anyIndex_givesTheEntriesFromThereOn() throws IOException {
+    void read_fromAnyIndex_returnsTheFollowingEntries() throws IOException {
         while (leader.bucket().status().segments() < 4) {
             leader.append("x".repeat(4_000));
             leader.confirmAll();
@@ -281,13 +281,13 @@ final class ReplicatedLogsTest {
             List<EncodedEntry> read = leader.logs().read(PARTITION, count + 1, 16_000);
             assertThat(read).hasSizeBetween(1, 4);
             read.forEach(entry -> assertThat(follower.logs().append(entry)).isTrue());
-            follower.confirmAll(); // limits what is carried from segment to segment
+            follower.confirmAll(); // limits what is carried over to the next segment
             count += read.size();
         }
         assertThat(follower.payloads()).hasSameSizeAs(all);
     }
 
-    /** Searches until the entry is at hand; returns the number of steps. */
+    /** Scans until the entry can be read quickly. Returns the number of steps. */
     private static int search(Replica replica, long logIndex) {
         int steps = 0;
         for (; !replica.logs().isAtHand(PARTITION, logIndex); steps++) {
@@ -298,7 +298,7 @@ final class ReplicatedLogsTest {
     }
 
     @Test
-    void isAtHand_entryOfASealedSegment_afterASearchInSteps() throws IOException {
+    void entryOfASealedSegment_isLocatedByAnIncrementalScan() throws IOException {
         while (leader.bucket().status().segments() < 3) {
             leader.append("x".repeat(1_000));
             leader.confirmAll();
@@ -312,7 +312,7 @@ final class ReplicatedLogsTest {
     }
 
     @Test
-    void isAtHand_entryThatALaterFrameReplaces_onlyWhenThatIsFound() throws IOException {
+    void replacedEntry_isReadableOnlyOnceItsReplacementIsScanned() throws IOException {
         follower.append("wrong");
         for (int i = 0; i < 80; i++) {
             follower.append(/* partitionId= */ 0, "x".repeat(1_000));
@@ -330,7 +330,7 @@ final class ReplicatedLogsTest {
     }
 
     @Test
-    void read_behindTheEnd_givesNothing() throws IOException {
+    void read_pastTheEndOfTheLog_returnsNothing() throws IOException {
         leader.append("only");
         leader.confirmAll();
         assertThat(leader.logs().read(PARTITION, 1, 1_000)).hasSize(1);
@@ -341,7 +341,7 @@ final class ReplicatedLogsTest {
     }
 
     @Test
-    void read_entryThatWasCarriedIntoTheNextSegment_findsItThere() throws IOException {
+    void read_entryCarriedOverToTheNextSegment_isFoundThere() throws IOException {
         leader.append("waits for a quorum");
         leader.makeDurable();
         assertThat(leader.logs().read(PARTITION, 1, 1_000)).hasSize(1);
@@ -355,10 +355,10 @@ final class ReplicatedLogsTest {
     }
 
     @Test
-    void promise_whileAllThatMayWaitForAQuorumDoes_findsRoom() throws IOException {
+    void promise_atTheUncommittedLimit_isStillStored() throws IOException {
         follower.append("kept");
         follower.confirmAll();
-        follower.appendAllThatMayWait();
+        follower.fillUncommittedLimit();
         int segments = follower.bucket().status().segments();
         long term = FIRST_TERM;
         while (follower.bucket().status().segments() < segments + 3) {
@@ -371,16 +371,16 @@ final class ReplicatedLogsTest {
 
     @Test
     void append_withTooManyUncommittedEntries_isCountedAsBackPressure() throws IOException {
-        follower.appendAllThatMayWait();
+        follower.fillUncommittedLimit();
 
         assertThat(follower.store.buckets().getFirst().backPressure().get(Cause.UNCOMMITTED))
                 .isEqualTo(1);
     }
 
-    /** Other replicas may be gone for ever, or this one may be removed. */
+    /** The other replicas may be down permanently, or this replica may have been removed. */
     @Test
-    void append_whileAnotherPartitionHasNoQuorum_goesOn() throws IOException {
-        follower.appendAllThatMayWait();
+    void append_whileAnotherPartitionHasNoQuorum_succeeds() throws IOException {
+        follower.fillUncommittedLimit();
         for (int i = 0; i < 20; i++) {
             String payload = "x".repeat(i % 2 == 0 ? 20_000 : 10);
             follower.awaitIndexes();
@@ -390,8 +390,8 @@ final class ReplicatedLogsTest {
     }
 
     @Test
-    void append_whileWrongEntriesTakeAllRoomThatThereIs_takesTheirPlace() throws IOException {
-        follower.appendAllThatMayWait();
+    void append_atTheUncommittedLimit_replacesDivergedEntries() throws IOException {
+        follower.fillUncommittedLimit();
         String payload = "x".repeat(20_000);
         for (int i = 0; i < 6; i++) {
             leader.append(payload);

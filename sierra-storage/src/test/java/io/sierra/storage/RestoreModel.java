@@ -15,7 +15,7 @@ import java.util.function.Predicate;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
-/** The events that a partition must have after the restore of an older backup. */
+/** Computes the events that a partition must have after an older backup is restored. */
 final class RestoreModel {
     private static final Pattern SNAPSHOT =
             Pattern.compile("\\{\"event_version\":\"(\\d+)\",\"stream_version\":\"(\\d+)\"}");
@@ -77,7 +77,6 @@ final class RestoreModel {
         }
     }
 
-    /** The metadata of a snapshot. */
     static String snapshotMetadata(int kind, long coveredVersion) {
         return "{\"event_version\":\"%d\",\"stream_version\":\"%d\"}"
                 .formatted(kind, coveredVersion);
@@ -96,7 +95,7 @@ final class RestoreModel {
             expected.removeIf(
                     event -> event.streamId().equals(name) && event.streamVersion() < first);
         }
-        ModelComparison.requireEqual(found, expected, "restored partition");
+        ModelChecker.requireEqual(found, expected, "restored partition");
     }
 
     private boolean mustBeGone(StoredEvent event) {
@@ -107,7 +106,7 @@ final class RestoreModel {
     private boolean removes(Tombstone tombstone, StoredEvent event) {
         Erasure erasure = tombstone.erasure;
         if (!tombstone.isLater || erasure.expiry() instanceof Expiry.Prefix) {
-            return StoreModel.names(erasure, event);
+            return StoreModel.expires(erasure, event);
         }
         boolean isOfDeleted =
                 erasure.endsLife()
@@ -119,7 +118,7 @@ final class RestoreModel {
                                 && event.streamVersion() <= erasure.lastVersion()));
     }
 
-    /** A deleted stream can be created again with another key, and is then another stream. */
+    /** A deleted stream can be recreated with another key, and is then a different stream. */
     private boolean isInBackup(String streamId, PartitionKey key) {
         List<StoredEvent> events = where(inBackup, event -> event.streamId().equals(streamId));
         return !events.isEmpty() && events.getLast().partitionKey().equals(key);
@@ -149,7 +148,7 @@ final class RestoreModel {
                     .as("trim of %s before %d is safe", last.streamId(), first)
                     .isTrue();
         }
-        // Whether a backup has a snapshot that was removed later depends on compaction.
+        // Whether a backup has a snapshot that was removed later depends on compaction timing.
         known.addAll(where(later, isSnapshot));
         if (where(later, isSnapshot.and(StoredEvent::isErased)).isEmpty()) {
             assertThat(trims)
@@ -183,13 +182,13 @@ final class RestoreModel {
         return !kept.isEmpty() && isCovered && keepsSnapshots;
     }
 
-    /** Whether one of the snapshots has the kind of {@code like} and covers a version. */
+    /** Returns true if a snapshot of the same kind as {@code like} covers the version. */
     private static boolean covers(List<StoredEvent> snapshots, StoredEvent like, long version) {
         return snapshots.stream()
                 .anyMatch(other -> field(other, 1) == field(like, 1) && field(other, 2) >= version);
     }
 
-    /** The kind (1) or the covered version (2) of a snapshot; -1 if it has no such metadata. */
+    /** Returns a snapshot's kind (group 1) or covered version (group 2), or -1 if absent. */
     private static long field(StoredEvent snapshot, int group) {
         Matcher metadata = SNAPSHOT.matcher(snapshot.metadata());
         return metadata.matches() ? Long.parseLong(metadata.group(group)) : -1;

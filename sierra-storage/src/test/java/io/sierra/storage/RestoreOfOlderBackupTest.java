@@ -1,6 +1,6 @@
 package io.sierra.storage;
 
-import static io.sierra.storage.StoreWithOrders.KEY;
+import static io.sierra.storage.DeletionFixture.KEY;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.sierra.protocol.event.NewEvent;
@@ -29,9 +29,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/**
- * Which deletions from later backups a restore applies. The stream has versions 0 to 5 at first.
- */
+/** Tests which deletions from later backups a restore applies. The stream starts with 6 events. */
 final class RestoreOfOlderBackupTest {
     private static final String STREAM = "account-1";
     private static final String SNAPSHOTS = STREAM + "~";
@@ -41,11 +39,11 @@ final class RestoreOfOlderBackupTest {
     private final MemoryDevice restored = new MemoryDevice();
     private final List<String> applied = new ArrayList<>();
     private final List<String> skipped = new ArrayList<>();
-    private StoreWithOrders store;
+    private DeletionFixture store;
 
     @BeforeEach
     void fill() throws IOException {
-        store = new StoreWithOrders(disk);
+        store = new DeletionFixture(disk);
         append(6);
     }
 
@@ -83,7 +81,7 @@ final class RestoreOfOlderBackupTest {
         }
     }
 
-    /** Makes another backup, and restores the older one. */
+    /** Makes another backup, and then restores the older backup. */
     private void restore(BackupManifest older) throws IOException {
         backUp();
         BackupListener listener =
@@ -104,7 +102,7 @@ final class RestoreOfOlderBackupTest {
     }
 
     private List<Long> restoredVersions(String stream) throws IOException {
-        try (StoreWithOrders opened = new StoreWithOrders(restored)) {
+        try (DeletionFixture opened = new DeletionFixture(restored)) {
             return opened.versions(stream);
         }
     }
@@ -151,7 +149,7 @@ final class RestoreOfOlderBackupTest {
     }
 
     @Test
-    void skipsATrimThatKeptNothing() throws IOException {
+    void skipsATrimThatKeptNoEvents() throws IOException {
         BackupManifest monday = backUp();
         store.trim(STREAM, 6);
 
@@ -161,7 +159,7 @@ final class RestoreOfOlderBackupTest {
     }
 
     @Test
-    void appliesATrimOnlyIfEveryKindOfSnapshotCoversIt() throws IOException {
+    void appliesATrimOnlyIfEverySnapshotKindCoversIt() throws IOException {
         snapshot(1, 2);
         snapshot(2, 4);
         BackupManifest monday = backUp();
@@ -187,7 +185,7 @@ final class RestoreOfOlderBackupTest {
     }
 
     @Test
-    void erasedSnapshotCoversNothing() throws IOException {
+    void erasedSnapshotDoesNotJustifyATrim() throws IOException {
         snapshot(1, 3);
         BackupManifest monday = backUp();
         store.trim(STREAM, 4);
@@ -199,7 +197,7 @@ final class RestoreOfOlderBackupTest {
     }
 
     @Test
-    void deletedSnapshotCoversNothing() throws IOException {
+    void deletedSnapshotDoesNotJustifyATrim() throws IOException {
         snapshot(1, 3);
         BackupManifest monday = backUp();
         store.trim(STREAM, 4);
@@ -227,7 +225,7 @@ final class RestoreOfOlderBackupTest {
     }
 
     @Test
-    void alwaysAppliesExpiryByAge_andKeepsItsMark() throws IOException {
+    void alwaysAppliesExpiryByAge_andKeepsTheByAgeFlag() throws IOException {
         snapshot(1, 1);
         BackupManifest monday = backUp();
         append(2);
@@ -247,7 +245,7 @@ final class RestoreOfOlderBackupTest {
 
         assertThat(restoredVersions(STREAM)).isEmpty();
         assertThat(skipped).isEmpty();
-        try (StoreWithOrders opened = new StoreWithOrders(restored)) {
+        try (DeletionFixture opened = new DeletionFixture(restored)) {
             List<TrimDetails> details = new ArrayList<>();
             opened.store.scanPartition(
                     0,
@@ -264,14 +262,14 @@ final class RestoreOfOlderBackupTest {
     }
 
     @Test
-    void repairFromTheOlderBackup_bringsNoErasedContentsBack() throws IOException {
+    void repairFromTheOlderBackup_doesNotRestoreErasedContents() throws IOException {
         store.fill(4); // seals the segment
         BackupManifest monday = backUp();
         store.erase(STREAM, 0);
         restore(monday);
-        SegmentFrames frames = new SegmentFrames(restored);
+        FrameScanner frames = new FrameScanner(restored);
         long offset = frames.of(frames.segments(0).getFirst()).get(1).start() + 30;
-        restored.flipBits(StoreOnDisk.dataFile(0), offset, 1);
+        restored.flipBits(TestStore.dataFile(0), offset, 1);
 
         try (StoreFiles files = StoreFiles.open(restored);
                 BackupTarget open = BackupTarget.open(target)) {
@@ -281,20 +279,20 @@ final class RestoreOfOlderBackupTest {
         }
 
         assertThat(applied).containsExactly("account-1: erasure of versions 0 to 0");
-        try (StoreWithOrders opened = new StoreWithOrders(restored)) {
+        try (DeletionFixture opened = new DeletionFixture(restored)) {
             assertThat(opened.events().getFirst().isErased()).isTrue();
         }
     }
 
-    /** Frame 0 is the checkpoint, without which a file cannot be rewritten. */
+    /** Frame 0 is the checkpoint, without which a file cannot be compacted. */
     private BackupManifest backUpWithCorruptFrame(int number) throws IOException {
         store.append("secret");
         store.fill(4); // seals the segment
-        SegmentFrames frames = new SegmentFrames(disk);
+        FrameScanner frames = new FrameScanner(disk);
         long offset = frames.of(frames.segments(0).getFirst()).get(number).end() - 10;
-        disk.flipBits(StoreOnDisk.dataFile(0), offset, 1);
+        disk.flipBits(TestStore.dataFile(0), offset, 1);
         BackupManifest manifest = backUp();
-        disk.flipBits(StoreOnDisk.dataFile(0), offset, 1);
+        disk.flipBits(TestStore.dataFile(0), offset, 1);
         assertThat(manifest.damages()).isNotEmpty();
         store.erase("secret", 0);
         return manifest;
@@ -304,7 +302,7 @@ final class RestoreOfOlderBackupTest {
     void erasesFromTheIntactFramesOfACorruptCopy() throws IOException {
         restore(backUpWithCorruptFrame(2));
 
-        assertThat(Markers.in(restored, "of secret")).isEmpty();
+        assertThat(DiskSearch.in(restored, "of secret")).isEmpty();
         assertThat(skipped)
                 .containsExactly("secret: erasure from corrupt parts: partition 0 is offline");
     }
@@ -314,7 +312,7 @@ final class RestoreOfOlderBackupTest {
         restore(backUpWithCorruptFrame(0));
 
         assertThat(skipped).singleElement().asString().contains("0000000000/data.evts");
-        try (StoreWithOrders opened = new StoreWithOrders(restored)) {
+        try (DeletionFixture opened = new DeletionFixture(restored)) {
             assertThat(opened.events())
                     .filteredOn(event -> event.streamId().equals("secret"))
                     .singleElement()

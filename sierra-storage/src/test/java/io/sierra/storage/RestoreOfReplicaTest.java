@@ -1,6 +1,6 @@
 package io.sierra.storage;
 
-import static io.sierra.storage.StoreWithOrders.KEY;
+import static io.sierra.storage.DeletionFixture.KEY;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.sierra.protocol.event.NewEvent;
@@ -59,11 +59,12 @@ final class RestoreOfReplicaTest {
 
     @ParameterizedTest(name = "replaced: {0}, in the next segment: {1}")
     @CsvSource({"false, false", "false, true", "true, false", "true, true"})
-    void appliesOnlyTombstonesOfTheLog(boolean isReplaced, boolean isSealed) throws IOException {
+    void restore_ignoresTombstonesThatALeaderReplaced(boolean isReplaced, boolean isSealed)
+            throws IOException {
         BackupManifest monday;
         try (EventStore other =
-                        EventStore.openReplica(new MemoryDevice(), StoreWithOrders.OPTIONS);
-                EventStore store = EventStore.openReplica(disk, StoreWithOrders.OPTIONS)) {
+                        EventStore.openReplica(new MemoryDevice(), DeletionFixture.OPTIONS);
+                EventStore store = EventStore.openReplica(disk, DeletionFixture.OPTIONS)) {
             BucketStore leader = other.bucket(0);
             BucketStore replica = store.bucket(0);
             List<EncodedEntry> entries = new ArrayList<>();
@@ -94,8 +95,8 @@ final class RestoreOfReplicaTest {
             Restore.restore(open, monday, restored, BackupListener.NONE);
         }
 
-        SimulatedBackups.requireWhole(restored);
-        try (StoreWithOrders opened = new StoreWithOrders(restored)) {
+        BackupSimulator.assertVerifies(restored);
+        try (DeletionFixture opened = new DeletionFixture(restored)) {
             assertThat(opened.events().getFirst().isErased()).isEqualTo(!isReplaced);
         }
     }

@@ -6,20 +6,20 @@ import io.sierra.storage.bucket.SegmentLengths;
 import java.io.IOException;
 import org.junit.jupiter.api.Test;
 
-/** Segments that end because of their events, not because of their size. */
+/** Tests the limits that roll a segment by its event count rather than by its size. */
 final class SegmentLengthsTest {
-    /** Indexes per bucket: four wait to be written, one is open. */
+    /** In-memory indexes per bucket: four that await writing, and the open index. */
     private static final int INDEXES = 5;
 
     private static final int BYTES_PER_EVENT = 110;
 
     @Test
-    void muchHeap_changesNothing() {
+    void largeHeap_keepsTheDefaultLimits() {
         assertThat(SegmentLengths.DEFAULT.within(1L << 40, 4)).isEqualTo(SegmentLengths.DEFAULT);
     }
 
     @Test
-    void indexesOfAllBuckets_shareTheHeap() {
+    void smallHeap_isDividedAmongTheIndexesOfAllBuckets() {
         long bytes = 1_000L * INDEXES * BYTES_PER_EVENT;
         assertThat(SegmentLengths.DEFAULT.within(bytes, 1).maxEvents()).isEqualTo(1_000);
         assertThat(SegmentLengths.DEFAULT.within(bytes, 100).maxEvents()).isEqualTo(10);
@@ -27,12 +27,12 @@ final class SegmentLengthsTest {
     }
 
     @Test
-    void segment_neverHasMoreEventsThanItsParts() throws IOException {
+    void segment_rollsAtTheEventLimitOfItsIndexParts() throws IOException {
         StoreOptions options =
                 StoreOptions.defaults()
                         .withPartitioning(2, 1)
                         .withIndexBytes(10L * INDEXES * BYTES_PER_EVENT);
-        try (StoreOnDisk disk = new StoreOnDisk(options)) {
+        try (TestStore disk = new TestStore(options)) {
             for (int i = 0; i < 600; i++) {
                 disk.append(i % 2, "event " + i);
             }

@@ -18,10 +18,10 @@ public final class Simulate {
                                 [--seeds FROM..TO | --for DURATION] [--threads N]
                    bin/simulate [--expiry | --cluster | --protocol | --transfer] --seed N [--trace]
 
-            Lives of a store on a simulated disk that fails, fills up, rots and loses power; each
-            seed is another one.
+            Runs a store on a simulated disk that fails, fills up, corrupts data and loses power.
+            Each seed is a different run.
 
-              --expiry          other lives, in which events expire, with backups, repairs and restores
+              --expiry          also expire events, with backups, repairs and restores
               --cluster         instead, nodes that replicate partitions with such stores, through
                                 the faults of disks, processes and a network
               --protocol        instead, the replicas of one partition with logs in memory
@@ -33,7 +33,7 @@ public final class Simulate {
               --trace           print each step
             """;
 
-    /** Option for the stories in which events expire. */
+    /** The option that selects the simulation in which events expire. */
     static final String EXPIRY = "--expiry";
 
     private static final int MOST_DESCRIBED = 20;
@@ -68,11 +68,7 @@ public final class Simulate {
         }
     }
 
-    /**
-     * Runs a simulation as the arguments say, and ends the process.
-     *
-     * @param option that has chosen it, which is none of the arguments; empty for that of a store
-     */
+    /** Runs a simulation and exits. {@code option} selected it; empty for the default. */
     public static void run(String option, Simulation simulation, String... args) throws Exception {
         Simulate simulate = new Simulate(option, simulation);
         try {
@@ -119,7 +115,7 @@ public final class Simulate {
                 return number;
             }
         } catch (NumberFormatException _) {
-            // said below
+            // reported below
         }
         throw new IllegalArgumentException(
                 "%s must be a number from %d to %d, not %s".formatted(name, min, max, text));
@@ -175,27 +171,27 @@ public final class Simulate {
         run.run(
                 threads,
                 () -> limit != null && System.nanoTime() - start >= limit.toNanos(),
-                this::tell);
+                this::printFailure);
         progress.interrupt();
         progress.join();
-        tellProgress(run, start);
+        printProgress(run, start);
         run.failures().forEach(failed -> out.println(replay(option, failed.seed())));
         return run.failures().isEmpty();
     }
 
-    private void tell(SimulationRun.FailedSeed failed) {
+    private void printFailure(SimulationRun.FailedSeed failed) {
         String problem = String.valueOf(failed.problem().getMessage()).strip();
         out.printf(
                 "seed %d fails: %s%n%s%n", failed.seed(), problem, replay(option, failed.seed()));
     }
 
-    /** The command that runs a seed again. */
+    /** Returns the command that replays a seed. */
     private static String replay(String option, long seed) {
         String chosen = option.isEmpty() ? "" : option + " ";
         return "  bin/simulate " + chosen + "--seed " + seed + " --trace";
     }
 
-    /** Failures, each with the command that runs it again, for the message of a test. */
+    /** Formats failures for a test's message, each with the command that replays it. */
     public static String describe(String option, List<SimulationRun.FailedSeed> failures) {
         return failures.stream()
                 .limit(MOST_DESCRIBED)
@@ -207,14 +203,14 @@ public final class Simulate {
         try {
             while (true) {
                 Thread.sleep(PROGRESS_EVERY);
-                tellProgress(run, start);
+                printProgress(run, start);
             }
         } catch (InterruptedException _) {
-            return; // everything is done
+            return; // all seeds are done
         }
     }
 
-    private void tellProgress(SimulationRun run, long start) {
+    private void printProgress(SimulationRun run, long start) {
         double seconds = (System.nanoTime() - start) / 1e9;
         out.printf(
                 Locale.ROOT,

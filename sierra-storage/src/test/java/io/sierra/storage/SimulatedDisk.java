@@ -7,7 +7,7 @@ import io.sierra.storage.io.MemoryDevice;
 import java.io.IOException;
 import java.util.random.RandomGenerator;
 
-/** The disk of a simulated store through all its lives, and the trouble that it makes. */
+/** The disk of a simulated store across restarts, with fault injection. */
 public final class SimulatedDisk {
     private static final long PLENTY = 1L << 40;
 
@@ -15,17 +15,13 @@ public final class SimulatedDisk {
     private final SimulationTrace trace;
     private MemoryDevice memory;
     private FaultyDevice device;
-    private Trouble trouble = Trouble.NONE;
+    private DiskFault trouble = DiskFault.NONE;
     private long crashAt;
     private boolean ended;
     private boolean isShort;
     private boolean wasShort;
 
-    /**
-     * An empty disk.
-     *
-     * @param copiesOnWrite whether its file system does
-     */
+    /** Creates an empty disk, whose file system is copy-on-write if {@code copiesOnWrite}. */
     public SimulatedDisk(RandomGenerator random, SimulationTrace trace, boolean copiesOnWrite) {
         this.random = random;
         this.trace = trace;
@@ -33,44 +29,43 @@ public final class SimulatedDisk {
         this.device = new FaultyDevice(memory);
     }
 
-    /** The disk without its trouble. */
+    /** Returns the underlying disk, without injected faults. */
     public MemoryDevice memory() {
         return memory;
     }
 
-    /** The system writes back all that was not synced, as it does sooner or later. */
+    /** Persists all unsynced data, as the operating system eventually does. */
     void writeBack() {
         memory = memory.copy();
     }
 
-    /** A snapshot of the disk. */
     public MemoryDevice copy() {
         return memory.copy();
     }
 
-    /** Puts an old copy in its place, while nothing uses it. */
+    /** Replaces the disk with an earlier copy. The disk must not be in use. */
     public void setBack(MemoryDevice copy) {
         memory = copy;
     }
 
-    /** The store's view. */
+    /** Returns the fault-injecting device that the store uses. */
     public Device device() {
         return device;
     }
 
-    /** Begins a new life. */
-    public void begin(Trouble newTrouble) {
+    /** Starts a new process run with the given kind of fault. */
+    public void begin(DiskFault newTrouble) {
         trace.note("-- life: %s", newTrouble);
         device = new FaultyDevice(memory);
         ended = false;
         crashAt = Long.MAX_VALUE;
         wasShort = false;
         setUsableBytes(PLENTY);
-        makeTrouble(newTrouble);
+        injectFault(newTrouble);
     }
 
-    /** Prepares some trouble. */
-    public void makeTrouble(Trouble newTrouble) {
+    /** Arms the given kind of fault. */
+    public void injectFault(DiskFault newTrouble) {
         trouble = newTrouble;
         Faults faults = device.faults();
         switch (trouble) {
@@ -106,9 +101,9 @@ public final class SimulatedDisk {
                 : operations[random.nextInt(operations.length)];
     }
 
-    /** Takes room away, down to none, or gives it back, if that is the trouble. */
+    /** Randomly shrinks or restores the free space, if this run's fault is a full disk. */
     public void changeRoom() {
-        if (trouble != Trouble.FULL) {
+        if (trouble != DiskFault.FULL) {
             return;
         }
         long bytes =
@@ -122,21 +117,21 @@ public final class SimulatedDisk {
         setUsableBytes(bytes);
     }
 
-    /** Leaves this much room until the disk is healed. */
+    /** Limits the free space until {@link #heal}. */
     void limitRoom(long bytes) {
         trace.note("room: %d", bytes);
         setUsableBytes(bytes);
     }
 
-    /** Takes all room until the trouble is over, or a new life begins. */
+    /** Leaves no free space until {@link #heal} or the next run. */
     public void fill() {
-        trouble = Trouble.FULL;
+        trouble = DiskFault.FULL;
         setUsableBytes(0);
     }
 
-    /** May take all room between the store's check and its write. */
+    /** May fill the disk between the store's space check and its write. */
     void takeRoomBeforeAWrite() {
-        if (trouble == Trouble.FULL && !memory.overwritesInPlace() && random.nextBoolean()) {
+        if (trouble == DiskFault.FULL && !memory.overwritesInPlace() && random.nextBoolean()) {
             trace.note("room: none");
             setUsableBytes(0);
         }
@@ -148,34 +143,34 @@ public final class SimulatedDisk {
         wasShort |= isShort;
     }
 
-    /** Whether there is less room than anybody could want. */
-    boolean isShortOfRoom() {
+    /** Returns true if the free space is limited enough to affect the store. */
+    boolean isShortOfSpace() {
         return isShort;
     }
 
-    /** Whether this life lacked room. */
+    /** Returns true if space was short at any time in this run. */
     boolean wasShort() {
         return wasShort;
     }
 
-    /** Operations that failed in this life, other than for lack of room. */
+    /** Returns the number of injected failures in this run, other than for a full disk. */
     public long hits() {
         return device.faults().hits();
     }
 
-    /** Whether nothing works any more. */
+    /** Returns true if the disk has crashed, so that every operation fails. */
     public boolean isDown() {
         return ended || device.faults().count() >= crashAt;
     }
 
-    /** Ends the trouble, but not its consequences. */
+    /** Stops injecting faults. Their consequences remain. */
     public void heal() {
-        trouble = Trouble.NONE;
+        trouble = DiskFault.NONE;
         device.faults().heal();
         setUsableBytes(PLENTY);
     }
 
-    /** Ends the process or the power; true if the power. */
+    /** Kills the process or cuts the power. Returns true for a power loss. */
     public boolean end() {
         ended = true;
         if (random.nextInt(3) == 0) {
@@ -193,7 +188,7 @@ public final class SimulatedDisk {
         return true;
     }
 
-    /** Rethrows an exception for which this disk gave no reason. */
+    /** Rethrows an exception that no injected fault explains. */
     public void requireExcuse(Exception thrown) throws IOException {
         if (!isDown() && hits() == 0 && !wasShort) {
             throw new IOException("for no reason: " + thrown.getMessage(), thrown);

@@ -1,8 +1,8 @@
 package io.sierra.storage;
 
-/** Stories made from seeds: each seed has its own, the same every time. */
+/** A deterministic simulation, in which each seed produces its own reproducible run. */
 @FunctionalInterface
 public interface Simulation {
-    /** Tells the story of a seed; throws if something happens that must not. */
+    /** Runs the simulation for a seed, and throws if an invariant is violated. */
     void run(long seed, SimulationTrace trace) throws Exception;
 }

@@ -20,15 +20,9 @@ public final class SimulationRun {
     private final AtomicLong done = new AtomicLong();
     private final ConcurrentLinkedQueue<FailedSeed> failures = new ConcurrentLinkedQueue<>();
 
-    /** A seed whose simulation found something. */
     public record FailedSeed(long seed, Throwable problem) {}
 
-    /**
-     * Runs these seeds.
-     *
-     * @param first inclusive
-     * @param end exclusive
-     */
+    /** Prepares to run the seeds from {@code first} (inclusive) to {@code end} (exclusive). */
     public SimulationRun(Simulation simulation, long first, long end) {
         this.simulation = simulation;
         this.next = new AtomicLong(first);
@@ -53,9 +47,9 @@ public final class SimulationRun {
     }
 
     /**
-     * Runs until all seeds are done or {@code enough} says so, which is asked before each one.
+     * Runs all seeds, or stops early once {@code enough} is true before a seed.
      *
-     * @param onFailure called at once, from any of the threads
+     * @param onFailure called immediately, from any of the threads
      */
     public void run(int threads, BooleanSupplier enough, Consumer<FailedSeed> onFailure) {
         List<Thread> workers = new ArrayList<>();
@@ -91,7 +85,7 @@ public final class SimulationRun {
         }
     }
 
-    /** Seeds that are done, failed ones included. */
+    /** Returns the number of completed seeds, including failed seeds. */
     long done() {
         return done.get();
     }

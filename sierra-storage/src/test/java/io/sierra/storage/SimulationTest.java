@@ -15,16 +15,15 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /**
- * Lives of a store, each with random appends, faults and several ends of the process or of the
- * power. Acknowledged appends survive; others survive as a whole or not at all. {@code
- * bin/simulate} runs as many more as one has time for.
+ * Simulates a store with random appends, disk faults, kills and power losses. Acknowledged appends
+ * must survive, and other appends must be atomic. {@code bin/simulate} runs more seeds.
  */
 @IntegrationTest
 final class SimulationTest {
     @Test
     @Timeout(value = 10, unit = TimeUnit.MINUTES)
     @Scaled
-    void acknowledgedTransactionsSurviveWhateverHappensToTheDisk() {
+    void acknowledgedTransactions_surviveAllDiskFaults() {
         SimulationRun.assertPasses(
                 "",
                 (seed, trace) -> new StoreSimulation(seed, trace).run(),
@@ -34,17 +33,17 @@ final class SimulationTest {
     @Test
     @Timeout(value = 5, unit = TimeUnit.MINUTES)
     @Scaled
-    void expiryTakesWhatOrdersName_andNothingElse() {
+    void expiry_removesExactlyTheEventsThatTombstonesCover() {
         SimulationRun.assertPasses(
                 Simulate.EXPIRY,
                 (seed, trace) -> new StoreSimulation(seed, trace).withExpiry().run(),
                 Seeds.from(0, 10, 100));
     }
 
-    /** Seeds in which compaction rewrites a segment with a corrupt gone frame. */
+    /** Seeds in which compaction rewrites a segment with a corrupt {@code GONE} frame. */
     @ParameterizedTest
     @ValueSource(longs = {1885708984375053633L, 1885708984375054391L})
-    void streamList_followsDeletions_besideACorruptGoneFrame(long seed) throws IOException {
+    void streamList_reflectsDeletions_despiteACorruptExpiredRun(long seed) throws IOException {
         new StoreSimulation(seed, SimulationTrace.to(_ -> {})).withExpiry().run();
     }
 
@@ -55,7 +54,7 @@ final class SimulationTest {
     }
 
     @Test
-    void sameSeed_sameLife() throws Exception {
+    void sameSeed_producesTheSameTrace() throws Exception {
         for (long seed = 0; seed < 20; seed++) {
             assertThat(trace(seed)).isEqualTo(trace(seed));
         }
@@ -63,7 +62,7 @@ final class SimulationTest {
 
     private static List<String> trace(long seed) throws Exception {
         List<String> steps = new ArrayList<>();
-        // Each store has an id of its own, and its checksums depend on that.
+        // Each store has a random id, on which its checksums depend.
         SimulationTrace trace =
                 SimulationTrace.to(
                         step -> steps.add(step.replaceAll("(be|is) [0-9a-f]+\\b", "$1 *")));

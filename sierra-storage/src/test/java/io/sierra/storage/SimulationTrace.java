@@ -3,7 +3,7 @@ package io.sierra.storage;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
-/** Tells what a simulation does, to somebody or to nobody. */
+/** An optional log of the steps of a simulation. */
 public final class SimulationTrace {
     private final @Nullable Consumer<String> listener;
 
@@ -11,18 +11,18 @@ public final class SimulationTrace {
         this.listener = listener;
     }
 
-    /** A trace that is dropped. */
+    /** Returns a trace that discards its steps. */
     public static SimulationTrace off() {
         return new SimulationTrace(null);
     }
 
-    /** A trace whose steps go to a listener. */
+    /** Returns a trace that passes its steps to a listener. */
     public static SimulationTrace to(Consumer<String> listener) {
         return new SimulationTrace(listener);
     }
 
-    /** One step; formatted only if somebody listens. */
-    @SuppressWarnings("AnnotateFormatMethod") // the annotation is not among the libraries
+    /** Records a step. The message is formatted only if there is a listener. */
+    @SuppressWarnings("AnnotateFormatMethod") // the annotation is not on the class path
     public void note(String format, @Nullable Object... arguments) {
         if (listener != null) {
             listener.accept(format.formatted(arguments));

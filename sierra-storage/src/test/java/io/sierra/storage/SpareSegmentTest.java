@@ -19,13 +19,13 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** The file that is prepared for the next segment: taken when it is there, never missed. */
+/** Tests that the preallocated spare file is used when it is ready, but is never required. */
 @Timeout(120)
 @IntegrationTest
 final class SpareSegmentTest {
     private static final String SPARE = "buckets/00000/spare.evts";
 
-    /** More than is allocated ahead when the spare is wanted. */
+    /** Larger than the range that is preallocated when the spare file is first requested. */
     private static final int SEGMENT_BYTES = 30 << 20;
 
     private static final StoreOptions OPTIONS =
@@ -33,25 +33,24 @@ final class SpareSegmentTest {
 
     private static final String MEBIBYTE = "x".repeat(1 << 20);
 
-    /**
-     * Appends until a whole spare is wanted; returns the payloads as {@link StoredEvent} has them.
-     */
-    private static List<String> appendUntilWanted(StoreOnDisk disk) throws IOException {
+    /** Appends until the whole spare file is requested. Returns the payload digests. */
+    private static List<String> appendUntilWanted(TestStore disk) throws IOException {
         for (int i = 0; i < 13; i++) {
             disk.append(0, MEBIBYTE);
         }
         return new ArrayList<>(disk.payloads(0));
     }
 
-    private static void awaitSpare(StoreOnDisk disk) throws IOException {
+    private static void awaitSpare(TestStore disk) throws IOException {
         while (!disk.disk().exists(SPARE) || sizeOf(disk, SPARE) < SEGMENT_BYTES) {
             Polling.pause();
         }
-        LockSupport.parkNanos(TimeUnit.MILLISECONDS.toNanos(20)); // most likely it is synced then
+        LockSupport.parkNanos(
+                TimeUnit.MILLISECONDS.toNanos(20)); // the spare is then most likely synced
     }
 
-    /** Appends one event, or more if the spare has yet to be synced. */
-    private static List<String> appendUntilNextSegment(StoreOnDisk disk) throws IOException {
+    /** Appends one event, or more if the spare file has yet to be synced. */
+    private static List<String> appendUntilNextSegment(TestStore disk) throws IOException {
         long segments = disk.bucket().status().segments();
         List<String> appended = new ArrayList<>();
         while (disk.bucket().status().segments() == segments) {
@@ -61,15 +60,15 @@ final class SpareSegmentTest {
         return appended;
     }
 
-    private static long sizeOf(StoreOnDisk disk, String path) throws IOException {
+    private static long sizeOf(TestStore disk, String path) throws IOException {
         try (DeviceFile file = disk.disk().openForReading(path)) {
             return file.size();
         }
     }
 
     @Test
-    void fewBytes_prepareNothing() throws IOException {
-        try (StoreOnDisk disk = new StoreOnDisk(OPTIONS)) {
+    void smallSegment_preparesNoSpareFile() throws IOException {
+        try (TestStore disk = new TestStore(OPTIONS)) {
             for (int i = 0; i < 7; i++) {
                 disk.append(0, MEBIBYTE);
             }
@@ -79,14 +78,14 @@ final class SpareSegmentTest {
     }
 
     @Test
-    void spare_becomesTheNextSegmentBeforeTheOpenOneHasToGrow() throws IOException {
-        try (StoreOnDisk disk = new StoreOnDisk(OPTIONS)) {
+    void spareFile_becomesTheNextSegmentBeforeTheOpenSegmentGrows() throws IOException {
+        try (TestStore disk = new TestStore(OPTIONS)) {
             List<String> appended = appendUntilWanted(disk);
             awaitSpare(disk);
             appended.addAll(appendUntilNextSegment(disk));
             assertThat(disk.disk().exists(SPARE)).isFalse();
-            assertThat(sizeOf(disk, StoreOnDisk.dataFile(0))).isGreaterThan(9 << 20);
-            assertThat(sizeOf(disk, StoreOnDisk.dataFile(1))).isEqualTo(SEGMENT_BYTES);
+            assertThat(sizeOf(disk, TestStore.dataFile(0))).isGreaterThan(9 << 20);
+            assertThat(sizeOf(disk, TestStore.dataFile(1))).isEqualTo(SEGMENT_BYTES);
             assertThat(disk.payloads(0)).isEqualTo(appended);
             disk.restart();
             assertThat(disk.payloads(0)).isEqualTo(appended);
@@ -94,10 +93,10 @@ final class SpareSegmentTest {
         }
     }
 
-    /** A second one is prepared while the first is written, and taken when that is full. */
+    /** A second spare is prepared while the first is written, and used only once that is full. */
     @Test
-    void segmentThatWasPrepared_isFilledToItsEnd() throws IOException {
-        try (StoreOnDisk disk = new StoreOnDisk(OPTIONS)) {
+    void preallocatedSegment_isFilledCompletely() throws IOException {
+        try (TestStore disk = new TestStore(OPTIONS)) {
             int appended = appendUntilWanted(disk).size();
             awaitSpare(disk);
             while (disk.bucket().status().segments() < 3) {
@@ -110,10 +109,10 @@ final class SpareSegmentTest {
         }
     }
 
-    /** Each restart would leave most of it unused. */
+    /** Otherwise each restart would waste most of the preallocated segment. */
     @Test
-    void segmentThatWasPrepared_isNotGivenUpAfterARestart() throws IOException {
-        try (StoreOnDisk disk = new StoreOnDisk(OPTIONS)) {
+    void preallocatedSegment_isNotRolledEarlyAfterARestart() throws IOException {
+        try (TestStore disk = new TestStore(OPTIONS)) {
             appendUntilWanted(disk);
             awaitSpare(disk);
             appendUntilNextSegment(disk);
@@ -128,10 +127,10 @@ final class SpareSegmentTest {
     @ParameterizedTest
     @ValueSource(booleans = {true, false})
     @Scaled
-    void endInTheMiddleOfTakingTheSpare_losesNothing(boolean powerIsLost) throws IOException {
+    void crashWhileSwitchingToTheSpareFile_losesNoEvents(boolean powerIsLost) throws IOException {
         boolean finished = false;
         for (int operations = 0; !finished; operations += Scale.choose(5, 1)) {
-            try (StoreOnDisk disk = new StoreOnDisk(OPTIONS)) {
+            try (TestStore disk = new TestStore(OPTIONS)) {
                 List<String> appended = appendUntilWanted(disk);
                 awaitSpare(disk);
                 disk.faults().crashAfter(operations);
@@ -158,9 +157,9 @@ final class SpareSegmentTest {
     }
 
     @Test
-    void spareThatCannotBeMade_isDoneWithout() throws IOException {
+    void failedPreallocation_doesNotBlockAppends() throws IOException {
         for (Operation operation : List.of(Operation.CREATE, Operation.WRITE, Operation.SYNC)) {
-            try (StoreOnDisk disk = new StoreOnDisk(OPTIONS)) {
+            try (TestStore disk = new TestStore(OPTIONS)) {
                 disk.faults().failAt(operation, "spare");
                 int appended = appendUntilWanted(disk).size();
                 while (disk.bucket().status().segments() < 3) {
@@ -169,17 +168,17 @@ final class SpareSegmentTest {
                 }
                 assertThat(disk.payloads(0)).hasSize(appended).hasSizeGreaterThan(56);
                 while (disk.disk().exists(SPARE)) {
-                    Polling.pause(); // an attempt is still under way
+                    Polling.pause(); // an attempt is still running
                 }
             }
         }
     }
 
-    /** A spare takes no room that open segments of any bucket may still need. */
+    /** A spare file must not take space that the open segments of any bucket may still need. */
     @ParameterizedTest
     @ValueSource(ints = {12, 26})
-    void littleRoom_isLeftToTheOpenSegments(int moreMebibytes) throws IOException {
-        try (StoreOnDisk disk = new StoreOnDisk(OPTIONS)) {
+    void lowDiskSpace_isLeftForTheOpenSegments(int moreMebibytes) throws IOException {
+        try (TestStore disk = new TestStore(OPTIONS)) {
             disk.faults().setUsableBytes((32L + 30 + moreMebibytes) << 20);
             long creates = disk.faults().count(Operation.CREATE);
             appendUntilWanted(disk);
@@ -191,8 +190,8 @@ final class SpareSegmentTest {
     }
 
     @Test
-    void end_givesTheRoomBack() throws IOException {
-        try (StoreOnDisk disk = new StoreOnDisk(OPTIONS)) {
+    void close_releasesTheSpareFile() throws IOException {
+        try (TestStore disk = new TestStore(OPTIONS)) {
             appendUntilWanted(disk);
             awaitSpare(disk);
             disk.shutDown();

@@ -10,15 +10,15 @@ import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
-/** Progress of reading statistics; their contents are tested with the command. */
+/** Tests progress reporting. The tests of the {@code stats} command cover the statistics. */
 final class StatsReaderTest {
     private static final int STREAMS = 5_000;
 
     @Test
-    void read_ofASingleBucket_tellsHowFarItIs() throws IOException {
-        try (StoreOnDisk disk = new StoreOnDisk(1)) {
+    void read_ofASingleBucket_reportsIncrementalProgress() throws IOException {
+        try (TestStore disk = new TestStore(1)) {
             for (int stream = 0; stream < STREAMS; stream++) {
-                disk.append(StoreOnDisk.key(0), List.of(NewEvents.event("stream-" + stream, "")));
+                disk.append(TestStore.key(0), List.of(NewEvents.event("stream-" + stream, "")));
             }
             disk.awaitIndexes();
             disk.shutDown();

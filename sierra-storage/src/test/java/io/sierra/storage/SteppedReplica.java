@@ -6,24 +6,17 @@ import java.io.IOException;
 import java.time.InstantSource;
 import java.util.random.RandomGenerator;
 
-/**
- * The store of a node in a cluster, for simulations: its background work goes on only when it is
- * told to.
- */
+/** A replicated store for simulations, whose background work runs only when it is stepped. */
 public final class SteppedReplica implements AutoCloseable {
-    private final SteppedBackground background;
+    private final SteppedExecutors background;
     private final EventStore store;
 
-    private SteppedReplica(SteppedBackground background, EventStore store) {
+    private SteppedReplica(SteppedExecutors background, EventStore store) {
         this.background = background;
         this.store = store;
     }
 
-    /**
-     * Opens the store on a device, as {@link EventStore#openReplica} does.
-     *
-     * @param random decides about the order of indexes, and of ids
-     */
+    /** Like {@link EventStore#openReplica}; {@code random} seeds the index options and ids. */
     public static SteppedReplica open(
             Device device,
             StoreOptions options,
@@ -31,7 +24,7 @@ public final class SteppedReplica implements AutoCloseable {
             InstantSource clock,
             RandomGenerator random)
             throws IOException {
-        SteppedBackground background = new SteppedBackground(random.nextInt(2, 5));
+        SteppedExecutors background = new SteppedExecutors(random.nextInt(2, 5));
         EventStore store =
                 EventStore.open(
                         device,
@@ -58,7 +51,7 @@ public final class SteppedReplica implements AutoCloseable {
         return store;
     }
 
-    /** Does one piece of waiting background work; false if there is none. */
+    /** Runs one queued background task. Returns false if none is queued. */
     public boolean step(RandomGenerator random) {
         return background.step(random);
     }

@@ -3,7 +3,7 @@ package io.sierra.storage;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.sierra.storage.SegmentFrames.Frame;
+import io.sierra.storage.FrameScanner.Frame;
 import io.sierra.storage.check.Damage;
 import io.sierra.storage.check.Damage.LostFrame;
 import io.sierra.storage.check.FrameScan;
@@ -26,13 +26,13 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** The files of a store as tools see them, which never open it. */
+/** Tests how offline tools see the files of a store, which they read without opening it. */
 final class StoreFilesTest {
-    private StoreOnDisk disk;
+    private TestStore disk;
 
     @BeforeEach
     void fillTwoSegments() throws IOException {
-        disk = new StoreOnDisk(2);
+        disk = new TestStore(2);
         disk.append(0, "first");
         while (disk.bucket().status().segments() < 2) {
             disk.append(1, "x".repeat(20_000));
@@ -52,15 +52,15 @@ final class StoreFilesTest {
         return StoreFiles.open(disk.disk());
     }
 
-    /** Result of a walk. */
-    private record Walk(List<Long> frames, List<Damage> damages, long end, boolean tornTail) {}
+    private record ScanResult(
+            List<Long> frames, List<Damage> damages, long end, boolean tornTail) {}
 
-    private Walk walk(int segmentNumber) throws IOException {
+    private ScanResult walk(int segmentNumber) throws IOException {
         StoreFiles files = files();
         return walk(files, files.segments(0).get(segmentNumber));
     }
 
-    private static Walk walk(StoreFiles files, SegmentFile segment) throws IOException {
+    private static ScanResult walk(StoreFiles files, SegmentFile segment) throws IOException {
         List<Long> frames = new ArrayList<>();
         List<Damage> damages = new ArrayList<>();
         try (FrameScan scan = files.scan(segment)) {
@@ -69,7 +69,8 @@ final class StoreFilesTest {
                     case FRAME -> frames.add(scan.frame().fileOffset());
                     case DAMAGE -> damages.add(scan.damage());
                     case END -> {
-                        return new Walk(frames, damages, scan.fileOffset(), scan.hasTornTail());
+                        return new ScanResult(
+                                frames, damages, scan.fileOffset(), scan.hasTornTail());
                     }
                 }
             }
@@ -91,7 +92,7 @@ final class StoreFilesTest {
     }
 
     @Test
-    void segmentWithoutBeginning_isNotTheOpenOne() throws IOException {
+    void segmentWithoutAHeader_isNotListedAsTheOpenSegment() throws IOException {
         disk.shutDown();
         disk.disk().createDirectories("buckets/00000/segments/0000000002");
         disk.disk().create("buckets/00000/segments/0000000002/data.evts").close();
@@ -103,9 +104,9 @@ final class StoreFilesTest {
     }
 
     @Test
-    void missingSegment_hasItsPlaceInTheList() throws IOException {
+    void missingSegment_isStillListedAtItsPosition() throws IOException {
         disk.shutDown();
-        disk.disk().delete(StoreOnDisk.dataFile(0));
+        disk.disk().delete(TestStore.dataFile(0));
 
         assertThat(files().segments(0))
                 .extracting(SegmentFile::kind)
@@ -113,9 +114,9 @@ final class StoreFilesTest {
     }
 
     @Test
-    void walk_meetsEveryFrame() throws IOException {
+    void scan_visitsEveryFrame() throws IOException {
         for (int segment = 0; segment < 2; segment++) {
-            Walk walk = walk(segment);
+            ScanResult walk = walk(segment);
             assertThat(walk.frames()).isEqualTo(starts(segment));
             assertThat(walk.damages()).isEmpty();
             assertThat(walk.tornTail()).isFalse();
@@ -123,12 +124,12 @@ final class StoreFilesTest {
     }
 
     @Test
-    void damageInASealedSegment_isNamed() throws IOException {
+    void corruptionInASealedSegment_isReported() throws IOException {
         disk.shutDown();
         List<Long> before = starts(0);
         Frame lost = disk.entry(0, 1);
         disk.flip(0, lost.end() - 20);
-        Walk walk = walk(0);
+        ScanResult walk = walk(0);
 
         assertThat(walk.frames()).isEqualTo(without(before, lost));
         assertThat(walk.damages())
@@ -143,12 +144,12 @@ final class StoreFilesTest {
     }
 
     @Test
-    void damagedHeader_losesOnlyItsFrame() throws IOException {
+    void corruptFrameHeader_losesOnlyItsOwnFrame() throws IOException {
         disk.shutDown();
         List<Long> before = starts(1);
         Frame lost = disk.entry(1, 1);
         disk.flip(1, lost.start() + 12);
-        Walk walk = walk(1);
+        ScanResult walk = walk(1);
 
         assertThat(walk.frames()).isEqualTo(without(before, lost));
         assertThat(walk.damages()).extracting(Damage::header).containsOnlyNulls().hasSize(1);
@@ -160,11 +161,11 @@ final class StoreFilesTest {
     }
 
     @Test
-    void tornTail_isNoDamage() throws IOException {
+    void tornTail_isNotReportedAsCorruption() throws IOException {
         disk.kill();
         Frame last = disk.frames(1).getLast();
         disk.flip(1, last.start() + 12);
-        Walk walk = walk(1);
+        ScanResult walk = walk(1);
 
         assertThat(walk.damages()).isEmpty();
         assertThat(walk.tornTail()).isTrue();
@@ -174,13 +175,13 @@ final class StoreFilesTest {
 
     @ParameterizedTest(name = "{0} bytes of the last frame are left")
     @ValueSource(ints = {1, 50, 100})
-    void fileThatEndsWithinAFrame_isDamage(int left) throws IOException {
+    void fileEndingWithinAFrame_isReportedAsCorrupt(int left) throws IOException {
         disk.kill();
         Frame last = disk.frames(1).getLast();
-        try (DeviceFile file = disk.disk().open(StoreOnDisk.dataFile(1))) {
+        try (DeviceFile file = disk.disk().open(TestStore.dataFile(1))) {
             file.setSize(last.start() + left);
         }
-        Walk walk = walk(1);
+        ScanResult walk = walk(1);
 
         assertThat(walk.damages()).extracting(Damage::start).containsExactly(last.start());
         assertThat(walk.damages().getFirst().problem()).contains("was truncated");
@@ -188,12 +189,12 @@ final class StoreFilesTest {
         disk.start();
     }
 
-    /** One checksum in 256 begins with a zero, like the room behind the last frame. */
+    /** One checksum in 256 starts with a zero byte, like the unused space after the last frame. */
     @Test
-    void fileThatEndsWithAZeroOfAChecksum_isDamage() throws IOException {
+    void fileTruncatedAfterAZeroChecksumByte_isReportedAsCorrupt() throws IOException {
         disk.kill();
         Frame last = disk.frames(1).getLast();
-        try (DeviceFile file = disk.disk().open(StoreOnDisk.dataFile(1))) {
+        try (DeviceFile file = disk.disk().open(TestStore.dataFile(1))) {
             file.write(ByteBuffer.allocate(1), last.start());
             file.setSize(last.start() + 1);
         }
@@ -202,24 +203,24 @@ final class StoreFilesTest {
         disk.start();
     }
 
-    /** The listing is older than the frames, the roll-over and the growth of the file. */
+    /** The store appends, rolls and grows its file after the segments were listed. */
     @Test
-    void walkOverWhatCameSinceTheListing_findsNothingWrong() throws IOException {
+    void scanOfDataAppendedAfterTheListing_findsNoCorruption() throws IOException {
         StoreFiles files = files();
         SegmentFile open = files.segments(0).getLast();
         while (disk.bucket().status().segments() < 3) {
             disk.append(0, "y".repeat(2_000));
         }
-        Walk walk = walk(files, open);
+        ScanResult walk = walk(files, open);
 
         assertThat(walk.frames()).isEqualTo(starts(1));
         assertThat(walk.damages()).isEmpty();
         assertThat(walk.tornTail()).isFalse();
     }
 
-    /** An append follows each read. */
+    /** An append follows each read, so an unbounded scan would never end. */
     @Test
-    void walkBesideAWriter_doesNotRunAfterHim() throws IOException {
+    void scanDuringContinuousAppends_terminates() throws IOException {
         StoreFiles files = files();
         SegmentFile open = files.segments(0).getLast();
         int before = disk.frames(1).size();
@@ -236,7 +237,7 @@ final class StoreFilesTest {
     }
 
     @Test
-    void directoryWithoutStore_isRefused(@TempDir Path directory) throws IOException {
+    void directoryWithoutAStore_isRejected(@TempDir Path directory) throws IOException {
         assertThatThrownBy(() -> StoreFiles.open(directory))
                 .isInstanceOf(IOException.class)
                 .hasMessageContaining(directory + " is not a data directory", "meta.json");
@@ -253,7 +254,7 @@ final class StoreFilesTest {
     }
 
     @Test
-    void holder_isTheProcessThatHasTheStore(@TempDir Path directory) throws IOException {
+    void lockHolder_isTheProcessThatOpenedTheStore(@TempDir Path directory) throws IOException {
         StoreOptions options = StoreOptions.defaults().withPartitioning(2, 1);
         EventStore.open(directory, options).close();
         try (StoreFiles files = StoreFiles.open(directory)) {
@@ -268,9 +269,9 @@ final class StoreFilesTest {
         }
     }
 
-    /** A file that is no multiple of a block, and one that holds a frame larger than the window. */
+    /** Uses a file size that is not block-aligned, and a frame larger than the read window. */
     @Test
-    void readingPastTheCache_seesTheSame(@TempDir Path directory) throws IOException {
+    void uncachedReads_returnTheSameFrames(@TempDir Path directory) throws IOException {
         try (EventStore store = EventStore.open(directory, StoreOptions.defaults())) {
             for (int i = 0; i < 5; i++) {
                 store.append(NewEvents.event("s" + i, "z".repeat(1_500_000 * i)));

@@ -32,20 +32,19 @@ import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Expected contents and answers of a store, in maps. Transactions are staged, then acknowledged or
- * left with an unknown outcome. A power loss makes the outcome unknown again for those acknowledged
- * before a sync.
+ * An in-memory model of a store's expected contents and results. A transaction is staged, and then
+ * either acknowledged or left with an unknown outcome. A power loss makes the outcome of unsynced
+ * transactions unknown again.
  *
- * <p>A partition is <em>concerned</em> by corruption if the store may take it out of service or
- * fail to read it. It is <em>rotten</em> if an acknowledged entry of it is damaged, so that it
- * cannot be read completely. A concerned partition that was found out of service stays so and
- * counts as <em>lost</em>.
+ * <p>A partition is <em>concerned</em> by corruption if the store may take it offline or fail to
+ * read it, and <em>rotten</em> if an acknowledged entry is corrupt. A concerned partition that was
+ * seen offline stays offline, and counts as <em>lost</em>.
  */
 final class StoreModel {
-    /** Id that the store made up for an append that it never answered. */
+    /** Stands for an id that the store generated for an append that never got a result. */
     static final EventId UNKNOWN_ID = new EventId(0, 0);
 
-    /** A transaction and where its events must stand. */
+    /** A transaction and the positions that its events must have. */
     record Transaction(
             PartitionKey key,
             int partitionId,
@@ -55,7 +54,7 @@ final class StoreModel {
             List<EventId> ids,
             List<Long> timestampsMillis) {
 
-        /** The events as they must be read; those without a known id have {@link #UNKNOWN_ID}. */
+        /** Returns the events as readers must see them, with {@link #UNKNOWN_ID} if needed. */
         List<StoredEvent> stored() {
             List<StoredEvent> stored = new ArrayList<>(events.size());
             for (int i = 0; i < events.size(); i++) {
@@ -74,7 +73,6 @@ final class StoreModel {
         }
     }
 
-    /** A stream of a partition. */
     record Stream(int partitionId, String name) {}
 
     private record Head(long version, PartitionKey key, long sequence) {}
@@ -86,7 +84,7 @@ final class StoreModel {
     private final Map<Integer, List<Transaction>> acknowledged = new TreeMap<>();
     private final Map<Integer, List<Transaction>> staged = new TreeMap<>();
 
-    /** Acknowledged transactions that are certainly on disk, by partition. */
+    /** Number of acknowledged transactions that are certainly on disk, by partition. */
     private final Map<Integer, Integer> synced = new HashMap<>();
 
     private final Map<Stream, Head> heads = new HashMap<>();
@@ -95,13 +93,13 @@ final class StoreModel {
     private final Set<Integer> concerned = new TreeSet<>();
     private final Set<Integer> rotten = new TreeSet<>();
 
-    /** Lost partitions, with what may be read of them besides what was acknowledged. */
+    /** Lost partitions, each with the events that a read may still return. */
     private final Map<Integer, List<StoredEvent>> lost = new TreeMap<>();
 
-    /** Sequences that orders have let expire, by partition; in a lost one also uncertain orders. */
+    /** Expired sequences by partition. A lost partition also counts uncertain tombstones. */
     private final Map<Integer, BitSet> expired = new HashMap<>();
 
-    /** Events of the acknowledged transactions, as they must be read unless they have expired. */
+    /** Acknowledged events by partition, as readers must see them unless they have expired. */
     private final Map<Integer, List<StoredEvent>> stored = new TreeMap<>();
 
     StoreModel(Partitioning partitioning, long segmentSizeBytes) {
@@ -109,7 +107,7 @@ final class StoreModel {
         this.segmentSizeBytes = segmentSizeBytes;
     }
 
-    /** The answer that an append must get; ids that the store made up are taken from it. */
+    /** Stages an append and returns its expected result. Generated ids are taken from the store. */
     AppendResult append(
             PartitionKey key, List<NewEvent> events, long nowMillis, AppendResult actual) {
         int partitionId = partitioning.partitionOf(key);
@@ -136,7 +134,7 @@ final class StoreModel {
             if (head != null && !head.key().equals(key)) {
                 AppendResult conflict =
                         new AppendResult.Refused(new Failure.PartitionKeyConflict(head.key(), key));
-                if (!isAllExpired || conflict.equals(actual)) { // the key goes with the last frame
+                if (!isAllExpired || conflict.equals(actual)) { // compaction forgets the key
                     return conflict;
                 }
             }
@@ -179,7 +177,7 @@ final class StoreModel {
         return answer(transaction, 0, events.size());
     }
 
-    /** Forgets the first known id of an append if its event has expired, as a rewrite does. */
+    /** Forgets an append's first known id if its event has expired, as compaction does. */
     private boolean forgetsExpiredId(int partitionId, List<NewEvent> events) {
         for (NewEvent event : events) {
             EventId id = event.id();
@@ -197,7 +195,7 @@ final class StoreModel {
                 && isExpired(partitionId, first.firstSequence() + first.ids().indexOf(id));
     }
 
-    /** Whether the answer to an append depends on whether expired events have left the files. */
+    /** Returns true if the append's result depends on whether compaction has already run. */
     boolean dependsOnRewrites(PartitionKey key, List<NewEvent> events) {
         int partitionId = partitioning.partitionOf(key);
         return events.stream()
@@ -229,10 +227,7 @@ final class StoreModel {
         }
     }
 
-    /**
-     * Makes events before this sequence visible, though unacknowledged: a segment has ended in the
-     * middle of the batch.
-     */
+    /** Makes unacknowledged events below the sequence visible, as a mid-batch segment roll does. */
     void acknowledgeBefore(int partitionId, long endSequence) {
         List<Transaction> all = stagedIn(partitionId);
         int visible = 0;
@@ -246,12 +241,12 @@ final class StoreModel {
         }
     }
 
-    /** Notes that a partition's acknowledged events are synced. */
+    /** Records that a partition's acknowledged events are synced. */
     void sync(int partitionId) {
         synced.put(partitionId, acknowledged.getOrDefault(partitionId, List.of()).size());
     }
 
-    /** Ends the power: acknowledged but unsynced events may be lost, from some place on. */
+    /** Simulates a power loss, which may drop any suffix of the unsynced events. */
     void losePower() {
         acknowledged.forEach((partitionId, all) -> {
             List<Transaction> unsynced =
@@ -260,7 +255,7 @@ final class StoreModel {
                 staged.computeIfAbsent(partitionId, _ -> new ArrayList<>()).addAll(0, unsynced);
                 unsynced.clear();
                 List<StoredEvent> events = eventsIn(partitionId);
-                events.clear(); // an order to erase some of them may be lost
+                events.clear(); // a tombstone that erased some of them may be lost
                 expired.remove(partitionId);
                 all.forEach(transaction -> {
                     events.addAll(transaction.stored());
@@ -279,50 +274,50 @@ final class StoreModel {
         });
     }
 
-    /** Erases events, or lets them expire, if the transaction is an order to do so. */
+    /** Erases or expires events if the transaction is a tombstone. */
     private void eraseBy(Transaction transaction, List<StoredEvent> events) {
-        Erasure order = orderIn(transaction);
-        if (order == null) {
+        Erasure tombstone = tombstoneIn(transaction);
+        if (tombstone == null) {
             return;
         }
-        if (order.expiry() != null) {
-            expireBy(order, events);
+        if (tombstone.expiry() != null) {
+            expireBy(tombstone, events);
             return;
         }
         events.replaceAll(event ->
-                event.streamId().equals(order.streamId().toString())
-                                && order.firstVersion() <= event.streamVersion()
-                                && event.streamVersion() <= order.lastVersion()
+                event.streamId().equals(tombstone.streamId().toString())
+                                && tombstone.firstVersion() <= event.streamVersion()
+                                && event.streamVersion() <= tombstone.lastVersion()
                         ? event.erased()
                         : event);
     }
 
-    private static @Nullable Erasure orderIn(Transaction transaction) {
+    private static @Nullable Erasure tombstoneIn(Transaction transaction) {
         NewEvent first = transaction.events().getFirst();
         return Erasure.isOrder(transaction.partitionId(), transaction.key(), first)
                 ? Erasure.parse(transaction.partitionId(), 0, 0, 0, first.payload())
                 : null;
     }
 
-    private void expireBy(Erasure order, List<StoredEvent> events) {
-        BitSet sequences = expired.computeIfAbsent(order.partitionId(), _ -> new BitSet());
+    private void expireBy(Erasure tombstone, List<StoredEvent> events) {
+        BitSet sequences = expired.computeIfAbsent(tombstone.partitionId(), _ -> new BitSet());
         events.stream()
-                .filter(event -> names(order, event))
+                .filter(event -> expires(tombstone, event))
                 .forEach(event -> sequences.set((int) event.partitionSequence()));
     }
 
-    /** Ignores where the order's ranges begin: all before that has to be gone, too. */
-    static boolean names(Erasure order, StoredEvent event) {
+    /** Returns true if the tombstone expires the event, ignoring its range's lower bound. */
+    static boolean expires(Erasure tombstone, StoredEvent event) {
         String stream = event.streamId();
-        return switch (order.expiry()) {
+        return switch (tombstone.expiry()) {
             case null -> false;
             case Expiry.Trim trim ->
-                    (stream.equals(order.streamId().toString())
-                                    && event.streamVersion() <= order.lastVersion())
-                            || (stream.equals(order.streamId() + "~")
+                    (stream.equals(tombstone.streamId().toString())
+                                    && event.streamVersion() <= tombstone.lastVersion())
+                            || (stream.equals(tombstone.streamId() + "~")
                                     && event.partitionSequence() < trim.snapshotsEnd());
             case Expiry.Prefix(String prefix, List<String> except) ->
-                    event.partitionSequence() <= order.lastSequence()
+                    event.partitionSequence() <= tombstone.lastSequence()
                             && stream.startsWith(prefix)
                             && !stream.startsWith("$")
                             && except.stream()
@@ -331,19 +326,19 @@ final class StoreModel {
         };
     }
 
-    /** Acknowledged orders of a partition. */
-    List<Erasure> ordersIn(int partitionId) {
+    /** Returns the acknowledged tombstones of a partition. */
+    List<Erasure> tombstonesIn(int partitionId) {
         return acknowledged.getOrDefault(partitionId, List.of()).stream()
-                .map(StoreModel::orderIn)
+                .map(StoreModel::tombstoneIn)
                 .filter(Objects::nonNull)
                 .toList();
     }
 
-    /** Version at which the present life of a stream begins. */
-    long lifeStartOf(int partitionId, StreamId stream) {
-        return ordersIn(partitionId).stream()
-                .filter(order -> order.endsLife() && order.streamId().equals(stream))
-                .mapToLong(order -> order.lastVersion() + 1)
+    /** Returns the first version of the stream's current generation. */
+    long generationStartOf(int partitionId, StreamId stream) {
+        return tombstonesIn(partitionId).stream()
+                .filter(tombstone -> tombstone.endsLife() && tombstone.streamId().equals(stream))
+                .mapToLong(tombstone -> tombstone.lastVersion() + 1)
                 .max()
                 .orElse(0);
     }
@@ -357,17 +352,17 @@ final class StoreModel {
         return isExpired(event.partitionId(), event.partitionSequence());
     }
 
-    /** Whether an event of the partition has expired. */
+    /** Returns true if any event of the partition has expired. */
     boolean hasExpired(int partitionId) {
         return !expired.getOrDefault(partitionId, new BitSet()).isEmpty();
     }
 
-    /** Those of these events that have not expired. */
+    /** Returns the given events without those that have expired. */
     List<StoredEvent> liveOf(List<StoredEvent> events) {
         return events.stream().filter(event -> !isExpired(event)).toList();
     }
 
-    /** Payloads of erased and expired events that no other event has. */
+    /** Returns the payloads of erased and expired events that no other event shares. */
     List<byte[]> erasedPayloads() {
         List<byte[]> erased = new ArrayList<>();
         Set<ByteBuffer> others = new HashSet<>();
@@ -393,12 +388,12 @@ final class StoreModel {
                 && (events.get((int) sequence).isErased() || isExpired(partitionId, sequence));
     }
 
-    /** Events that must be there unless they have expired, one for each sequence. */
+    /** Returns the partition's events by sequence, including expired events. */
     List<StoredEvent> eventsIn(int partitionId) {
         return stored.getOrDefault(partitionId, List.of());
     }
 
-    /** Notes flipped bits: concerned partitions may fail from now on, rotten ones will. */
+    /** Records flipped bits: concerned partitions may fail from now on, and rotten ones must. */
     void rot(Collection<Integer> concernedPartitions, Collection<Integer> rottenPartitions) {
         concerned.addAll(concernedPartitions);
         concerned.addAll(rottenPartitions);
@@ -421,38 +416,38 @@ final class StoreModel {
         return !lost.isEmpty();
     }
 
-    /** Notes that a concerned partition is out of service. */
+    /** Records that a concerned partition has gone offline. */
     void lose(int partitionId) {
         assertThat(concerned).as("partitions that rot concerns").contains(partitionId);
         if (!lost.containsKey(partitionId)) {
             List<StoredEvent> possible = new ArrayList<>(eventsIn(partitionId));
             stagedIn(partitionId).forEach(transaction -> possible.addAll(transaction.stored()));
             stagedIn(partitionId).stream()
-                    .map(StoreModel::orderIn)
+                    .map(StoreModel::tombstoneIn)
                     .filter(Objects::nonNull)
-                    .forEach(order -> expireBy(order, possible));
+                    .forEach(tombstone -> expireBy(tombstone, possible));
             staged.remove(partitionId);
             lost.put(partitionId, possible);
         }
     }
 
-    /** Events a lost partition may show a prefix of. */
+    /** Returns the events of which a lost partition may return a prefix. */
     List<StoredEvent> possibleIn(int lostPartitionId) {
         return Objects.requireNonNull(lost.get(lostPartitionId));
     }
 
-    /** Whether an id that a client chose is, or may be, in a concerned partition. */
+    /** Returns true if a client-supplied id is, or may be, in a concerned partition. */
     boolean isInConcerned(EventId id) {
         return concerned.stream()
                 .anyMatch(partition -> ids.containsKey(new IdInPartition(partition, id)));
     }
 
-    /** Transactions of which a prefix may be there after a restart. */
+    /** Returns the staged transactions, any prefix of which may survive a restart. */
     List<Transaction> stagedIn(int partitionId) {
         return staged.getOrDefault(partitionId, List.of());
     }
 
-    /** Keeps the staged transactions that survived a restart, so many by partition. */
+    /** Keeps the given number of staged transactions for each partition, and drops the rest. */
     void restart(Map<Integer, Integer> survivors) {
         for (int partitionId : List.copyOf(staged.keySet())) {
             List<Transaction> all = stagedIn(partitionId);
@@ -466,7 +461,6 @@ final class StoreModel {
         acknowledged.keySet().forEach(this::sync);
     }
 
-    /** Longest frame that fits into an empty segment. */
     long maxTransactionBytes(int partitionId) {
         int bucketId = partitioning.bucketOf(partitionId);
         int inBucket =

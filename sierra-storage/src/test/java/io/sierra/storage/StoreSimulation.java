@@ -11,7 +11,7 @@ import io.sierra.protocol.id.StreamId;
 import io.sierra.protocol.reply.AppendResult;
 import io.sierra.protocol.reply.Failure;
 import io.sierra.protocol.version.ExpectedVersion;
-import io.sierra.storage.RandomAppends.Append;
+import io.sierra.storage.AppendGenerator.Append;
 import io.sierra.storage.bucket.Bucket;
 import io.sierra.storage.bucket.BucketStore;
 import io.sierra.storage.bucket.EraseStatus;
@@ -33,32 +33,31 @@ import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The lives of one store on a simulated disk, against a {@link StoreModel}; all from one seed and
- * in one thread. Each life begins with a start and a comparison of everything with the model. It
- * ends in an orderly way, with the process or with the power, maybe during an operation.
+ * Runs one store on a simulated disk against a {@link StoreModel}, in one thread and from one seed.
+ * Each process run starts with a full comparison against the model, and ends with a clean shutdown,
+ * a kill or a power loss, possibly during an operation.
  *
- * <p>Faults stay within what the store promises to survive: one life has one kind of trouble (a
- * failing operation, a full disk, a read-only one), and bits rot only where {@link DiskRot} says.
+ * <p>Faults stay within the store's guarantees: each run has one kind of fault (failing operations,
+ * a full disk or a read-only disk), and bits flip only where {@link BitRotInjector} allows.
  *
- * <p>In the stories {@linkplain #withExpiry with expiry}, events expire by orders of all kinds, and
- * between the lives there are backups, and repairs from them. Some end with a full disk that
- * deletion has to free.
+ * <p>{@linkplain #withExpiry With expiry}, tombstones of all kinds are written, and backups and
+ * repairs happen between runs. Some seeds end with a full disk that deletion has to free.
  */
 final class StoreSimulation {
     private static final int MAX_STEPS = 25;
 
-    /** Longer than any pause of erasing. */
+    /** Longer than any delay in compaction. */
     private static final long ERASE_MILLIS = 3_600_000;
 
-    /** Background work beyond this limit means an endless loop. */
+    /** More background tasks than this indicate an endless loop. */
     private static final int SETTLE_LIMIT = 2_000;
 
-    /** Free space below which appends are refused. */
+    /** Free space below which appends are rejected. */
     private static final long RESERVE_BYTES = 33L << 20;
 
     private static final int MAX_FILLING_APPENDS = 300;
 
-    /** Failed loads after which the disk is healed. */
+    /** Number of failed bucket loads after which the disk is healed. */
     private static final int MAX_LOADING_FAILURES = 3;
 
     private final RandomGenerator random;
@@ -66,25 +65,25 @@ final class StoreSimulation {
     private final int fanOut;
     private final SyncPolicy syncPolicy;
 
-    /** A part of a segment, or never. */
+    /** Each threshold is either a fraction of a segment, or unreachable. */
     private final SegmentLengths lengths;
 
     private final SimulationTrace trace;
     private final StoreModel model;
-    private final RandomAppends appends;
-    private final DiskRot rot;
+    private final AppendGenerator appends;
+    private final BitRotInjector rot;
     private final SimulatedDisk disk;
-    private final RandomExpiries expiries;
-    private final SimulatedBackups backups;
+    private final ExpiryGenerator expiries;
+    private final BackupSimulator backups;
     private boolean hasExpiry;
 
-    /** Whether the disk does all that it is asked in this life. */
-    private boolean isCalm;
+    /** True if the current run has no injected fault. */
+    private boolean isFaultFree;
 
     private long nowMillis = 1_700_000_000_000L;
-    private SteppedBackground background;
+    private SteppedExecutors background;
 
-    /** Whether a frame was damaged at any time: a segment with one is not written again. */
+    /** True once any frame was corrupted, which can keep compaction from removing events. */
     private boolean isRotten;
 
     StoreSimulation(long seed, SimulationTrace trace) {
@@ -106,12 +105,12 @@ final class StoreSimulation {
                 random.nextBoolean()
                         ? SyncPolicy.ALWAYS
                         : random.nextBoolean() ? SyncPolicy.INTERVAL : SyncPolicy.OS;
-        this.background = new SteppedBackground(fanOut);
+        this.background = new SteppedExecutors(fanOut);
         this.model = new StoreModel(partitioning, options.segmentSizeBytes());
-        this.appends = new RandomAppends(random, partitioning, model);
-        this.expiries = new RandomExpiries(random, model);
-        this.backups = new SimulatedBackups(random, trace, clock());
-        this.rot = new DiskRot(random, partitions, partitioning.bucketCount());
+        this.appends = new AppendGenerator(random, partitioning, model);
+        this.expiries = new ExpiryGenerator(random, model);
+        this.backups = new BackupSimulator(random, trace, clock());
+        this.rot = new BitRotInjector(random, partitions, partitioning.bucketCount());
         this.disk = new SimulatedDisk(random, trace, /* copiesOnWrite= */ seed % 4 > 1);
         this.lengths =
                 new SegmentLengths(
@@ -122,14 +121,14 @@ final class StoreSimulation {
         trace.note("%s, fan-out %d, %s, sync %s", options, fanOut, lengths, syncPolicy);
     }
 
-    /** Tells another story of the same seed, in which events expire. */
+    /** Enables expiry, which turns the same seed into a different simulation. */
     StoreSimulation withExpiry() {
         hasExpiry = true;
         appends.addSnapshots();
         return this;
     }
 
-    /** Every other store is open before its missing indexes are rebuilt. */
+    /** Half of the seeds open the store before its missing indexes are rebuilt. */
     private static boolean isEven(long seed) {
         return (seed & 1) == 0;
     }
@@ -139,12 +138,12 @@ final class StoreSimulation {
             if (random.nextInt(4) == 0) {
                 crashWhileStarting();
             }
-            live(random.nextInt(3) == 0 ? Trouble.NONE : Trouble.any(random));
+            runProcess(random.nextInt(3) == 0 ? DiskFault.NONE : DiskFault.any(random));
         }
-        live(Trouble.NONE);
-        live(Trouble.NONE);
+        runProcess(DiskFault.NONE);
+        runProcess(DiskFault.NONE);
         if (hasExpiry) {
-            disk.begin(Trouble.NONE); // the last life may have ended with the power
+            disk.begin(DiskFault.NONE); // the last run may have ended with a power loss
         }
         if (hasExpiry && !isRotten && random.nextInt(3) == 0) {
             fillAndDelete();
@@ -156,28 +155,28 @@ final class StoreSimulation {
         }
     }
 
-    /** Interrupts the recovery, several times over. */
+    /** Crashes the store several times during recovery. */
     private void crashWhileStarting() throws IOException {
         for (int start = random.nextInt(1, 5); start > 0; start--) {
-            disk.begin(Trouble.CRASH);
+            disk.begin(DiskFault.CRASH);
             endAbruptly(open());
         }
     }
 
-    /** Runs a life from start to end. */
-    private void live(Trouble trouble) throws IOException {
+    /** Simulates one process run, from startup to shutdown or crash. */
+    private void runProcess(DiskFault trouble) throws IOException {
         if (hasExpiry && !isRotten && random.nextBoolean()) {
-            disk.writeBack(); // a backup must not have what a power loss takes back
+            disk.writeBack(); // a backup must not have data that a power loss can drop
             if (random.nextBoolean()) {
                 backups.damageAndRepair(disk.memory());
             }
             if (random.nextBoolean()) {
-                nowMillis++; // names the backup
+                nowMillis++; // gives the backup a unique name
                 backups.make(disk.memory());
             }
             disk.writeBack();
         }
-        isCalm = trouble == Trouble.NONE;
+        isFaultFree = trouble == DiskFault.NONE;
         damageFiles();
         disk.begin(trouble);
         EventStore store = open();
@@ -188,7 +187,7 @@ final class StoreSimulation {
                     step(store);
                 }
                 if (!disk.isDown() && random.nextBoolean()) {
-                    recuperate(store);
+                    healAndCheck(store);
                 }
             } catch (IOException e) {
                 disk.requireExcuse(e);
@@ -197,20 +196,20 @@ final class StoreSimulation {
         end(store);
     }
 
-    /** Combines corruption with index damage, as often only index rebuilds find the former. */
+    /** Corrupts frames and indexes together, because often only a rebuild finds corrupt frames. */
     private void damageFiles() throws IOException {
         boolean isRotten = random.nextInt(10) == 0 && plantRot();
         if (random.nextInt(isRotten ? 2 : 8) == 0) {
             List<String> done =
-                    new IndexMischief(random)
-                            .play(disk.memory(), options.partitioning().bucketCount());
+                    new IndexCorrupter(random)
+                            .corrupt(disk.memory(), options.partitioning().bucketCount());
             trace.note("indexes: %s", done);
         }
     }
 
     private boolean plantRot() throws IOException {
         disk.writeBack(); // corruption on disk must survive a power loss
-        DiskRot.Rot planted = rot.plant(disk.memory());
+        BitRotInjector.InjectedCorruption planted = rot.plant(disk.memory());
         if (planted == null) {
             return false;
         }
@@ -220,9 +219,9 @@ final class StoreSimulation {
         return true;
     }
 
-    /** Opens the store and compares it with the model; null if the disk was the reason not to. */
+    /** Opens the store and compares it with the model. Returns null if a fault prevented that. */
     private @Nullable EventStore open() throws IOException {
-        background = new SteppedBackground(fanOut);
+        background = new SteppedExecutors(fanOut);
         EventStore store = null;
         try {
             store =
@@ -235,10 +234,10 @@ final class StoreSimulation {
                             random.nextLong());
             trace.note("open");
             finishLoading(store);
-            new ModelComparison(store, model, random).adoptAndCheck();
+            new ModelChecker(store, model, random).adoptAndCheck();
             if (!disk.isDown()) {
                 Partitioning partitioning = options.partitioning();
-                new FrameAudit(disk.memory(), model)
+                new FrameAuditor(disk.memory(), model)
                         .check(partitioning.bucketCount(), partitioning.partitionCount());
             }
             return store;
@@ -246,15 +245,15 @@ final class StoreSimulation {
             trace.note("did not open: %s", e);
             disk.requireExcuse(e);
             if (store != null && !disk.isDown()) {
-                disk.heal(); // the trouble hit what must be done first
+                disk.heal(); // the fault hit a step that everything else depends on
                 finishLoading(store);
-                new ModelComparison(store, model, random).adoptAndCheck();
+                new ModelChecker(store, model, random).adoptAndCheck();
             }
             return store;
         }
     }
 
-    /** Rebuilds missing indexes; the buckets concerned answer nothing before. */
+    /** Rebuilds missing indexes, and checks that their buckets serve nothing until then. */
     private void finishLoading(EventStore store) throws IOException {
         int failures = 0;
         for (Bucket bucket : store.buckets()) {
@@ -277,7 +276,7 @@ final class StoreSimulation {
         assertThat(failure)
                 .isInstanceOfAny(Failure.PartitionLoading.class, Failure.PartitionFailed.class);
         NewEvent event = NewEvents.event("refused", "refused");
-        assertThat(store.append(StoreOnDisk.key(partitionId), List.of(event)))
+        assertThat(store.append(TestStore.key(partitionId), List.of(event)))
                 .isEqualTo(new AppendResult.Refused(failure));
         assertThatThrownBy(() -> store.scanPartition(partitionId, 0, 1, 1, _ -> true))
                 .isInstanceOfAny(PartitionLoadingException.class, PartitionFailedException.class);
@@ -298,9 +297,9 @@ final class StoreSimulation {
             case 4, 5, 6 -> stepBackground();
             case 7 -> disk.changeRoom();
             case 8 -> erase(store, bucketId);
-            case 9 -> look(store.bucket(bucketId));
+            case 9 -> maintain(store.bucket(bucketId));
             case 18, 19, 20 -> expire(store, bucketId);
-            case 21, 22, 23 -> letTimePass(store.bucket(bucketId));
+            case 21, 22, 23 -> runDueCompaction(store.bucket(bucketId));
             default -> appendBatch(store, bucketId);
         }
     }
@@ -317,7 +316,7 @@ final class StoreSimulation {
         trace.note("check");
         long hits = disk.hits();
         try {
-            new ModelComparison(store, model, random).checkAll();
+            new ModelChecker(store, model, random).checkAll();
         } catch (IOException e) {
             if (disk.hits() == hits) {
                 throw e;
@@ -329,7 +328,7 @@ final class StoreSimulation {
         void run(BucketStore bucket) throws IOException;
     }
 
-    /** Syncs between batches, as an idle bucket or the interval asks. */
+    /** Syncs between batches, as an idle bucket or the interval policy does. */
     private void sync(BucketStore bucket, Sync sync) {
         trace.note("sync %d", bucket.bucketId());
         try {
@@ -342,8 +341,8 @@ final class StoreSimulation {
         }
     }
 
-    /** Does what a server does once a second. */
-    private void look(BucketStore bucket) {
+    /** Runs the maintenance that a server runs once a second. */
+    private void maintain(BucketStore bucket) {
         trace.note("look %d", bucket.bucketId());
         try {
             bucket.runMaintenance();
@@ -362,16 +361,16 @@ final class StoreSimulation {
         append(store, nextAppend(bucketId));
     }
 
-    /** Next append. If it may get no answer, the model has to know what it does without one. */
+    /** Returns the next append. If it may get no result, the model must be able to predict it. */
     private Append nextAppend(int bucketId) {
         Append append = appends.next(partitionOf(bucketId));
-        while (!isCalm && model.dependsOnRewrites(append.key(), append.events())) {
+        while (!isFaultFree && model.dependsOnRewrites(append.key(), append.events())) {
             append = appends.next(partitionOf(bucketId));
         }
         return append;
     }
 
-    /** Gives an order to expire, if the partition has events, and compares all heads. */
+    /** Writes an expiry tombstone if the partition has events, and compares all stream heads. */
     private void expire(EventStore store, int bucketId) throws IOException {
         int partitionId = partitionOf(bucketId);
         if (model.eventsIn(partitionId).isEmpty() || model.isConcerned(partitionId)) {
@@ -394,12 +393,12 @@ final class StoreSimulation {
         }
     }
 
-    /** Lets orders become due, or be forgotten, and does some of the work. */
-    private void letTimePass(BucketStore bucket) {
+    /** Advances the clock so that tombstones become due, and runs some of the compaction. */
+    private void runDueCompaction(BucketStore bucket) {
         nowMillis += random.nextInt(3) == 0 ? ERASE_MILLIS : 5;
         for (int i = random.nextInt(1, 4); i > 0 && !disk.isDown(); i--) {
             nowMillis += 5;
-            look(bucket);
+            maintain(bucket);
             var _ = background.settle(random.nextInt(20));
         }
     }
@@ -444,12 +443,9 @@ final class StoreSimulation {
                                 List.of(Objects.requireNonNull(order).event())));
     }
 
-    /**
-     * Fills the disk, and requires that tombstones are still stored and compacted, and appends
-     * resume.
-     */
+    /** Fills the disk, and asserts that tombstones are still compacted and appends resume. */
     private void fillAndDelete() throws IOException {
-        isCalm = true;
+        isFaultFree = true;
         EventStore store = Objects.requireNonNull(open());
         settle();
         disk.limitRoom(RESERVE_BYTES + random.nextLong(1 << 19));
@@ -482,23 +478,23 @@ final class StoreSimulation {
                         .isInstanceOf(AppendResult.Appended.class);
             }
             if (random.nextInt(3) == 0) {
-                letTimePass(store.bucket(random.nextInt(buckets)));
+                runDueCompaction(store.bucket(random.nextInt(buckets)));
             }
         }
         for (int round = 0; round < 6; round++) {
             nowMillis += 5;
-            store.buckets().forEach(bucket -> look(bucket.store()));
+            store.buckets().forEach(bucket -> maintain(bucket.store()));
             settle();
         }
         assertThat(store.eraseStatus(null))
                 .as("compaction on a full disk")
                 .isEqualTo(EraseStatus.NOTHING);
         check(store);
-        recuperate(store);
+        healAndCheck(store);
         stop(store);
     }
 
-    /** Searches the disk for events that were erased, when there was time to do that. */
+    /** Asserts that erased payloads are gone from the disk once compaction has had time. */
     private void requireErased() throws IOException {
         disk.heal();
         EventStore store = open();
@@ -514,8 +510,10 @@ final class StoreSimulation {
                 }
                 settle();
             }
-            assertThat(Markers.in(disk.memory(), erased)).as("files with erased events").isEmpty();
-            new ModelComparison(store, model, random).checkCarriedOut();
+            assertThat(DiskSearch.in(disk.memory(), erased))
+                    .as("files with erased events")
+                    .isEmpty();
+            new ModelChecker(store, model, random).checkCarriedOut();
         }
         stop(store);
     }
@@ -525,7 +523,7 @@ final class StoreSimulation {
         BucketStore bucket = store.bucket(options.partitioning().bucketOf(partitionId));
         long hits = disk.hits();
         AppendResult result = store.append(append.key(), append.events());
-        judge(append, result, bucket, hits);
+        checkResult(append, result, bucket, hits);
         if (bucket.failure() == null && !bucket.waitsForRoom()) {
             partitionsOf(bucket).forEach(model::acknowledge);
             partitionsOf(bucket).forEach(model::sync);
@@ -539,7 +537,7 @@ final class StoreSimulation {
         partitionsOf(bucket).forEach(id -> model.acknowledgeBefore(id, bucket.watermark(id).end()));
     }
 
-    /** Appends as a server does: several appends, one sync, then answers, or a later sync. */
+    /** Appends a batch as a server does, and syncs either before or after the results. */
     private void appendBatch(EventStore store, int bucketId) {
         BucketStore bucket = store.bucket(bucketId);
         for (int i = random.nextInt(1, 9); i > 0; i--) {
@@ -547,7 +545,7 @@ final class StoreSimulation {
             long hits = disk.hits();
             AppendResult result =
                     bucket.stage(append.key(), append.events(), EventStore.ALONE_TERM, nowMillis);
-            judge(append, result, bucket, hits);
+            checkResult(append, result, bucket, hits);
         }
         disk.takeRoomBeforeAWrite();
         try {
@@ -566,7 +564,7 @@ final class StoreSimulation {
         assertThat(bucket.failure()).isNull();
         if (bucket.waitsForRoom()) {
             trace.note("batch waits for room");
-            assertThat(disk.isShortOfRoom()).isTrue();
+            assertThat(disk.isShortOfSpace()).isTrue();
             noteVisible(bucket);
             return;
         }
@@ -595,8 +593,9 @@ final class StoreSimulation {
                 .isTrue();
     }
 
-    /** Compares an answer with the model's, unless there is an excuse for another one. */
-    private void judge(Append append, AppendResult actual, BucketStore bucket, long hitsBefore) {
+    /** Compares a result with the model's, unless an injected fault explains a difference. */
+    private void checkResult(
+            Append append, AppendResult actual, BucketStore bucket, long hitsBefore) {
         int partitionId = options.partitioning().partitionOf(append.key());
         trace.note("append to %d: %s -> %s", partitionId, append, actual);
         if (actual instanceof AppendResult.Refused(Failure failure)
@@ -619,11 +618,11 @@ final class StoreSimulation {
             Failure failure, Append append, int partitionId, BucketStore bucket, boolean isHit) {
         return switch (failure) {
             case Failure.MailboxFull _ -> bucket.status().index().pendingSeals() >= 4;
-            case Failure.DiskFull _ -> disk.isShortOfRoom();
-            case Failure.AllocationFailed _ -> isHit || disk.isDown() || disk.isShortOfRoom();
+            case Failure.DiskFull _ -> disk.isShortOfSpace();
+            case Failure.AllocationFailed _ -> isHit || disk.isDown() || disk.isShortOfSpace();
             case Failure.IndexingFailed _ -> disk.isDown() || disk.hits() > 0 || disk.wasShort();
             case Failure.ReadFailed _ -> isHit || disk.isDown() || isConcerned(append, partitionId);
-            case Failure.WriteDelayed _ -> disk.isShortOfRoom();
+            case Failure.WriteDelayed _ -> disk.isShortOfSpace();
             case Failure.WriteFailed _ -> {
                 requireFailed(bucket);
                 yield true;
@@ -645,8 +644,8 @@ final class StoreSimulation {
                         .anyMatch(model::isInConcerned);
     }
 
-    /** Ends the trouble; all that has not failed for good must then work by itself. */
-    private void recuperate(EventStore store) throws IOException {
+    /** Stops the faults, and asserts that every bucket that has not failed recovers by itself. */
+    private void healAndCheck(EventStore store) throws IOException {
         trace.note("recuperate");
         disk.heal();
         settle();
@@ -660,7 +659,7 @@ final class StoreSimulation {
                 assertThat(bucket.status().index().lastError()).isNull();
             }
         }
-        new ModelComparison(store, model, random).checkAll();
+        new ModelChecker(store, model, random).checkAll();
     }
 
     private void settle() {
@@ -675,18 +674,18 @@ final class StoreSimulation {
                         (EventId) null,
                         new ExpectedVersion.Empty(),
                         NewEvents.utf8("again"));
-        Append append = new Append(RandomAppends.keyIn(partitionId, 0), List.of(event));
+        Append append = new Append(AppendGenerator.keyIn(partitionId, 0), List.of(event));
         nowMillis++;
         AppendResult result = append(store, append);
         BucketStore bucket = store.bucket(options.partitioning().bucketOf(partitionId));
-        // An allocation may have met an error that the writer sees only now.
+        // Preallocation may have hit an error that the writer sees only now.
         boolean isToldLate = String.valueOf(bucket.failure()).contains(MemoryFile.TOLD_LATE);
         if (!disk.isDown() && !model.isConcerned(partitionId) && !isToldLate) {
             assertThat(result).isInstanceOf(AppendResult.Appended.class);
         }
     }
 
-    /** Ends the store in order, or the process, or the power. */
+    /** Ends the run with a clean shutdown, a kill or a power loss. */
     private void end(@Nullable EventStore store) throws IOException {
         if (random.nextInt(4) == 0) {
             stop(store);
@@ -698,7 +697,7 @@ final class StoreSimulation {
         endAbruptly(store);
     }
 
-    /** An orderly end syncs under any policy. */
+    /** Shuts down cleanly, which syncs under any policy. */
     private void stop(@Nullable EventStore store) throws IOException {
         if (close(store) && store != null) {
             store.buckets().stream()
@@ -717,7 +716,7 @@ final class StoreSimulation {
         close(store);
     }
 
-    /** True if that succeeded. */
+    /** Returns true if the store closed without an error. */
     private boolean close(@Nullable EventStore store) throws IOException {
         try {
             if (store != null) {

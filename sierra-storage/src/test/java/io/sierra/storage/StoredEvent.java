@@ -10,7 +10,7 @@ import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
 import java.util.HexFormat;
 
-/** Readable content of an event, as a value; the payload as a digest. */
+/** An immutable copy of an event for assertions. A long payload is replaced by a digest. */
 public record StoredEvent(
         EventId id,
         PartitionKey partitionKey,
@@ -23,7 +23,6 @@ public record StoredEvent(
         String metadata,
         String payload) {
 
-    /** The event that a view shows. */
     public static StoredEvent of(EventView view) {
         ByteBuffer streamId = ByteBuffer.allocate(view.streamIdLengthBytes());
         view.copyStreamId(streamId);
@@ -48,7 +47,7 @@ public record StoredEvent(
                 digest(payload.array()));
     }
 
-    /** Whether it matches a new event, the id aside. */
+    /** Returns true if this event has the new event's content, ignoring the id. */
     public boolean hasContentOf(NewEvent event) {
         return equals(
                 of(
@@ -61,7 +60,7 @@ public record StoredEvent(
                         timestampNanos));
     }
 
-    /** A writer's event at the place that it must have got. */
+    /** Returns a new event as it must be stored at the given position. */
     static StoredEvent of(
             NewEvent event,
             EventId id,
@@ -83,7 +82,7 @@ public record StoredEvent(
                 digest(event.payload()));
     }
 
-    /** Id and place of the event, without content. */
+    /** Returns a copy with only the id and the position. */
     public StoredEvent withoutContent() {
         return new StoredEvent(
                 id,
@@ -98,7 +97,7 @@ public record StoredEvent(
                 "");
     }
 
-    /** The event as it is seen once it is erased. */
+    /** Returns the event as readers see it after an erasure. */
     StoredEvent erased() {
         return new StoredEvent(
                 id,
@@ -117,7 +116,6 @@ public record StoredEvent(
         return name.equals(Erasure.ERASED_NAME);
     }
 
-    /** The same event with another id. */
     StoredEvent withId(EventId otherId) {
         return new StoredEvent(
                 otherId,
@@ -132,7 +130,7 @@ public record StoredEvent(
                 payload);
     }
 
-    /** A payload in few characters. */
+    /** Returns a short text that identifies the payload. */
     static String digest(byte[] payload) {
         return payload.length <= 32
                 ? text(payload)

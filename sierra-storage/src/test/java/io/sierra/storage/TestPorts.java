@@ -6,19 +6,18 @@ import java.net.ServerSocket;
 import java.util.stream.IntStream;
 
 /**
- * Ports for nodes that tests stop and start again. A port that is merely free could be taken by the
- * tests of another process meanwhile, so each process has a range of its own. It listens at the
- * last port of the range until it ends, as the crash tests do.
+ * Ports for nodes that tests stop and restart. Another test process could take a merely free port
+ * in between, so each process claims a range by listening on the range's last port.
  */
 public final class TestPorts {
     private static final int FIRST = 20_000;
 
-    /** Below the ports that the system gives to connections. */
+    /** Below the operating system's ephemeral port range. */
     private static final int END = 32_000;
 
     private static final int RANGE = 200;
 
-    /** Distance to the second port of a node without keys. */
+    /** Offset of the second port that a node without encryption keys uses. */
     private static final int SECOND = 97;
 
     private static final ServerSocket CLAIM = claimRange();
@@ -32,13 +31,13 @@ public final class TestPorts {
             try {
                 return listen(last);
             } catch (IOException _) {
-                // The range is another process's.
+                // Another process has claimed this range.
             }
         }
         throw new IllegalStateException("all ports from " + FIRST + " to " + END + " are taken");
     }
 
-    /** The first of some free ports in a row, whose second ports are free, too. */
+    /** Returns the first of {@code count} consecutive free ports with free second ports. */
     public static synchronized int forNodes(int count) {
         for (int attempt = 0; attempt < SECOND; attempt++) {
             next = next + count > SECOND ? 0 : next;

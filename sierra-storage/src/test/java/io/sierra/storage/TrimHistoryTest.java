@@ -28,13 +28,13 @@ import java.util.Objects;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
-/** Reads at one position of the log, and what tombstones record about the events they remove. */
+/** Tests reads at a fixed watermark, and what tombstones record about the removed events. */
 final class TrimHistoryTest {
     private static final String NAME = "größe-客户";
     private static final StreamId STREAM = StreamId.of(NAME);
     private static final PartitionKey KEY = STREAM.defaultPartitionKey();
 
-    private final ExpiringStore disk = new ExpiringStore(1, /* seed= */ 1);
+    private final ExpiryFixture disk = new ExpiryFixture(1, /* seed= */ 1);
 
     TrimHistoryTest() throws IOException {}
 
@@ -137,7 +137,7 @@ final class TrimHistoryTest {
         store(trim(3).event());
         assertThat(latestTrimmed()).isEqualTo(9_000);
         store(trim(4).event());
-        disk.carryOut();
+        disk.compactAll();
         disk.restart();
 
         assertThat(latestTrimmed()).isEqualTo(9_000);
@@ -157,7 +157,7 @@ final class TrimHistoryTest {
     }
 
     @Test
-    void latestTrimmedTime_includesPrefixTombstones_unlessTheyExceptTheStream() throws IOException {
+    void latestTrimmedTime_includesPrefixTombstonesThatCoverTheStream() throws IOException {
         appendAll(1_000);
         store(ExpiryOrders.prefix(0, "grö", List.of(NAME), 0, 1, 7_000));
         store(ExpiryOrders.prefix(0, "other", List.of(), 0, 1, 8_000));
@@ -168,11 +168,11 @@ final class TrimHistoryTest {
     }
 
     @Test
-    void entryTime_doesNotDecrease_afterAnEmptiedStreamIsCompacted() throws IOException {
+    void xaddTimestamp_doesNotDecrease_afterAnEmptiedStreamIsCompacted() throws IOException {
         long future = 1_900_000_000_000L;
         appendAll(future);
         disk.store.trim(STREAM, 1);
-        disk.carryOut();
+        disk.compactAll();
         disk.restart();
 
         var entry = (AppendResult.Appended) append(OrderedTime.NOW);

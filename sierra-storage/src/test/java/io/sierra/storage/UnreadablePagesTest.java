@@ -26,10 +26,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/**
- * Pages of a mapped file that the disk cannot read, as after a cut of the file. Reads run in a
- * process of their own, as they might end it.
- */
+/** Tests unreadable pages of a mapped file, in a child JVM because they could crash the process. */
 @IntegrationTest
 final class UnreadablePagesTest {
     private static final String SURVIVED = "survived";
@@ -41,15 +38,16 @@ final class UnreadablePagesTest {
     @ParameterizedTest(name = "{0}")
     @ValueSource(strings = {"-Xint", "-XX:TieredStopAtLevel=1", "-XX:+TieredCompilation"})
     @SystemTest
-    void readsOfFrames_fail(String compilation) throws Exception {
+    void unreadableSegmentPage_failsTheReadWithoutCrashingTheJvm(String compilation)
+            throws Exception {
         assertSurvives(compilation, FRAMES);
     }
 
-    /** The page may have been good at the first read. */
+    /** The page may still have been readable at the first access. */
     @ParameterizedTest(name = "{0}")
     @ValueSource(strings = {"-Xint", "-XX:TieredStopAtLevel=1", "-XX:+TieredCompilation"})
     @SystemTest
-    void index_isMadeAgain(String compilation) throws Exception {
+    void unreadableIndexPage_triggersARebuild(String compilation) throws Exception {
         assertSurvives(compilation, INDEX);
     }
 
@@ -65,7 +63,7 @@ final class UnreadablePagesTest {
                                 compilation,
                                 "-cp",
                                 System.getProperty("java.class.path"),
-                                Reader.class.getName(),
+                                ReaderMain.class.getName(),
                                 directory.resolve("store").toString(),
                                 compilation.equals("-Xint") ? "10" : "30000",
                                 lost)
@@ -76,29 +74,29 @@ final class UnreadablePagesTest {
         assertThat(output).contains(SURVIVED);
     }
 
-    /** The process: reads a store often, cuts a file under it and reads on. */
-    static final class Reader {
+    /** The child JVM: warms up its reads, truncates a mapped file, and reads again. */
+    static final class ReaderMain {
         private static final int PARTITION = 0;
-        private static final PartitionKey KEY = StoreOnDisk.key(PARTITION);
+        private static final PartitionKey KEY = TestStore.key(PARTITION);
 
         /** Each frame is longer than a page. */
         private static final String PAYLOAD = "x".repeat(6_000);
 
         private static final int EVENTS = 15;
 
-        /** More than a frame has beside its payload, less than a page. */
+        /** More than a frame's overhead besides its payload, but less than a page. */
         private static final int OVERHEAD_BYTES = 500;
 
         private final Path file;
         private final EventStore store;
 
-        private Reader(Path directory) throws IOException {
+        private ReaderMain(Path directory) throws IOException {
             file = directory.resolve(new SegmentId(0, 0, 0).dataFile());
             store = EventStore.open(directory, TestOptions.smallSegments(1, 1));
         }
 
         public static void main(String[] arguments) throws IOException {
-            Reader reader = new Reader(Path.of(arguments[0]));
+            ReaderMain reader = new ReaderMain(Path.of(arguments[0]));
             int rounds = Integer.parseInt(arguments[1]);
             if (arguments[2].equals(FRAMES)) {
                 reader.loseFrames(rounds);
@@ -106,12 +104,12 @@ final class UnreadablePagesTest {
                 reader.loseIndex(rounds);
             }
             System.out.println(SURVIVED);
-            Runtime.getRuntime().halt(0); // the file is no longer what a close expects
+            Runtime.getRuntime().halt(0); // close() would fail on the truncated file
         }
 
         private void loseFrames(int rounds) throws IOException {
             fill(EVENTS, rounds);
-            // An idle bucket notes its durable end, which would make the cut file long again.
+            // An idle bucket writes a durable-end marker, which would extend the truncated file.
             while (endsWithEvents()) {
                 Polling.pause();
             }
@@ -168,7 +166,7 @@ final class UnreadablePagesTest {
             assertThat(result).isInstanceOf(AppendResult.Appended.class);
         }
 
-        /** Reads in all ways of a server. */
+        /** Reads an event through every read path that a server uses. */
         private void read(int n) throws IOException {
             ReadAhead ahead = store.reader().readAhead();
             ahead.get(id(n));

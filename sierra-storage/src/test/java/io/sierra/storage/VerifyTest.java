@@ -6,7 +6,7 @@ import static org.assertj.core.api.Assertions.withinPercentage;
 
 import io.sierra.protocol.event.NewEvent;
 import io.sierra.protocol.id.EventId;
-import io.sierra.storage.SegmentFrames.Frame;
+import io.sierra.storage.FrameScanner.Frame;
 import io.sierra.storage.check.CheckCounts;
 import io.sierra.storage.check.Finding;
 import io.sierra.storage.check.Finding.Kind;
@@ -43,17 +43,17 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** A store of ten segments, whole and damaged in every way, as {@code verify} sees it. */
+/** Tests {@code verify} on a store of ten segments, intact and with every kind of corruption. */
 @IntegrationTest
 final class VerifyTest {
     private static final int SEGMENTS = 10;
 
-    private StoreOnDisk disk;
+    private TestStore disk;
     private int appended;
 
     @BeforeEach
     void fillSegments() throws IOException {
-        disk = new StoreOnDisk(3);
+        disk = new TestStore(3);
         while (disk.bucket().status().segments() < SEGMENTS) {
             append(appended % 3, "x".repeat(9_000));
         }
@@ -68,41 +68,41 @@ final class VerifyTest {
         disk.close();
     }
 
-    /** Appends and waits for merges: the segments of a run would otherwise depend on timing. */
+    /** Appends and waits for merges, so that the index runs do not depend on timing. */
     private void append(int partitionId, String payload) {
         disk.append(partitionId, payload);
         disk.awaitMerges();
         appended++;
     }
 
-    private Heard verify() throws IOException {
-        return Heard.ofVerify(disk.disk());
+    private CheckRecorder verify() throws IOException {
+        return CheckRecorder.ofVerify(disk.disk());
     }
 
-    private Heard scrub() throws IOException {
-        return Heard.ofScrub(disk.disk());
+    private CheckRecorder scrub() throws IOException {
+        return CheckRecorder.ofScrub(disk.disk());
     }
 
-    private static Finding theLoss(Heard heard) {
-        Finding finding = theOnly(heard, Kind.DATA);
+    private static Finding theLoss(CheckRecorder recorder) {
+        Finding finding = theOnly(recorder, Kind.DATA);
         assertThat(finding.losses()).isNotEmpty();
         return finding;
     }
 
-    private static Finding theOnly(Heard heard, Kind kind) {
-        assertThat(heard.findings).hasSize(1);
-        Finding finding = heard.findings.element();
+    private static Finding theOnly(CheckRecorder recorder, Kind kind) {
+        assertThat(recorder.findings).hasSize(1);
+        Finding finding = recorder.findings.element();
         assertThat(finding.kind()).isEqualTo(kind);
         return finding;
     }
 
     @Test
-    void wholeStore_isClean() throws IOException {
-        Heard heard = new Heard();
-        CheckCounts counts = new StoreCheck(StoreFiles.open(disk.disk()), heard).verify(2);
+    void intactStore_hasNoFindings() throws IOException {
+        CheckRecorder recorder = new CheckRecorder();
+        CheckCounts counts = new StoreCheck(StoreFiles.open(disk.disk()), recorder).verify(2);
 
-        assertThat(heard.findings).isEmpty();
-        assertThat(heard.notes).isEmpty();
+        assertThat(recorder.findings).isEmpty();
+        assertThat(recorder.notes).isEmpty();
         assertThat(counts.segments()).isEqualTo(SEGMENTS);
         assertThat(counts.events()).isEqualTo(appended);
         assertThat(counts.streams()).isEqualTo(3);
@@ -110,46 +110,46 @@ final class VerifyTest {
         assertThat(scrub().findings).isEmpty();
     }
 
-    /** Uncached reads of such a file system need whole blocks; a refusal is no corruption. */
+    /** Uncached reads there must be block-aligned, and an alignment error is not corruption. */
     @Test
-    void scrubOnADiskWithLargeBlocks_findsWhatIsThereAndNothingElse() throws IOException {
+    void scrubOnADiskWithLargeBlocks_reportsOnlyRealCorruption() throws IOException {
         FaultyDevice large = new FaultyDevice(disk.disk());
         large.faults().setBlockBytes(Device.MAX_BLOCK_BYTES);
-        assertThat(Heard.ofScrub(large).findings).isEmpty();
+        assertThat(CheckRecorder.ofScrub(large).findings).isEmpty();
 
         Frame lost = disk.entry(4, 3);
         disk.flip(4, lost.start() + 12);
-        assertThat(theLoss(Heard.ofScrub(large)).fileOffset()).isEqualTo(lost.start());
+        assertThat(theLoss(CheckRecorder.ofScrub(large)).fileOffset()).isEqualTo(lost.start());
     }
 
-    /** A progress bar must not stall at its end. Indexes are a third of these files. */
+    /** Indexes are a third of the bytes, so a progress bar would stall if they were not counted. */
     @Test
-    void plannedBytes_areThoseThatAreRead() throws IOException {
-        List<NewEvent> transaction = Collections.nCopies(100, StoreOnDisk.event(0, "small"));
-        try (StoreOnDisk small = new StoreOnDisk(1)) {
+    void plannedBytes_equalTheBytesRead() throws IOException {
+        List<NewEvent> transaction = Collections.nCopies(100, TestStore.event(0, "small"));
+        try (TestStore small = new TestStore(1)) {
             while (small.bucket().status().segments() < SEGMENTS) {
-                small.append(StoreOnDisk.key(0), transaction);
+                small.append(TestStore.key(0), transaction);
                 small.awaitMerges();
             }
             small.shutDown();
             StoreFiles files = StoreFiles.open(small.disk());
 
-            assertThat(Heard.ofScrub(small.disk()).readBytes.get())
+            assertThat(CheckRecorder.ofScrub(small.disk()).readBytes.get())
                     .isCloseTo(StoreCheck.bytesToScrub(files), withinPercentage(5));
-            assertThat(Heard.ofVerify(small.disk()).readBytes.get())
+            assertThat(CheckRecorder.ofVerify(small.disk()).readBytes.get())
                     .isCloseTo(StoreCheck.bytesToVerify(files), withinPercentage(5));
         }
     }
 
     @ParameterizedTest
     @ValueSource(booleans = {true, false})
-    void damagedFrame_isNamedWithWhatIsLost(boolean header) throws IOException {
+    void corruptFrame_isReportedWithItsLostEvents(boolean header) throws IOException {
         Frame lost = disk.entry(4, 2);
         long sequence = sequenceOf(4, lost.start());
         disk.flip(4, header ? lost.start() + 12 : lost.end() - 20);
 
-        for (Heard heard : List.of(verify(), scrub())) {
-            Finding finding = theLoss(heard);
+        for (CheckRecorder recorder : List.of(verify(), scrub())) {
+            Finding finding = theLoss(recorder);
             assertThat(finding.kind()).isEqualTo(Kind.DATA);
             assertThat(finding.file()).endsWith("0000000004/data.evts");
             assertThat(finding.fileOffset()).isEqualTo(lost.start());
@@ -159,21 +159,21 @@ final class VerifyTest {
         }
     }
 
-    /** No frame follows it in the segment, so the next checkpoint must tell. */
+    /** No frame follows the entry in its segment, so only the next checkpoint reveals the loss. */
     @Test
-    void lastEntryOfASealedSegment_isMissedByTheNext() throws IOException {
+    void lostLastEntryOfASegment_isDetectedFromTheNextCheckpoint() throws IOException {
         Frame lost = disk.entry(4, disk.entries(4) - 1);
         long sequence = sequenceOf(4, lost.start());
         disk.flip(4, lost.start() + 12);
 
-        for (Heard heard : List.of(verify(), scrub())) {
-            assertThat(theLoss(heard).losses())
+        for (CheckRecorder recorder : List.of(verify(), scrub())) {
+            assertThat(theLoss(recorder).losses())
                     .containsExactly(new Loss(lost.partitionId(), sequence, sequence + 1));
         }
     }
 
     @Test
-    void damageInTheOpenSegment_isFoundIfItWasAcknowledged() throws IOException {
+    void corruptAcknowledgedFrameInTheOpenSegment_isFound() throws IOException {
         Frame lost = disk.entry(SEGMENTS - 1, 0);
         disk.flip(SEGMENTS - 1, lost.end() - 12);
 
@@ -183,17 +183,17 @@ final class VerifyTest {
     }
 
     @Test
-    void unfinishedWrite_isNoDamage() throws IOException {
+    void tornWrite_isNotReportedAsCorruption() throws IOException {
         disk.start();
         disk.writeUnsynced(1, "nobody", "knows");
         disk.kill();
         List<Frame> frames = disk.frames(SEGMENTS - 1);
-        Frame last = frames.get(frames.size() - 2); // the one after it reached the disk
+        Frame last = frames.get(frames.size() - 2); // the next frame did reach the disk
         disk.flip(SEGMENTS - 1, last.end() - 12);
-        Heard heard = verify();
+        CheckRecorder recorder = verify();
 
-        assertThat(heard.findings).isEmpty();
-        assertThat(heard.notes)
+        assertThat(recorder.findings).isEmpty();
+        assertThat(recorder.notes)
                 .singleElement()
                 .asString()
                 .contains("offset " + last.start(), "never synced");
@@ -216,15 +216,16 @@ final class VerifyTest {
         Finding finding = theOnly(verify(), Kind.INDEX);
         assertThat(finding.file()).endsWith(name);
         assertThat(finding.fileOffset())
-                .isEqualTo(name.startsWith("runs") ? 0 : offset & -8); // a run tells the block
+                .isEqualTo(
+                        name.startsWith("runs") ? 0 : offset & -8); // a run reports only the block
         Finding scrubbed = theOnly(scrub(), Kind.INDEX);
         assertThat(scrubbed.file()).endsWith(name);
     }
 
-    /** Every byte that is covered counts: header, filter, entries, postings. */
+    /** Covers the header, the filter, the entries and the postings. */
     @ParameterizedTest
     @ValueSource(strings = {"segments/0000000008", "runs/0000000004-0000000007"})
-    void everyByteOfAnIndex_isCompared(String directory) throws IOException {
+    void everyByteOfAnIndex_isVerified(String directory) throws IOException {
         String path = "buckets/00000/" + directory + "/stream.sidx";
         long length = StoreFiles.open(disk.disk()).lengthOf(path);
         for (long offset = 0; offset < length; offset += 31) {
@@ -237,10 +238,10 @@ final class VerifyTest {
         assertThat(verify().findings).isEmpty();
     }
 
-    /** The files of a run have good checksums, but the frames are those of another history. */
+    /** The index run has valid checksums, but was built from the frames of a diverged log. */
     @Test
-    void runOfOtherFrames_isFound() throws IOException {
-        try (StoreOnDisk other = new StoreOnDisk(3)) {
+    void indexRunFromADivergedLog_isFound() throws IOException {
+        try (TestStore other = new TestStore(3)) {
             while (other.bucket().status().segments() < 5) {
                 other.append(0, "x".repeat(9_000));
                 other.awaitMerges();
@@ -258,38 +259,38 @@ final class VerifyTest {
 
     @Test
     void missingIndex_isFound() throws IOException {
-        StoreOnDisk.reindex(disk.disk()); // leaves no run
+        TestStore.reindex(disk.disk()); // deletes all index runs
         disk.disk().delete("buckets/00000/segments/0000000003/index.eidx");
 
         Finding finding = theOnly(verify(), Kind.INDEX);
         assertThat(finding.problem()).endsWith("0000000003/index.eidx is missing");
     }
 
-    /** A killed server leaves this; nothing is wrong with it. */
+    /** A killed server leaves this state, which is harmless. */
     @Test
-    void missingIndexOfTheNewestSegments_isYetToBeWritten() throws IOException {
+    void missingIndexOfTheNewestSegments_isNotAFinding() throws IOException {
         for (String name : List.of("index.eidx", "partition.pidx", "stream.sidx")) {
             disk.disk().delete("buckets/00000/segments/0000000008/" + name);
         }
-        Heard heard = verify();
+        CheckRecorder recorder = verify();
 
-        assertThat(heard.findings).isEmpty();
-        assertThat(heard.notes)
+        assertThat(recorder.findings).isEmpty();
+        assertThat(recorder.notes)
                 .singleElement()
                 .asString()
                 .contains("0000000008 has not been written yet");
     }
 
-    /** A server that is stopped while it merges leaves this. */
+    /** A server that is stopped during an index merge leaves this state. */
     @Test
-    void missingFileOfARun_isYetToBeWritten() throws IOException {
+    void incompleteIndexRun_isNotAFinding() throws IOException {
         String run = "buckets/00000/runs/0000000000-0000000003/";
         disk.disk().delete(run + "partition.pidx");
         disk.disk().delete(run + "stream.sidx");
-        Heard heard = verify();
+        CheckRecorder recorder = verify();
 
-        assertThat(heard.findings).isEmpty();
-        assertThat(heard.notes)
+        assertThat(recorder.findings).isEmpty();
+        assertThat(recorder.notes)
                 .hasSize(2)
                 .allMatch(note -> note.contains("0000000000-0000000003/"))
                 .allMatch(note -> note.contains("has not been written yet"));
@@ -302,7 +303,7 @@ final class VerifyTest {
 
     @Test
     void indexOfAnotherSegment_isFound() throws IOException {
-        StoreOnDisk.reindex(disk.disk()); // leaves no run
+        TestStore.reindex(disk.disk()); // deletes all index runs
         copy(
                 "buckets/00000/segments/0000000002/index.eidx",
                 "buckets/00000/segments/0000000003/index.eidx");
@@ -312,8 +313,8 @@ final class VerifyTest {
     }
 
     @Test
-    void missingSegment_isFoundWithWhatWasInIt() throws IOException {
-        disk.disk().delete(StoreOnDisk.dataFile(5));
+    void missingSegment_isReportedWithItsLostEvents() throws IOException {
+        disk.disk().delete(TestStore.dataFile(5));
         Finding finding = theLoss(verify());
 
         assertThat(finding.problem()).endsWith("0000000005/data.evts is missing");
@@ -321,7 +322,7 @@ final class VerifyTest {
         assertThat(versionsOf(finding)).isEqualTo(sequencesOf(finding));
     }
 
-    /** Each partition has one stream here, so its versions are the sequences. */
+    /** Each partition has one stream here, so its versions equal its sequences. */
     private static Map<Integer, Range> versionsOf(Finding finding) {
         return finding.versions().stream()
                 .collect(
@@ -343,7 +344,7 @@ final class VerifyTest {
     @ParameterizedTest
     @ValueSource(ints = {0, 40, 64, 20_000})
     void truncatedSegment_isOneFinding(int length) throws IOException {
-        write(StoreOnDisk.dataFile(5), Arrays.copyOf(disk.bytesOf(5), length));
+        write(TestStore.dataFile(5), Arrays.copyOf(disk.bytesOf(5), length));
         Finding finding = theLoss(verify());
 
         assertThat(finding.file()).endsWith("0000000005/data.evts");
@@ -364,18 +365,18 @@ final class VerifyTest {
     }
 
     @Test
-    void streamsThatLostVersions_areNamedUpToABound() throws IOException {
-        try (StoreOnDisk many = new StoreOnDisk(1)) {
+    void streamsWithLostVersions_areListedUpToALimit() throws IOException {
+        try (TestStore many = new TestStore(1)) {
             while (many.bucket().status().segments() < 4) {
                 for (int stream = 0; stream < 30; stream++) {
                     many.append(
-                            StoreOnDisk.key(0),
+                            TestStore.key(0),
                             List.of(NewEvents.event("user-" + stream, "x".repeat(500))));
                 }
             }
             many.shutDown();
-            many.disk().delete(StoreOnDisk.dataFile(1));
-            Finding finding = theLoss(Heard.ofVerify(many.disk()));
+            many.disk().delete(TestStore.dataFile(1));
+            Finding finding = theLoss(CheckRecorder.ofVerify(many.disk()));
 
             assertThat(finding.versions()).hasSize(20);
             assertThat(finding.moreStreams()).isEqualTo(10);
@@ -386,9 +387,9 @@ final class VerifyTest {
         }
     }
 
-    /** Damage before the gap, or in another partition, is no reason for it. */
+    /** Corruption before the gap, or in another partition, does not explain the gap. */
     @Test
-    void gapThatNoDamageExplains_isAFindingOfItsOwn() throws IOException {
+    void versionGapThatNoCorruptionExplains_isASeparateFinding() throws IOException {
         appendFrame(1, NewEvents.id(1), "stream-7", 0);
         appendFrame(2, NewEvents.id(2), "stream-8", 0);
         Frame lost = disk.entry(SEGMENTS - 1, disk.entries(SEGMENTS - 1) - 1);
@@ -407,9 +408,9 @@ final class VerifyTest {
                                 .endsWith("version 1 is missing"));
     }
 
-    /** A damage explains no more missing versions than it has taken events. */
+    /** A corrupt range explains at most as many missing versions as it held events. */
     @Test
-    void gapThatIsLargerThanTheLoss_isAFindingOfItsOwn() throws IOException {
+    void versionGapLargerThanTheLoss_isASeparateFinding() throws IOException {
         appendFrame(1, NewEvents.id(1), "stream-7", 0);
         appendFrame(1, NewEvents.id(2), "stream-7", 1);
         Frame lost = disk.entry(SEGMENTS - 1, disk.entries(SEGMENTS - 1) - 1);
@@ -422,9 +423,9 @@ final class VerifyTest {
                 .anyMatch(f -> f.problem().endsWith("versions 1 to 3 are missing"));
     }
 
-    /** Greater damage elsewhere in the partition does not explain it. */
+    /** A larger loss elsewhere in the partition does not explain the gap. */
     @Test
-    void gapThatIsLargerThanTheLossBetween_isAFindingOfItsOwn() throws IOException {
+    void versionGapLargerThanTheLossWithinIt_isASeparateFinding() throws IOException {
         int first = disk.entries(SEGMENTS - 1);
         appendFrame(1, NewEvents.id(1), "stream-8", 0);
         appendFrame(1, NewEvents.id(2), "stream-8", 1);
@@ -439,9 +440,9 @@ final class VerifyTest {
                 .satisfies(f -> assertThat(f.problem()).endsWith("versions 1 to 3 are missing"));
     }
 
-    /** Two lost events are not two of each stream. */
+    /** Two lost events cannot explain two missing versions in each of two streams. */
     @Test
-    void gapsThatAreLargerThanTheLossTogether_areNotAllExplained() throws IOException {
+    void versionGapsThatTogetherExceedTheLoss_areReported() throws IOException {
         appendFrame(1, NewEvents.id(1), "stream-7", 0);
         appendFrame(1, NewEvents.id(2), "stream-8", 0);
         int first = disk.entries(SEGMENTS - 1);
@@ -457,10 +458,7 @@ final class VerifyTest {
                 .satisfies(f -> assertThat(f.problem()).endsWith("versions 1 to 2 are missing"));
     }
 
-    /**
-     * Damages bodies in the last segment. All are looked up first, as {@code entry} counts valid
-     * frames only.
-     */
+    /** Corrupts frame bodies in the last segment. Locates all first: corruption shifts entries. */
     private void damageBodies(int... entries) throws IOException {
         List<Frame> damaged = new ArrayList<>();
         for (int entry : entries) {
@@ -471,9 +469,9 @@ final class VerifyTest {
         }
     }
 
-    /** A server's notes of it in later segments are no further findings. */
+    /** The server's records of the corruption in later checkpoints are not separate findings. */
     @Test
-    void damageThatAServerHasNoted_isOneFinding() throws IOException {
+    void corruptionRecordedByAServer_isOneFinding() throws IOException {
         Frame lost = disk.entry(SEGMENTS - 1, 0);
         disk.flip(SEGMENTS - 1, lost.end() - 12);
         disk.start();
@@ -487,7 +485,7 @@ final class VerifyTest {
     }
 
     @Test
-    void noteOfDamageThatIsFound_isNoFurtherFinding() throws IOException {
+    void corruptionRecordForADetectedLoss_isNotASecondFinding() throws IOException {
         Frame lost = disk.entry(4, 2);
         disk.flip(4, lost.start() + 12);
         write(
@@ -495,21 +493,21 @@ final class VerifyTest {
                 NewEvents.utf8(
                         "{\"format_version\": 1, \"partitions\": {\"%d\": \"it rotted\"}}"
                                 .formatted(lost.partitionId())));
-        Heard heard = verify();
+        CheckRecorder recorder = verify();
 
-        assertThat(theLoss(heard).fileOffset()).isEqualTo(lost.start());
-        assertThat(heard.notes).singleElement().asString().endsWith("it rotted");
+        assertThat(theLoss(recorder).fileOffset()).isEqualTo(lost.start());
+        assertThat(recorder.notes).singleElement().asString().endsWith("it rotted");
     }
 
-    /** Files may have been copied by hand. */
+    /** An operator may have copied files by hand. */
     @Test
     void segmentOfAnotherStore_isFound() throws IOException {
-        StoreOnDisk own = disk;
+        TestStore own = disk;
         fillSegments();
-        try (StoreOnDisk other = disk) {
+        try (TestStore other = disk) {
             disk = own;
             byte[] foreign = other.bytesOf(4);
-            write(StoreOnDisk.dataFile(4), foreign);
+            write(TestStore.dataFile(4), foreign);
         }
         Finding finding = theLoss(verify());
 
@@ -518,8 +516,8 @@ final class VerifyTest {
     }
 
     @Test
-    void segmentInTheWrongPlace_isFound() throws IOException {
-        copy(StoreOnDisk.dataFile(3), StoreOnDisk.dataFile(4));
+    void segmentInTheWrongDirectory_isFound() throws IOException {
+        copy(TestStore.dataFile(3), TestStore.dataFile(4));
 
         Finding finding = theLoss(verify());
 
@@ -527,14 +525,14 @@ final class VerifyTest {
         assertThat(finding.losses()).hasSize(3);
     }
 
-    /** A copy that was taken before the segment was full. */
+    /** The segment was copied before it was full. */
     @Test
-    void olderStateOfASegment_isFound() throws IOException {
+    void outdatedCopyOfASegment_isFound() throws IOException {
         List<Frame> frames = disk.frames(4);
         Frame from = frames.get(frames.size() / 2);
         byte[] older = disk.bytesOf(4);
         Arrays.fill(older, (int) from.start(), older.length, (byte) 0);
-        write(StoreOnDisk.dataFile(4), older);
+        write(TestStore.dataFile(4), older);
 
         Finding finding = theLoss(verify());
 
@@ -543,7 +541,7 @@ final class VerifyTest {
     }
 
     @Test
-    void noteOfDamage_isTold() throws IOException {
+    void corruptionRecord_isReported() throws IOException {
         write(
                 "buckets/00000/damage.json",
                 NewEvents.utf8("{\"format_version\": 1, \"partitions\": {\"2\": \"it rotted\"}}"));
@@ -553,7 +551,7 @@ final class VerifyTest {
     }
 
     @Test
-    void idThatComesTwiceInAPartition_isFound() throws IOException {
+    void duplicateEventIdInAPartition_isFound() throws IOException {
         EventId id = NewEvents.id(77);
         appendFrame(1, id, "stream-7", 0);
         appendFrame(1, id, "stream-8", 0);
@@ -586,9 +584,9 @@ final class VerifyTest {
     }
 
     @Test
-    void storeThatIsWrittenMeanwhile_isClean() throws Exception {
+    void storeWithConcurrentAppends_hasNoFindings() throws Exception {
         disk.start();
-        Heard heard = new Heard();
+        CheckRecorder recorder = new CheckRecorder();
         Thread writer =
                 new Thread(() -> {
                     for (int i = 0; i < 300; i++) {
@@ -597,11 +595,11 @@ final class VerifyTest {
                 });
         writer.start();
         do {
-            new StoreCheck(StoreFiles.open(disk.disk()), heard).verify(1);
-        } while (writer.isAlive() && heard.findings.isEmpty());
+            new StoreCheck(StoreFiles.open(disk.disk()), recorder).verify(1);
+        } while (writer.isAlive() && recorder.findings.isEmpty());
         writer.join();
 
-        assertThat(heard.findings).isEmpty();
+        assertThat(recorder.findings).isEmpty();
     }
 
     private long sequenceOf(int segmentNumber, long frameOffset) throws IOException {
@@ -617,7 +615,7 @@ final class VerifyTest {
         throw new AssertionError("no frame at " + frameOffset);
     }
 
-    /** Appends an event that the store itself would refuse. */
+    /** Appends an event that the store itself would reject. */
     private void appendFrame(int partitionId, EventId id, String stream, long version)
             throws IOException {
         StoreFiles files = StoreFiles.open(disk.disk());
@@ -639,7 +637,7 @@ final class VerifyTest {
                                     frame.digest(),
                                     1,
                                     2,
-                                    StoreOnDisk.key(partitionId));
+                                    TestStore.key(partitionId));
                 }
             }
             end = scan.fileOffset();
@@ -656,7 +654,7 @@ final class VerifyTest {
                         new long[] {version},
                         new long[] {0});
         try (DeviceFile file = disk.disk().open(open.id().dataFile())) {
-            file.write(buffer.clear(), end); // with zeros after it, as after each entry
+            file.write(buffer.clear(), end); // followed by zeros, like every entry
             file.sync();
         }
     }
@@ -678,19 +676,19 @@ final class VerifyTest {
     }
 
     @Test
-    void scrubOfOneSegment_whoseHeaderIsDamaged_findsNoEventLost() throws IOException {
-        try (StoreOnDisk store = new StoreOnDisk(2)) {
+    void scrubOfASegmentWithACorruptHeader_reportsNoLostEvents() throws IOException {
+        try (TestStore store = new TestStore(2)) {
             for (int i = 0; store.bucket().status().segments() < 4; i++) {
                 store.append(i % 2, "x".repeat(20_000));
                 store.awaitIndexes();
             }
             store.shutDown();
             store.flip(2, 20);
-            Heard heard = new Heard();
+            CheckRecorder recorder = new CheckRecorder();
 
-            new StoreCheck(StoreFiles.open(store.disk()), heard).scrub(0, 2);
+            new StoreCheck(StoreFiles.open(store.disk()), recorder).scrub(0, 2);
 
-            assertThat(heard.findings)
+            assertThat(recorder.findings)
                     .singleElement()
                     .satisfies(finding -> assertThat(finding.losses()).isEmpty());
         }

@@ -1,7 +1,7 @@
 package io.sierra.storage;
 
-import static io.sierra.storage.StoreOnDisk.event;
-import static io.sierra.storage.StoreOnDisk.key;
+import static io.sierra.storage.TestStore.event;
+import static io.sierra.storage.TestStore.key;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -25,9 +25,9 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Writes and syncs that fail, once or for good. */
+/** Tests writes and syncs that fail, either once or permanently. */
 final class WriteFaultsTest {
-    /** Three of these fit into a segment. */
+    /** Three payloads of this size fit in a segment. */
     private static final String LARGE = "x".repeat(40_000);
 
     private static void assertWriteFailed(AppendResult result) {
@@ -43,8 +43,8 @@ final class WriteFaultsTest {
     @EnumSource(
             value = Operation.class,
             names = {"WRITE", "SYNC"})
-    void operationThatFailsOnce_isFinalUntilTheNextStart(Operation operation) throws IOException {
-        try (StoreOnDisk disk = new StoreOnDisk(2)) {
+    void singleIoFailure_stopsWritesUntilRestart(Operation operation) throws IOException {
+        try (TestStore disk = new TestStore(2)) {
             disk.append(0, "told");
             disk.faults().failOnce(operation, 1);
             assertWriteFailed(disk.tryAppend(0, "failed"));
@@ -65,8 +65,8 @@ final class WriteFaultsTest {
     @EnumSource(
             value = Operation.class,
             names = {"WRITE", "SYNC"})
-    void batchThatFails_isAcknowledgedInNoPart(Operation operation) throws IOException {
-        try (StoreOnDisk disk = new StoreOnDisk(2)) {
+    void failedBatch_acknowledgesNoneOfItsAppends(Operation operation) throws IOException {
+        try (TestStore disk = new TestStore(2)) {
             BucketStore bucket = disk.bucket();
             disk.faults().failOnce(operation, 1);
             for (int i = 0; i < 5; i++) {
@@ -91,23 +91,23 @@ final class WriteFaultsTest {
         }
     }
 
-    /** A later start would find the next segment but not its predecessor. */
+    /** Otherwise the next startup would find the new segment but not its predecessor. */
     @Test
-    void segmentThatWasDeleted_takesNoMoreAndGetsNoSuccessor() throws IOException {
-        try (StoreOnDisk disk = new StoreOnDisk(1)) {
+    void deletedOpenSegment_stopsWritesAndIsNotRolled() throws IOException {
+        try (TestStore disk = new TestStore(1)) {
             for (int i = 0; i < 3; i++) {
                 disk.append(0, LARGE);
             }
-            disk.disk().delete(StoreOnDisk.dataFile(0));
+            disk.disk().delete(TestStore.dataFile(0));
             assertWriteFailed(disk.tryAppend(0, LARGE));
-            assertThat(disk.disk().exists(StoreOnDisk.dataFile(1))).isFalse();
+            assertThat(disk.disk().exists(TestStore.dataFile(1))).isFalse();
             assertWriteFailed(disk.tryAppend(0, "small"));
         }
     }
 
     @Test
-    void writeThatIsCutShort_leavesATornTail() throws IOException {
-        try (StoreOnDisk disk = new StoreOnDisk(1)) {
+    void shortWrite_leavesATornTail() throws IOException {
+        try (TestStore disk = new TestStore(1)) {
             disk.append(0, "told");
             disk.faults().shortenWrite(1, 70);
             assertWriteFailed(disk.tryAppend(0, "failed"));
@@ -119,7 +119,7 @@ final class WriteFaultsTest {
     }
 
     @Test
-    void failedSync_leavesTheOtherBucketsAlone() throws IOException {
+    void failedSync_doesNotAffectOtherBuckets() throws IOException {
         MemoryDevice disk = new MemoryDevice();
         FaultyDevice device = new FaultyDevice(disk);
         StoreOptions options = TestOptions.smallSegments(2, 2);
@@ -133,10 +133,10 @@ final class WriteFaultsTest {
         }
     }
 
-    /** The system takes a page whose write failed for written, so it must be rewritten. */
+    /** The kernel marks a page as clean after a failed write, so the page must be rewritten. */
     @Test
-    void restartAfterAFailedSync_writesAgainWhatItServes() throws IOException {
-        try (StoreOnDisk disk = new StoreOnDisk(1)) {
+    void restartAfterAFailedSync_rewritesUnsyncedData() throws IOException {
+        try (TestStore disk = new TestStore(1)) {
             disk.append(0, "told");
             long end = disk.frames(0).getLast().end();
             disk.faults().failOnce(Operation.SYNC, 1);
@@ -151,8 +151,8 @@ final class WriteFaultsTest {
     }
 
     @Test
-    void nobodySeesAnEventBeforeItsSyncEnds() throws Exception {
-        try (StoreOnDisk disk = new StoreOnDisk(1);
+    void event_isInvisibleUntilItsSyncCompletes() throws Exception {
+        try (TestStore disk = new TestStore(1);
                 ExecutorService writer = Executors.newSingleThreadExecutor()) {
             disk.append(0, "first");
             Future<AppendResult> result;
@@ -167,11 +167,11 @@ final class WriteFaultsTest {
         }
     }
 
-    /** The new segment may be on disk by then, and the next start would begin at its checkpoint. */
+    /** The new segment may already be on disk, and recovery would start at its checkpoint. */
     @ParameterizedTest
     @ValueSource(booleans = {true, false})
     @SystemTest
-    void rollOverThatFailsAtAnyPoint_losesNothingThatIsAcknowledgedAfterwards(boolean powerIsLost)
+    void segmentRollFailingAtAnyStep_losesNoLaterAcknowledgedEvent(boolean powerIsLost)
             throws IOException {
         int failed = 0;
         for (Operation operation : Operation.values()) {
@@ -185,11 +185,11 @@ final class WriteFaultsTest {
         assertThat(failed).as("roll-overs that were hit").isGreaterThan(10);
     }
 
-    /** Appends around a roll-over in which one operation fails; 1 if an append did. */
+    /** Appends across a segment roll with one failing operation. Returns 1 if an append fails. */
     private static int rollOverWith(
             Operation operation, int nth, List<String> payloads, boolean powerIsLost)
             throws IOException {
-        try (StoreOnDisk disk = new StoreOnDisk(2)) {
+        try (TestStore disk = new TestStore(2)) {
             List<String> told = new ArrayList<>();
             for (int i = 0; i < 3; i++) {
                 disk.append(0, LARGE);

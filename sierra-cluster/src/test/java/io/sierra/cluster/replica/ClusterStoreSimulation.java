@@ -7,10 +7,10 @@ import io.sierra.cluster.membership.ClusterSize.Wanted;
 import io.sierra.cluster.membership.Placement;
 import io.sierra.cluster.partition.Member;
 import io.sierra.cluster.sim.NetworkLinks.Topology;
-import io.sierra.storage.Markers;
+import io.sierra.storage.DiskFault;
+import io.sierra.storage.DiskSearch;
 import io.sierra.storage.SimulatedDisk;
 import io.sierra.storage.SimulationTrace;
-import io.sierra.storage.Trouble;
 import io.sierra.storage.bucket.EraseStatus;
 import java.io.IOException;
 import java.util.ArrayDeque;
@@ -86,14 +86,14 @@ final class ClusterStoreSimulation {
     /** Runs the simulation; throws if an invariant is violated. */
     void run() throws IOException {
         for (SimulatedServer server : servers) {
-            server.start(Trouble.NONE);
+            server.start(DiskFault.NONE);
         }
         for (int i = world.random().nextInt(MAX_TROUBLES); i >= 0; i--) {
             pass(world.random().nextLong(100, 1_500) * MILLI);
             if (!sizes.isEmpty() && world.random().nextInt(3) == 0) {
                 resize();
             } else {
-                makeTrouble();
+                injectFault();
             }
             if (world.isOneIn(2) && incomplete() == null) { // the cluster has formed
                 oldDisks.copy(members().get(world.random().nextInt(wanted.nodeCount())));
@@ -152,7 +152,7 @@ final class ClusterStoreSimulation {
         world.note("-- %s", wanted);
         for (SimulatedServer server : members()) {
             if (server.index() >= before) {
-                server.startLater(Trouble.NONE);
+                server.startLater(DiskFault.NONE);
             } else {
                 world.time()
                         .after(
@@ -192,10 +192,11 @@ final class ClusterStoreSimulation {
 
     private void restart(SimulatedServer server) {
         server.crash();
-        server.startLater(isQuiet || world.random().nextBoolean() ? Trouble.NONE : Trouble.CRASH);
+        server.startLater(
+                isQuiet || world.random().nextBoolean() ? DiskFault.NONE : DiskFault.CRASH);
     }
 
-    private void makeTrouble() {
+    private void injectFault() {
         SimulatedServer server = servers.get(world.random().nextInt(servers.size()));
         int kind = world.random().nextInt(14);
         world.note("-- trouble %d for node %d", kind, server.index());
@@ -223,7 +224,7 @@ final class ClusterStoreSimulation {
 
     /** Injects a disk fault, and repairs it after a random delay. */
     private void failDisk(SimulatedServer server) {
-        server.disk().makeTrouble(Trouble.any(world.random()));
+        server.disk().injectFault(DiskFault.any(world.random()));
         world.time().after(world.random().nextLong(3_000) * MILLI, () -> repair(server));
     }
 
@@ -239,7 +240,7 @@ final class ClusterStoreSimulation {
     /** Fills the disk for a while; freeing space must suffice to recover, without a restart. */
     private void fillDisk(SimulatedServer server) {
         SimulatedDisk disk = server.disk();
-        disk.makeTrouble(Trouble.FULL);
+        disk.injectFault(DiskFault.FULL);
         for (int i = world.random().nextInt(3); i > 0; i--) {
             world.time().after(world.random().nextLong(2_000) * MILLI, disk::changeRoom);
         }
@@ -250,7 +251,7 @@ final class ClusterStoreSimulation {
         if (!hasLostDisk && incomplete() == null) {
             hasLostDisk = true;
             server.loseDisk();
-            server.startLater(Trouble.NONE);
+            server.startLater(DiskFault.NONE);
         }
     }
 
@@ -402,7 +403,7 @@ final class ClusterStoreSimulation {
         for (SimulatedServer server : members()) {
             List<byte[]> erased =
                     clients.erasedPayloads(id -> placement.replicasOf(id).contains(server.index()));
-            List<String> found = Markers.in(server.disk().memory(), erased);
+            List<String> found = DiskSearch.in(server.disk().memory(), erased);
             if (!found.isEmpty()) {
                 throw violation("node %d still has erased events: %s", server.index(), found);
             }

@@ -4,8 +4,8 @@ import static io.sierra.cluster.replica.SimulationWorld.MILLI;
 
 import io.sierra.cluster.membership.ClusterSize.Wanted;
 import io.sierra.cluster.membership.Hello;
+import io.sierra.storage.DiskFault;
 import io.sierra.storage.SimulatedDisk;
-import io.sierra.storage.Trouble;
 import io.sierra.storage.io.MemoryDevice;
 import java.io.IOException;
 import java.util.List;
@@ -76,7 +76,7 @@ final class SimulatedServer {
     // ---- Starting and stopping
 
     /** Starts a process unless one is running; retries later if a disk fault prevents that. */
-    void start(Trouble trouble) throws IOException {
+    void start(DiskFault trouble) throws IOException {
         if (process != null || isHeld) {
             return;
         }
@@ -89,7 +89,7 @@ final class SimulatedServer {
             world.note("node %d does not start: %s", index, e);
             disk.requireExcuse(e);
             var _ = disk.end();
-            startLater(Trouble.NONE);
+            startLater(DiskFault.NONE);
             return;
         }
         lookAround(start);
@@ -99,10 +99,10 @@ final class SimulatedServer {
     /** Starts a process even if the server is being held down. */
     void startNow() throws IOException {
         isHeld = false;
-        start(Trouble.NONE);
+        start(DiskFault.NONE);
     }
 
-    void startLater(Trouble trouble) {
+    void startLater(DiskFault trouble) {
         world.time()
                 .after(
                         world.random().nextLong(50, 1_500) * MILLI,
@@ -138,7 +138,7 @@ final class SimulatedServer {
     void release() {
         if (isHeld) {
             isHeld = false;
-            startLater(Trouble.NONE);
+            startLater(DiskFault.NONE);
         }
     }
 
@@ -172,7 +172,7 @@ final class SimulatedServer {
                             close(stopping);
                             world.note("node %d has stopped", index);
                             tellOthersThatItIsGone();
-                            startLater(Trouble.NONE);
+                            startLater(DiskFault.NONE);
                         });
     }
 

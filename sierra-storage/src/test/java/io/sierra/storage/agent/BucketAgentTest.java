@@ -32,10 +32,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
-/**
- * Times at which the agent syncs, by policy. The agent has no thread here, and tests set the time:
- * {@code start} and hours later. Tests of the storage engine show the effect of a sync.
- */
+/** Tests when the agent syncs under each policy, driving the agent and its clock by hand. */
 final class BucketAgentTest {
     private static final long INTERVAL = TimeUnit.HOURS.toNanos(1);
 
@@ -44,7 +41,7 @@ final class BucketAgentTest {
     private EventStore store;
     private long start;
 
-    /** Syncs of the bucket at the time of each answer. */
+    /** The bucket's sync count at the time of each result. */
     private final List<Long> syncsAtAnswer = new ArrayList<>();
 
     private final AppendSink sink =
@@ -73,7 +70,7 @@ final class BucketAgentTest {
     }
 
     @Test
-    void always_syncsBeforeItAnswers() {
+    void alwaysPolicy_syncsBeforeReplying() {
         BucketAgent agent = agent(SyncPolicy.ALWAYS);
         append(agent, start);
         append(agent, start);
@@ -81,7 +78,7 @@ final class BucketAgentTest {
     }
 
     @Test
-    void always_showsNothingThatIsNotDurable() {
+    void alwaysPolicy_exposesOnlyDurableEvents() {
         BucketAgent agent = agent(SyncPolicy.ALWAYS);
         append(agent, start);
         List<Long> visibleAtSync = new ArrayList<>();
@@ -100,7 +97,7 @@ final class BucketAgentTest {
     }
 
     @Test
-    void interval_answersFirstAndSyncsWhenItIsOver() {
+    void intervalPolicy_repliesFirstAndSyncsAfterTheInterval() {
         BucketAgent agent = agent(SyncPolicy.INTERVAL);
         append(agent, start);
         append(agent, start + INTERVAL / 4);
@@ -113,14 +110,14 @@ final class BucketAgentTest {
 
     /** A late append must not make earlier ones wait for another interval. */
     @Test
-    void interval_sleepsNoLongerThanUntilTheNextSync() {
+    void intervalPolicy_sleepsOnlyUntilTheNextSync() {
         BucketAgent agent = agent(SyncPolicy.INTERVAL);
         append(agent, start);
         assertThat(agent.idleTimeoutNanos(start + INTERVAL - 5)).isLessThanOrEqualTo(5);
     }
 
     @Test
-    void os_doesNotSyncWhileItWorks() {
+    void osPolicy_doesNotSyncWhileBusy() {
         BucketAgent agent = agent(SyncPolicy.OS);
         append(agent, start);
         append(agent, start + 10 * INTERVAL);
@@ -130,7 +127,7 @@ final class BucketAgentTest {
 
     @ParameterizedTest
     @EnumSource(SyncPolicy.class)
-    void idleAgent_leavesNothingUnsynced(SyncPolicy policy) {
+    void idleAgent_syncsUnderEveryPolicy(SyncPolicy policy) {
         BucketAgent agent = agent(policy);
         append(agent, start);
         long before = syncs();
@@ -138,9 +135,9 @@ final class BucketAgentTest {
         assertThat(syncs()).isGreaterThan(before);
     }
 
-    /** An unmounted disk looks like this: open files still take bytes. */
+    /** An unmounted disk looks the same: open files still accept writes. */
     @Test
-    void directoryThatWasDeleted_takesNoMoreAppends() throws IOException {
+    void deletedDataDirectory_stopsAppends() throws IOException {
         BucketAgent agent = agent(SyncPolicy.ALWAYS);
         append(agent, start);
         Files.move(directory.resolve("buckets"), directory.resolve("elsewhere"));
@@ -150,9 +147,9 @@ final class BucketAgentTest {
         assertThat(store.append(event())).isInstanceOf(AppendResult.Refused.class);
     }
 
-    /** To wake a caller may need memory. */
+    /** Waking a caller may need memory, and so may fail. */
     @Test
-    void errorInAnAnswer_leavesTheOthersForTheNextRound() {
+    void errorInOneReply_leavesOtherRepliesForTheNextRound() {
         AppendSink failing =
                 new AppendSink() {
                     @Override

@@ -46,7 +46,7 @@ final class MailboxTest {
     }
 
     @Test
-    void drain_takesTheOldestFirst_andMakesRoom() {
+    void drain_returnsRequestsInFifoOrderAndFreesCapacity() {
         Mailbox mailbox = new Mailbox(3);
         assertThat(IntStream.range(0, 4).mapToObj(n -> mailbox.offer(new Request(0, n))))
                 .containsExactly(true, true, true, false);
@@ -59,9 +59,9 @@ final class MailboxTest {
         assertThat(mailbox.isEmpty()).isTrue();
     }
 
-    /** Whatever is accepted has to get an answer, and nothing else may. */
+    /** Every accepted request must be drained, and no rejected request may be. */
     @Test
-    void close_comesAfterAllThatWereAccepted() {
+    void close_duringConcurrentOffers_losesNoAcceptedRequest() {
         for (int round = 0; round < 50; round++) {
             taken.clear();
             Mailbox mailbox = new Mailbox(50);

@@ -18,7 +18,7 @@ import org.junit.jupiter.api.Test;
 
 final class DeadEntryFinderTest {
     @Test
-    void follow_entriesThatLaterFramesCallConfirmed_keepsNoneOfThem() throws IOException {
+    void entriesCommittedByLaterFrames_areNotRetainedAsCandidates() throws IOException {
         MemoryDevice disk = new MemoryDevice();
         byte[] text = {'E'};
         NewEvent event =

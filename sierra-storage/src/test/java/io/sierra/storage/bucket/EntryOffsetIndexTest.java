@@ -34,7 +34,7 @@ final class EntryOffsetIndexTest {
     }
 
     @Test
-    void heapBytes_aMillionEntries_areLessThanThreeMillion() {
+    void heapBytes_forAMillionEntries_areUnderThreeMegabytes() {
         for (long index = 1; index <= 1_000_000; index++) {
             offsets.put(index, index * 256);
         }

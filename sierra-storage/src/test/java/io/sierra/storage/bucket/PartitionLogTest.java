@@ -12,7 +12,7 @@ final class PartitionLogTest {
     private final PartitionLog log = new PartitionLog(0, _ -> {});
     private final List<UnconfirmedEntry> confirmed = new ArrayList<>();
 
-    /** An entry with one event that follows the log's last. */
+    /** Returns an entry with one event that follows the log's last entry. */
     private UnconfirmedEntry next(long term) {
         return UnconfirmedEntry.of(
                 log.lastLogIndex() + 1,
@@ -33,7 +33,7 @@ final class PartitionLogTest {
     }
 
     @Test
-    void dropFrom_unconfirmedIndex_dropsItAndAllBehindIt() {
+    void dropFrom_uncommittedIndex_dropsThatEntryAndAllLater() {
         UnconfirmedEntry kept = append(1, 11);
         append(1, 12);
         append(1, 13);
@@ -49,7 +49,7 @@ final class PartitionLogTest {
     }
 
     @Test
-    void dropFrom_wholeSuffix_fallsBackToTheConfirmedEntry() {
+    void dropFrom_wholeSuffix_revertsToTheLastCommittedEntry() {
         append(1, 11);
         log.confirmUpTo(1, confirmed::add);
         append(3, 12);
@@ -61,7 +61,7 @@ final class PartitionLogTest {
     }
 
     @Test
-    void dropFrom_confirmedIndex_isRefused() {
+    void dropFrom_committedIndex_throws() {
         append(1, 11);
         log.confirmUpTo(1, confirmed::add);
         append(1, 12);
@@ -70,7 +70,7 @@ final class PartitionLogTest {
     }
 
     @Test
-    void confirmUpTo_indexInTheMiddle_leavesTheRestInvisible() {
+    void partialCommit_leavesLaterEntriesInvisible() {
         append(1, 11);
         append(1, 12);
         log.confirmUpTo(1, confirmed::add);

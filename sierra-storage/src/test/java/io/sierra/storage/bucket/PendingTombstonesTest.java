@@ -9,11 +9,9 @@ import io.sierra.storage.erase.Expiry;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.TimeUnit;
-import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 
-/** When orders are due, and when they are forgotten. */
-@DisplayName("orders that wait")
+/** Tests when tombstones become due for compaction, and when they are released. */
 final class PendingTombstonesTest {
     private static final long HOUR = 3_600_000;
     private static final long NOW = 1_700_000_000_000L;
@@ -40,7 +38,7 @@ final class PendingTombstonesTest {
         return tombstone;
     }
 
-    private List<Erasure> carryOut(long nowMillis) {
+    private List<Erasure> runBatch(long nowMillis) {
         assertThat(waiting.hasDue(nowMillis, HOUR, /* isUrgent= */ false)).isTrue();
         waiting.onDurable();
         List<Erasure> batch = waiting.nextBatch(nowMillis, /* isUrgent= */ false);
@@ -50,13 +48,13 @@ final class PendingTombstonesTest {
     }
 
     @Test
-    void fewExpiries_beginOneBatchForEachDelay() {
+    void fewExpiries_startAtMostOneBatchPerDelay() {
         trim(NOW - HOUR);
         Erasure later = trim(NOW - HOUR / 2);
-        assertThat(carryOut(NOW)).hasSize(1);
+        assertThat(runBatch(NOW)).hasSize(1);
 
         assertThat(waiting.hasDue(NOW + HOUR - 1, HOUR, /* isUrgent= */ false)).isFalse();
-        assertThat(carryOut(NOW + HOUR)).containsExactly(later);
+        assertThat(runBatch(NOW + HOUR)).containsExactly(later);
     }
 
     @Test
@@ -89,23 +87,23 @@ final class PendingTombstonesTest {
         return hours;
     }
 
-    /** No limit holds a replica back that catches up: it gets all orders that were ever given. */
+    /** A replica that catches up receives every tombstone ever written, without any limit. */
     @Test
-    void manyOldExpiries_areDueAtOnce() {
+    void manyOverdueExpiries_startABatchImmediately() {
         trim(NOW - HOUR);
-        carryOut(NOW);
+        runBatch(NOW);
         for (int i = 0; i < 20_000; i++) {
             trim(NOW - HOUR);
         }
         trim(NOW);
 
-        assertThat(carryOut(NOW + 1_000)).hasSize(20_000);
+        assertThat(runBatch(NOW + 1_000)).hasSize(20_000);
         waiting.removeApplied(NOW + 62_000);
         assertThat(hidden.count()).isEqualTo(1);
     }
 
     @Test
-    void batchThatTakesADelay_isLate_onceFurtherExpiriesAreDue() {
+    void batchLongerThanTheDelay_isLateOnceMoreExpiriesAreDue() {
         trim(NOW - HOUR);
         waiting.onDurable();
         List<Erasure> batch = waiting.nextBatch(NOW, /* isUrgent= */ false);
@@ -121,10 +119,10 @@ final class PendingTombstonesTest {
     }
 
     @Test
-    void expiryFromAClockThatWasAhead_waitsForOneDelay() {
+    void expiryWithAFutureTimestamp_waitsOnlyOneDelay() {
         Erasure ahead = trim(NOW + 1_000 * HOUR);
 
         assertThat(waiting.hasDue(NOW + HOUR - 1, HOUR, /* isUrgent= */ false)).isFalse();
-        assertThat(carryOut(NOW + HOUR)).containsExactly(ahead);
+        assertThat(runBatch(NOW + HOUR)).containsExactly(ahead);
     }
 }

@@ -16,7 +16,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.Timeout.ThreadMode;
 
-/** Work of the bucket's thread while the file is being prepared. */
+/** Tests the bucket thread's calls while the spare file is being prepared. */
 @Timeout(value = 60, threadMode = ThreadMode.SEPARATE_THREAD)
 final class SpareSegmentPreparationTest {
     private static final String SPARE = "buckets/00000/spare.evts";
@@ -24,7 +24,7 @@ final class SpareSegmentPreparationTest {
     private static final int SIZE_BYTES = 3 << 20;
 
     @Test
-    void giveTo_syncUnderWay_doesNotWait() throws Exception {
+    void handOver_whileTheSpareFileIsSyncing_doesNotBlock() throws Exception {
         FaultyDevice device = new FaultyDevice(new MemoryDevice());
         device.createDirectories(SegmentId.bucketDirectory(0));
         try (ExecutorService background = Executors.newSingleThreadExecutor();
@@ -44,7 +44,7 @@ final class SpareSegmentPreparationTest {
     }
 
     @Test
-    void prepare_deviceThrowsWhatItShouldNot_isTriedAgainForTheNextSegment() throws Exception {
+    void prepare_afterAnUnexpectedException_isRetriedForTheNextSegment() throws Exception {
         MemoryDevice memory = new MemoryDevice();
         memory.createDirectories(SegmentId.bucketDirectory(0));
         try (SpareSegment spare =
@@ -57,7 +57,7 @@ final class SpareSegmentPreparationTest {
         }
     }
 
-    /** Prepares all of it, as if the open segment were full. */
+    /** Requests the whole spare file, as if the open segment were full. */
     private static void prepareAll(SpareSegment spare) {
         spare.prepare(SIZE_BYTES, 0);
         spare.prepare(SIZE_BYTES, SIZE_BYTES);
@@ -65,7 +65,7 @@ final class SpareSegmentPreparationTest {
 
     /** Filling the file at once would delay the writer's syncs. */
     @Test
-    void prepare_fillsTheFileAsTheWriterGetsOn() throws Exception {
+    void prepare_fillsTheFileGraduallyAsTheOpenSegmentGrows() throws Exception {
         MemoryDevice memory = new MemoryDevice();
         memory.createDirectories(SegmentId.bucketDirectory(0));
         try (SpareSegment spare = new SpareSegment(memory, 0, SIZE_BYTES, Runnable::run)) {
@@ -89,7 +89,7 @@ final class SpareSegmentPreparationTest {
         }
     }
 
-    /** Runs tasks at once, and refuses the third. */
+    /** An executor that runs tasks inline, but throws for the third task. */
     private static final class FailingOnce {
         private int tasks;
 

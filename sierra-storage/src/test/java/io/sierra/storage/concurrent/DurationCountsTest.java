@@ -11,7 +11,7 @@ final class DurationCountsTest {
     }
 
     @Test
-    void record_countsUpToTheLongest_andBehindThat() {
+    void record_usesInclusiveUpperBoundsAndAnOverflowBucket() {
         DurationCounts counts = new DurationCounts();
         counts.record(TimeUnit.MILLISECONDS.toNanos(1));
         counts.record(TimeUnit.MILLISECONDS.toNanos(1) + 1);
@@ -24,7 +24,7 @@ final class DurationCountsTest {
     }
 
     @Test
-    void add_addsCountsAndTimes() {
+    void add_sumsCountsAndDurations() {
         DurationCounts one = new DurationCounts();
         one.record(10, /* times= */ 3, /* totalNanos= */ 25);
         DurationCounts all = new DurationCounts();

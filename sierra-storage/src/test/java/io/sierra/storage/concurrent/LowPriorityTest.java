@@ -13,7 +13,7 @@ import org.junit.jupiter.api.condition.OS;
 @EnabledOnOs(OS.LINUX)
 final class LowPriorityTest {
     @Test
-    void takeForThisThread_leavesOthersAsTheyAre() throws Exception {
+    void loweringPriority_affectsOnlyTheCallingThread() throws Exception {
         int before = niceness();
         FutureTask<Integer> other =
                 new FutureTask<>(() -> {
@@ -27,7 +27,7 @@ final class LowPriorityTest {
         assertThat(niceness()).isEqualTo(before);
     }
 
-    /** The 19th field; the second one is the name, which may have spaces. */
+    /** Reads field 19 of the thread's stat file. Field 2 is the name, which may contain spaces. */
     private static int niceness() throws IOException {
         String stat = Files.readString(Path.of("/proc/thread-self/stat"));
         return Integer.parseInt(stat.substring(stat.lastIndexOf(") ") + 2).split(" ", -1)[16]);

@@ -18,10 +18,10 @@ final class ErasuresTest {
         return new Erasure(partitionId, number, 0, 0, STREAM, first, last, first, last);
     }
 
-    /** The bucket's thread adds and forgets them, between the appends of clients. */
+    /** The bucket thread adds and removes tombstones between appends, so both must be fast. */
     @Test
     @Timeout(value = 10, unit = TimeUnit.SECONDS)
-    void manyOrdersForOneStream_takeNoTimeThatGrowsWithThem() {
+    void manyTombstonesForOneStream_areAddedAndRemovedQuickly() {
         Erasures erasures = new Erasures();
         for (int i = 0; i < MANY; i++) {
             assertThat(erasures.add(erasure(0, i, i, i))).isTrue();
@@ -34,7 +34,7 @@ final class ErasuresTest {
     }
 
     @Test
-    void concern_isTrueForWhatAnyOfThemErases() {
+    void tombstoneIndex_matchesTheSameEventsAsALinearSearch() {
         Random random = new Random(1);
         for (int round = 0; round < 200; round++) {
             TombstonesByStream erasures = new TombstonesByStream();

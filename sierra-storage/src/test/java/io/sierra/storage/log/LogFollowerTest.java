@@ -23,7 +23,7 @@ import java.util.Collections;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
-/** Logs as elections leave them: entries that never had a quorum, and those that replace them. */
+/** Tests logs after elections, in which new entries replace entries that never had a quorum. */
 final class LogFollowerTest {
     private static final SegmentId SEGMENT = new SegmentId(0, 0, 0);
     private static final int START = 64;
@@ -67,7 +67,6 @@ final class LogFollowerTest {
                     new byte[0],
                     new byte[0]);
 
-    /** Puts an entry after the last one. */
     private void append(long term, int events) {
         FrameReader next =
                 entry(log.lastLogIndex() + 1, term, events, log.nextSequence(), log.digest());
@@ -80,14 +79,14 @@ final class LogFollowerTest {
     }
 
     @Test
-    void misfitOf_entryThatFollowsOneOfAHigherTerm_namesTheTerm() {
+    void entryWithALowerTermThanItsPredecessor_isRejected() {
         append(5, 1);
         assertThat(log.misfitOf(entry(2, 4, 1, 1, log.digest())))
                 .isEqualTo("term of partition 0 should be 5 but is 4");
     }
 
     @Test
-    void take_entryOfALowerTerm_replacesTheUnconfirmedOneAndAllBehindIt() {
+    void entryWithALowerTerm_replacesTheUncommittedSuffix() {
         append(1, 1);
         int afterFirst = log.digest();
         append(5, 1);
@@ -101,7 +100,7 @@ final class LogFollowerTest {
     }
 
     @Test
-    void misfitOf_entryInThePlaceOfAConfirmedOne_isAnError() {
+    void entryAtACommittedIndex_isRejected() {
         append(1, 1);
         append(1, 1);
         log.confirmUpTo(1, this::noteConfirmed);
@@ -111,7 +110,7 @@ final class LogFollowerTest {
     }
 
     @Test
-    void misfitOf_replacementThatDoesNotFitWhatIsBefore_isAnError() {
+    void replacementThatDoesNotContinueItsPredecessor_isRejected() {
         append(2, 1);
         int afterFirst = log.digest();
         append(3, 1);
@@ -121,7 +120,7 @@ final class LogFollowerTest {
     }
 
     @Test
-    void confirmBelow_entryWithoutEvents_isProvedOnlyByOneBehindIt() {
+    void entryWithoutEvents_commitsOnlyWithALaterEntry() {
         append(1, 1);
         append(2, 0);
         log.confirmBelow(1, this::noteConfirmed);
@@ -136,7 +135,7 @@ final class LogFollowerTest {
     }
 
     @Test
-    void misfitOf_checkpointThatNamesAnUnconfirmedEntry_fits() {
+    void checkpointAtAnUncommittedEntry_isAccepted() {
         append(1, 1);
         int afterFirst = log.digest();
         append(1, 1);
@@ -154,7 +153,7 @@ final class LogFollowerTest {
     }
 
     @Test
-    void confirmedPosition_withAnUnconfirmedSuffix_endsBeforeIt() {
+    void committedPosition_excludesTheUncommittedSuffix() {
         append(1, 2);
         int afterFirst = log.digest();
         append(3, 0);

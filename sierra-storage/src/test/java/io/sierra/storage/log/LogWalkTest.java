@@ -23,7 +23,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** Links of an entry to the one before, each tested alone: any one must be enough. */
+/** Tests each check that links an entry to its predecessor. Each alone must detect a gap. */
 final class LogWalkTest {
     private static final SegmentId SEGMENT = new SegmentId(0, 0, 0);
     private static final int START = 64;
@@ -50,7 +50,7 @@ final class LogWalkTest {
     }
 
     @Test
-    void follow_whatFollows_isTaken() {
+    void entryThatContinuesTheLog_isApplied() {
         walk.follow(entry(2, TERM, 1, digest()));
 
         assertThat(walk.positionOf(0).nextSequence()).isEqualTo(2);
@@ -66,7 +66,7 @@ final class LogWalkTest {
         "chain, 2, 2, 1, 1",
         "term, 2, 1, 1, 0"
     })
-    void follow_whatDoesNotFollow_isALoss(
+    void entryThatDoesNotContinueTheLog_isALoss(
             String what, long logIndex, long term, long firstSequence, int chainOff) {
         walk.follow(entry(logIndex, term, firstSequence, digest() + chainOff));
 
@@ -76,7 +76,7 @@ final class LogWalkTest {
     }
 
     @Test
-    void damageWithoutAHeader_leavesInDoubtWhatNoLaterEntryProves() {
+    void corruptHeader_putsPartitionsWithoutALaterEntryInDoubt() {
         DamagedRange damage = new DamagedRange(0, 1_024, 2_048, "bad", null);
         walk.noteDamage(damage);
         walk.follow(entry(2, TERM, 1, digest()));
@@ -87,7 +87,7 @@ final class LogWalkTest {
     }
 
     @Test
-    void damageWithAHeader_isALossOfItsPartitionAlone() {
+    void corruptBodyWithReadableHeader_affectsOnlyItsPartition() {
         walk.noteDamage(
                 new DamagedRange(
                         0,
@@ -100,7 +100,7 @@ final class LogWalkTest {
         assertThat(walk.lossOf(1)).isEqualTo("bad");
     }
 
-    /** A frame with one event. */
+    /** Returns a frame with one event. */
     private static FrameReader entry(long logIndex, long term, long firstSequence, int chain) {
         byte[] file = new byte[1_024];
         PartitionKey key = new PartitionKey(0, Long.MIN_VALUE);

@@ -1,0 +1,119 @@
+package io.sierra.storage;
+
+import io.sierra.protocol.id.StreamId;
+import io.sierra.storage.archive.ArchiveOptions;
+import io.sierra.storage.archive.ArchiveStatus;
+import io.sierra.storage.archive.Archiver;
+import io.sierra.storage.bucket.SegmentLengths;
+import io.sierra.storage.bucket.internal.ArchiveTiming;
+import io.sierra.storage.io.AtomicFile;
+import io.sierra.storage.io.Faults;
+import io.sierra.storage.io.FaultyDevice;
+import io.sierra.storage.io.MemoryDevice;
+import java.io.IOException;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.List;
+
+/** A store in memory with two sealed segments, an archive, and clocks that a test advances. */
+final class ArchiveFixture implements AutoCloseable {
+    /** A text that occurs only in the payloads of one stream, in the first segment. */
+    static final String SECRET = "secret of a person";
+
+    private static final String MOUNT = "/mnt/archive";
+    private static final String PERSON = "person";
+
+    final MemoryDevice disk = new MemoryDevice();
+    final List<String> payloads;
+    MemoryDevice archive;
+    Faults archiveFaults;
+    EventStore store;
+    Archiver archiver;
+    Instant now = Instant.parse("2026-01-01T00:00:00Z");
+
+    private final Duration grace;
+    private SteppedExecutors background;
+    private long nanos = System.nanoTime();
+    private long seed;
+
+    ArchiveFixture(Duration grace) throws IOException {
+        this.grace = grace;
+        mountEmptyArchive();
+        open();
+        store.append(NewEvents.event(PERSON, SECRET));
+        while (store.bucket(0).status().segments() < 3) {
+            store.append(NewEvents.event("order", "x".repeat(4_000)));
+        }
+        background.settle(500);
+        payloads = TestStore.payloads(store, 0);
+        now = now.plusSeconds(1);
+    }
+
+    /** Mounts an archive that contains only the marker file. */
+    void mountEmptyArchive() throws IOException {
+        archive = new MemoryDevice();
+        AtomicFile.write(archive, Archiver.MARKER, new byte[0]);
+        FaultyDevice faulty = new FaultyDevice(archive);
+        archiveFaults = faulty.faults();
+        disk.mount(MOUNT, faulty);
+    }
+
+    private void open() throws IOException {
+        FaultyDevice device = new FaultyDevice(disk);
+        StoreOptions options = TestOptions.smallSegments(1, 1).withEraseDelayMillis(0);
+        background = new SteppedExecutors(2);
+        store =
+                EventStore.open(
+                        device, options, SegmentLengths.DEFAULT, background, () -> now, ++seed);
+        background.settle(500);
+        archiver =
+                new Archiver(
+                        store,
+                        device,
+                        new ArchiveOptions(MOUNT, Duration.ZERO),
+                        () -> now,
+                        new ArchiveTiming(grace, () -> nanos));
+    }
+
+    void restart() throws IOException {
+        store.close();
+        open();
+    }
+
+    /** Advances the monotonic clock. */
+    void advance(Duration duration) {
+        nanos += duration.toNanos();
+    }
+
+    ArchiveStatus runArchiver() {
+        archiver.moveWhatIsDue();
+        return archiver.status();
+    }
+
+    /** Erases the events with {@link #SECRET}, without a compaction yet. */
+    void erase() throws IOException {
+        store.erase(StreamId.of(PERSON), 0, Long.MAX_VALUE);
+    }
+
+    void compact() throws IOException {
+        for (int i = 0; i < 3; i++) {
+            now = now.plusSeconds(2);
+            store.bucket(0).runMaintenance();
+            background.settle(/* limit= */ 20);
+        }
+    }
+
+    boolean isLinked(int segmentNumber) throws IOException {
+        return disk.linkTarget(TestStore.dataFile(segmentNumber)).isPresent();
+    }
+
+    /** Paths of the segment files in the archive. */
+    List<String> copies() throws IOException {
+        return DiskSearch.in(archive, "EVTS").stream().sorted().toList();
+    }
+
+    @Override
+    public void close() throws IOException {
+        store.close();
+    }
+}

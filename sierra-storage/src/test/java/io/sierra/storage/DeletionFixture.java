@@ -1,0 +1,181 @@
+package io.sierra.storage;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.sierra.protocol.event.NewEvent;
+import io.sierra.protocol.id.PartitionKey;
+import io.sierra.protocol.id.StreamId;
+import io.sierra.protocol.reply.AppendResult;
+import io.sierra.protocol.reply.Failure;
+import io.sierra.storage.bucket.EraseStatus;
+import io.sierra.storage.bucket.SegmentLengths;
+import io.sierra.storage.erase.Erasure;
+import io.sierra.storage.io.Device;
+import io.sierra.storage.read.EraseOrder;
+import io.sierra.storage.read.ExpiryOrders;
+import java.io.IOException;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Objects;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/** A one-partition store with a manual clock, for tests that trim, erase and compact. */
+final class DeletionFixture implements AutoCloseable {
+    static final String KEPT = "order-1";
+    static final String TRIMMED = "größe-客户";
+    static final String ENDED = "cart-1";
+    static final String SNAPSHOTS = ENDED + "~";
+    static final String RULED = "telemetry-1";
+    static final List<String> STREAMS = List.of(KEPT, TRIMMED, ENDED, SNAPSHOTS, RULED);
+    static final PartitionKey KEY = TestStore.key(0);
+
+    private static final long HOUR = 3_600_000;
+    private static final int SETTLE_LIMIT = 500;
+
+    static final StoreOptions OPTIONS = TestOptions.smallSegments(1, 1).withEraseDelayMillis(HOUR);
+
+    /** Gives each opened store different event ids. */
+    private static final AtomicLong SEEDS = new AtomicLong();
+
+    final EventStore store;
+    private final SteppedExecutors background = new SteppedExecutors(2);
+    private long hours;
+
+    DeletionFixture(Device device) throws IOException {
+        this.store =
+                EventStore.open(
+                        device,
+                        OPTIONS,
+                        new SegmentLengths(Long.MAX_VALUE, Long.MAX_VALUE, /* maxEvents= */ 20),
+                        background,
+                        () -> Instant.now().plusMillis(hours * HOUR),
+                        /* seed= */ SEEDS.incrementAndGet());
+    }
+
+    /** Appends to every stream in each round, partly in a transaction. */
+    void fill(int rounds) throws IOException {
+        for (int round = 0; round < rounds; round++) {
+            append(TRIMMED);
+            append(RULED);
+            append(ENDED, SNAPSHOTS);
+            append(TRIMMED, KEPT);
+        }
+    }
+
+    /** Appends a transaction with one event for each of the streams. */
+    void append(String... streams) throws IOException {
+        var _ = background.settle(SETTLE_LIMIT);
+        append(
+                KEY,
+                Stream.of(streams).map(stream -> NewEvents.event(stream, "of " + stream)).toList());
+    }
+
+    private void append(PartitionKey key, List<NewEvent> events) throws IOException {
+        if (store.append(key, events) instanceof AppendResult.Refused(Failure failure)) {
+            throw new IOException(failure.toString());
+        }
+    }
+
+    void trim(String stream, long before) throws IOException {
+        give(
+                ExpiryOrders.trim(
+                        store.reader(), 0, StreamId.of(stream), KEY, end(), before, null, null));
+    }
+
+    void trimAll(String stream) throws IOException {
+        give(ExpiryOrders.trimAll(store.reader(), 0, StreamId.of(stream), KEY, end(), null, null));
+    }
+
+    void erase(String stream, long version) throws IOException {
+        give(
+                EraseOrder.of(
+                        store.reader(),
+                        0,
+                        StreamId.of(stream),
+                        KEY,
+                        end(),
+                        version,
+                        version,
+                        null,
+                        null));
+    }
+
+    private void give(@Nullable EraseOrder order) throws IOException {
+        append(Erasure.keyOf(0), List.of(Objects.requireNonNull(order).event()));
+    }
+
+    /** Expires all current events of the streams with the prefix. */
+    void expire(String prefix) throws IOException {
+        append(Erasure.keyOf(0), List.of(ExpiryOrders.prefix(0, prefix, List.of(), 0, end())));
+    }
+
+    /** Makes all tombstones due, and compacts as far as the disk allows. */
+    void runDueCompaction() throws IOException {
+        for (int i = 0; i < 5; i++) {
+            hours += 100; // also later than the tombstones of earlier runs
+            store.bucket(0).runMaintenance();
+            var _ = background.settle(SETTLE_LIMIT);
+        }
+    }
+
+    void compactAll() throws IOException {
+        runDueCompaction();
+        assertThat(store.eraseStatus(null)).isEqualTo(EraseStatus.NOTHING);
+    }
+
+    long end() {
+        return store.reader().watermark(0);
+    }
+
+    /** Returns the partition's events, excluding tombstones. */
+    List<StoredEvent> events() throws IOException {
+        List<StoredEvent> events = new ArrayList<>();
+        store.scanPartition(
+                0, 0, Long.MAX_VALUE, Long.MAX_VALUE, event -> events.add(StoredEvent.of(event)));
+        events.removeIf(event -> event.streamId().equals(Erasure.STREAM.toString()));
+        return events;
+    }
+
+    List<Long> versions(String stream) throws IOException {
+        List<Long> versions = new ArrayList<>();
+        store.reader()
+                .scanStream(
+                        StreamId.of(stream),
+                        KEY,
+                        0,
+                        Long.MAX_VALUE,
+                        Long.MAX_VALUE,
+                        end(),
+                        event -> versions.add(event.streamVersion()));
+        return versions;
+    }
+
+    long head(String stream) throws IOException {
+        return store.reader().streamVersion(StreamId.of(stream), KEY, end());
+    }
+
+    long lifeStart(String stream) throws IOException {
+        return store.reader().lifeStart(StreamId.of(stream), KEY);
+    }
+
+    /** Everything that readers can observe about the streams. */
+    record State(List<StoredEvent> events, List<String> streams) {}
+
+    State state() throws IOException {
+        List<String> streams = new ArrayList<>();
+        for (String stream : STREAMS) {
+            streams.add(
+                    "%s %s, head %d, life from %d"
+                            .formatted(stream, versions(stream), head(stream), lifeStart(stream)));
+        }
+        return new State(events(), streams);
+    }
+
+    @Override
+    public void close() throws IOException {
+        store.close();
+    }
+}

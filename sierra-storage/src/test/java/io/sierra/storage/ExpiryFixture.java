@@ -1,0 +1,275 @@
+package io.sierra.storage;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.sierra.protocol.event.EventGrouping;
+import io.sierra.protocol.event.NewEvent;
+import io.sierra.protocol.id.PartitionKey;
+import io.sierra.protocol.id.StreamId;
+import io.sierra.protocol.reply.AppendResult;
+import io.sierra.protocol.version.ExpectedVersion;
+import io.sierra.storage.bucket.EraseStatus;
+import io.sierra.storage.bucket.SegmentLengths;
+import io.sierra.storage.check.CheckCounts;
+import io.sierra.storage.check.StoreCheck;
+import io.sierra.storage.check.StoreFiles;
+import io.sierra.storage.erase.Erasure;
+import io.sierra.storage.io.FaultyDevice;
+import io.sierra.storage.io.MemoryDevice;
+import io.sierra.storage.read.EventCounts;
+import io.sierra.storage.read.EventTally;
+import io.sierra.storage.read.ExpiryOrders;
+import io.sierra.storage.read.StreamPage;
+import io.sierra.storage.read.StreamRange;
+import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.time.Instant;
+import java.time.InstantSource;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Random;
+import java.util.function.Predicate;
+import java.util.stream.Collectors;
+
+/** A one-bucket store with a manual clock and background work, and a model of its events. */
+final class ExpiryFixture implements AutoCloseable {
+    static final long DELAY_MILLIS = 3_600_000;
+    static final String BUCKET = "buckets/00000";
+    private static final long DAY_MILLIS = 86_400_000;
+    private static final int SETTLE_LIMIT = 5_000;
+    private static final byte[] NOTHING = {};
+
+    /** An event that the store must still have. */
+    private record LiveEvent(
+            String stream, long version, int partitionId, long sequence, String name, long day) {}
+
+    private final List<LiveEvent> kept = new ArrayList<>();
+    private final int partitions;
+    private final Random random;
+    private long nowMillis = 1_700_000_000_000L;
+    private long expired;
+
+    MemoryDevice disk = new MemoryDevice();
+    FaultyDevice device = new FaultyDevice(disk);
+    SteppedExecutors background = new SteppedExecutors(2);
+    EventStore store;
+
+    ExpiryFixture(int partitions, long seed) throws IOException {
+        this.partitions = partitions;
+        this.random = new Random(seed);
+        store = open();
+    }
+
+    private EventStore open() throws IOException {
+        device = new FaultyDevice(disk);
+        background = new SteppedExecutors(2);
+        return EventStore.open(
+                device,
+                TestOptions.smallSegments(partitions, 1).withEraseDelayMillis(DELAY_MILLIS),
+                new SegmentLengths(
+                        Long.MAX_VALUE, Long.MAX_VALUE, /* maxEvents= */ 5, /* maxParts= */ 2),
+                background,
+                (InstantSource) () -> Instant.ofEpochMilli(nowMillis),
+                random.nextLong());
+    }
+
+    void restart() throws IOException {
+        store.close();
+        store = open();
+    }
+
+    /** Simulates a power loss and reopens the store. */
+    void crash() throws IOException {
+        device.faults().crashAfter(0);
+        try {
+            store.close();
+        } catch (IOException _) {
+            // expected after the crash
+        }
+        disk = disk.crash(random);
+        store = open();
+    }
+
+    /** Appends one transaction, to streams of one partition key. */
+    void append(String... streams) {
+        settleIndexes();
+        List<NewEvent> events = new ArrayList<>();
+        for (String stream : streams) {
+            events.add(
+                    new NewEvent(
+                            StreamId.of(stream),
+                            NewEvents.utf8("Named" + random.nextInt(3)),
+                            null,
+                            ExpectedVersion.any(),
+                            random.nextInt(3) * DAY_MILLIS,
+                            new byte[random.nextInt(1_000)],
+                            NOTHING));
+        }
+        PartitionKey key = store.partitionKeyOf(events.getFirst().streamId());
+        var result = (AppendResult.Appended) store.append(key, events);
+        for (int i = 0; i < streams.length; i++) {
+            kept.add(
+                    new LiveEvent(
+                            streams[i],
+                            result.events().get(i).streamVersion(),
+                            store.partitioning().partitionOf(key),
+                            result.firstPartitionSequence() + i,
+                            new String(events.get(i).name(), StandardCharsets.UTF_8),
+                            events.get(i).timestampMillis() / DAY_MILLIS));
+        }
+    }
+
+    private void settleIndexes() {
+        boolean hasMore = true;
+        while (hasMore) hasMore = background.stepSealing();
+    }
+
+    void trim(String stream, int keep) throws IOException {
+        settleIndexes();
+        long before = store.streamVersion(StreamId.of(stream)) + 1 - keep;
+        store.trim(StreamId.of(stream), before);
+        forget(event -> event.stream.equals(stream) && event.version < before);
+    }
+
+    void trimAll(String stream) throws IOException {
+        settleIndexes();
+        store.trimAll(StreamId.of(stream));
+        forget(event -> event.stream.equals(stream) || event.stream.equals(stream + "~"));
+    }
+
+    /** Expires a partition's events with a stream prefix, except within its newest events. */
+    void expire(String prefix, int partitionId, int newest) {
+        settleIndexes();
+        long end = store.reader().watermark(partitionId) - newest;
+        assertThat(
+                        store.append(
+                                Erasure.keyOf(partitionId),
+                                List.of(
+                                        ExpiryOrders.prefix(
+                                                partitionId, prefix, List.of(), 0, end))))
+                .isInstanceOf(AppendResult.Appended.class);
+        forget(event ->
+                event.partitionId == partitionId
+                        && event.sequence < end
+                        && event.stream.startsWith(prefix));
+    }
+
+    private void forget(Predicate<LiveEvent> isExpired) {
+        expired += kept.stream().filter(isExpired).count();
+        kept.removeIf(isExpired);
+    }
+
+    /** Advances the clock and runs the bucket's maintenance. */
+    void pass(long millis) throws IOException {
+        nowMillis += millis;
+        store.bucket(0).runMaintenance();
+    }
+
+    void settle() {
+        assertThat(background.settle(SETTLE_LIMIT)).isTrue();
+    }
+
+    /** Compacts until all tombstones are applied and no longer in effect for readers. */
+    void compactAll() throws IOException {
+        for (int i = 0; i < 4; i++) {
+            settle();
+            pass(DELAY_MILLIS);
+        }
+        settle();
+        assertThat(store.eraseStatus(null)).isEqualTo(EraseStatus.NOTHING);
+    }
+
+    private EventCounts count(String prefix, EventGrouping by) throws IOException {
+        return store.reader()
+                .countEvents(
+                        NewEvents.utf8(prefix),
+                        by,
+                        store.reader().watermarks(store.partitioning()));
+    }
+
+    /** Counts events, excluding system streams. */
+    EventCounts count(EventGrouping by) throws IOException {
+        EventTally tally = new EventTally();
+        tally.add(count("", by));
+        tally.subtract(count("$", by));
+        return tally.counts();
+    }
+
+    private EventCounts expected(String prefix, EventGrouping by) throws IOException {
+        List<LiveEvent> events =
+                kept.stream().filter(event -> event.stream.startsWith(prefix)).toList();
+        EventTally tally = new EventTally();
+        tally.add(events.stream().map(LiveEvent::stream).distinct().count(), events.size());
+        for (LiveEvent event : events) {
+            if (by == EventGrouping.NAME) tally.addName(NewEvents.utf8(event.name), 1);
+            if (by == EventGrouping.DAY) tally.addDay(event.day, 1);
+        }
+        return tally.counts();
+    }
+
+    /** Compares the stream list, which never lags, with the model. */
+    void compareList() throws IOException {
+        Map<String, Long> listed = new HashMap<>();
+        StreamPage page =
+                store.reader()
+                        .listStreams(
+                                StreamRange.ALL,
+                                1_000,
+                                store.reader().watermarks(store.partitioning()));
+        page.streams().forEach(stream -> listed.put(stream.streamId().toString(), stream.events()));
+        listed.remove(Erasure.STREAM.toString());
+        assertThat(listed)
+                .isEqualTo(
+                        kept.stream()
+                                .collect(
+                                        Collectors.groupingBy(
+                                                LiveEvent::stream, Collectors.counting())));
+    }
+
+    /** Compares the list and the totals, which are exact while few tombstones are pending. */
+    void compareTotals() throws IOException {
+        compareList();
+        assertThat(count(EventGrouping.NONE)).isEqualTo(expected("", EventGrouping.NONE));
+        assertThat(count("t-", EventGrouping.NONE)).isEqualTo(expected("t-", EventGrouping.NONE));
+        assertThat(count("t-", EventGrouping.NAME)).isEqualTo(expected("t-", EventGrouping.NAME));
+    }
+
+    /** Compares everything with the model. All tombstones must have been applied. */
+    void compareAll() throws IOException {
+        compareTotals();
+        assertThat(count(EventGrouping.NAME)).isEqualTo(expected("", EventGrouping.NAME));
+        assertThat(count(EventGrouping.DAY)).isEqualTo(expected("", EventGrouping.DAY));
+        CheckCounts counts = verify();
+        EventCounts all = count("", EventGrouping.NONE);
+        assertThat(counts.events()).isEqualTo(all.events());
+        assertThat(counts.streams()).isEqualTo(all.streams());
+        assertThat(counts.gone()).isEqualTo(expired);
+    }
+
+    /** Asserts that {@code verify} and the scrub find no corruption. */
+    CheckCounts verify() throws IOException {
+        CheckRecorder recorder = new CheckRecorder();
+        StoreCheck check = new StoreCheck(StoreFiles.open(disk), recorder);
+        CheckCounts counts = check.verify(1);
+        var _ = check.scrub();
+        assertThat(recorder.findings).isEmpty();
+        assertThat(recorder.notes).noneMatch(note -> note.contains("lost"));
+        return counts;
+    }
+
+    List<String> files(String directory) throws IOException {
+        List<String> paths = new ArrayList<>();
+        for (String name : disk.list(directory)) {
+            String path = directory + "/" + name;
+            paths.addAll(name.contains(".") ? List.of(path) : files(path));
+        }
+        return paths;
+    }
+
+    @Override
+    public void close() throws IOException {
+        store.close();
+    }
+}

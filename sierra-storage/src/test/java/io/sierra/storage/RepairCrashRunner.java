@@ -1,0 +1,48 @@
+package io.sierra.storage;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.sierra.storage.check.StoreFiles;
+import io.sierra.storage.io.FaultyDevice;
+import io.sierra.storage.io.MemoryDevice;
+import io.sierra.storage.repair.RepairPlan;
+import io.sierra.storage.repair.RepairRun;
+import io.sierra.testing.Scale;
+import java.io.IOException;
+import java.time.Instant;
+
+/** Repairs copies of a disk, killing each repair one operation later than the previous one. */
+final class RepairCrashRunner {
+    /** Checks the disk that an interrupted repair has left. */
+    interface CrashCheck {
+        /** {@code disk} still has its unsynced data; {@code operations} ran before the kill. */
+        void of(MemoryDevice disk, int operations) throws IOException;
+    }
+
+    private RepairCrashRunner() {}
+
+    /**
+     * Kills a repair at each point that changes the disk, and lets one repair complete. Callers
+     * must be {@code @Scaled}. {@code meta} is passed because the store's own file may be corrupt.
+     */
+    static void carryOut(
+            MemoryDevice damaged, MetaFile meta, RepairPlan plan, Instant at, CrashCheck aftermath)
+            throws IOException {
+        FaultyDevice whole = new FaultyDevice(damaged.copy());
+        RepairRun.carryOut(StoreFiles.of(whole, meta), plan, at, _ -> {});
+        int end = Math.toIntExact(whole.faults().count());
+        for (int operations : Scale.sample(whole.faults().crashPoints(), 5)) {
+            MemoryDevice attempt = damaged.copy();
+            FaultyDevice faulty = new FaultyDevice(attempt);
+            faulty.faults().crashAfter(operations);
+            try {
+                RepairRun.carryOut(StoreFiles.of(faulty, meta), plan, at, _ -> {});
+                assertThat(operations).isEqualTo(end);
+            } catch (IOException e) {
+                assertThat(e).hasMessageContaining("crashed as told");
+                assertThat(operations).isLessThan(end);
+            }
+            aftermath.of(attempt, operations);
+        }
+    }
+}

@@ -1,0 +1,357 @@
+package io.sierra.storage;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.sierra.protocol.event.NewEvent;
+import io.sierra.protocol.id.PartitionKey;
+import io.sierra.protocol.reply.AppendResult;
+import io.sierra.protocol.reply.Failure;
+import io.sierra.storage.FrameScanner.Frame;
+import io.sierra.storage.bucket.BucketStore;
+import io.sierra.storage.bucket.Reindex;
+import io.sierra.storage.check.SegmentFile;
+import io.sierra.storage.check.StoreFiles;
+import io.sierra.storage.index.IndexOptions;
+import io.sierra.storage.io.Device;
+import io.sierra.storage.io.DeviceFile;
+import io.sierra.storage.io.Faults;
+import io.sierra.storage.io.FaultyDevice;
+import io.sierra.storage.io.MemoryDevice;
+import io.sierra.storage.segment.FrameKind;
+import io.sierra.storage.segment.SegmentId;
+import io.sierra.testing.Polling;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.List;
+import java.util.Map;
+import java.util.random.RandomGenerator;
+
+/** A one-bucket store on an in-memory disk, which tests can kill, corrupt and reopen. */
+final class TestStore implements AutoCloseable {
+    private final StoreOptions options;
+    private MemoryDevice disk;
+    private FaultyDevice device;
+    private EventStore store;
+
+    TestStore(int partitions) throws IOException {
+        this(TestOptions.smallSegments(partitions, 1));
+    }
+
+    TestStore(StoreOptions options) throws IOException {
+        this(options, new MemoryDevice());
+    }
+
+    TestStore(StoreOptions options, MemoryDevice disk) throws IOException {
+        this.options = options;
+        this.disk = disk;
+        this.device = new FaultyDevice(disk);
+        this.store = InlineWriteExecutors.open(device, options);
+    }
+
+    /** Opens a copy of another store's current disk. */
+    TestStore(TestStore original) throws IOException {
+        this.options = original.options;
+        original.kill();
+        this.disk = original.disk.copy();
+        original.start();
+        this.device = new FaultyDevice(disk);
+        this.store = InlineWriteExecutors.open(device, options);
+    }
+
+    StoreOptions options() {
+        return options;
+    }
+
+    EventStore store() {
+        return store;
+    }
+
+    BucketStore bucket() {
+        return store.bucket(0);
+    }
+
+    MemoryDevice disk() {
+        return disk;
+    }
+
+    Faults faults() {
+        return device.faults();
+    }
+
+    /** Returns a partition key that maps to the given partition. */
+    static PartitionKey key(int partitionId) {
+        return new PartitionKey(partitionId, Long.MIN_VALUE | (long) partitionId << 46);
+    }
+
+    /** Appends one event and asserts success. */
+    AppendResult.Appended append(int partitionId, String payload) {
+        return append(key(partitionId), List.of(event(partitionId, payload)));
+    }
+
+    /** Appends a transaction and asserts success, retrying during index back-pressure. */
+    AppendResult.Appended append(PartitionKey key, List<NewEvent> events) {
+        AppendResult result = store.append(key, events);
+        while (result instanceof AppendResult.Refused(Failure.MailboxFull _)) {
+            Polling.pause();
+            result = store.append(key, events);
+        }
+        assertThat(result).isInstanceOf(AppendResult.Appended.class);
+        return (AppendResult.Appended) result;
+    }
+
+    AppendResult tryAppend(int partitionId, String payload) {
+        return store.append(key(partitionId), List.of(event(partitionId, payload)));
+    }
+
+    static NewEvent event(int partitionId, String payload) {
+        return NewEvents.event("stream-" + partitionId, payload);
+    }
+
+    /** Writes appends without syncing them, so that they stay unacknowledged. */
+    void writeUnsynced(int partitionId, String... payloads) throws IOException {
+        for (String payload : payloads) {
+            AppendResult result =
+                    bucket().stage(
+                                    key(partitionId),
+                                    List.of(event(partitionId, payload)),
+                                    EventStore.ALONE_TERM,
+                                    0);
+            assertThat(result).isInstanceOf(AppendResult.Appended.class);
+        }
+        bucket().write();
+    }
+
+    /** Writes, syncs and commits the staged appends, as the end of a batch does. */
+    void confirm() throws IOException {
+        bucket().write();
+        bucket().sync();
+        confirmUnsynced();
+    }
+
+    /** Commits the written appends without a sync, as a lazy sync policy does. */
+    void confirmUnsynced() {
+        bucket().drainStaged(bucket()::confirm);
+        bucket().endBatch();
+    }
+
+    List<String> payloads(int partitionId) throws IOException {
+        return payloads(store, partitionId);
+    }
+
+    static List<String> payloads(EventStore store, int partitionId) throws IOException {
+        List<String> payloads = new ArrayList<>();
+        store.scanPartition(
+                partitionId,
+                0,
+                Long.MAX_VALUE,
+                Long.MAX_VALUE,
+                event -> payloads.add(StoredEvent.of(event).payload()));
+        return payloads;
+    }
+
+    List<String> findings() {
+        return store.recoveryFindings(0);
+    }
+
+    /** Closes the store cleanly. */
+    void shutDown() throws IOException {
+        store.close();
+    }
+
+    /** Replaces the disk of the closed store. */
+    void replaceDisk(MemoryDevice other) {
+        disk = other;
+    }
+
+    /** Kills the process. Unsynced data stays in the page cache. */
+    void kill() {
+        device.faults().crashAfter(0);
+        closeQuietly();
+    }
+
+    /** Cuts the power, dropping all unsynced data. */
+    void losePower() {
+        MemoryDevice killed = disk;
+        disk = killed.crashLosingAllUnsynced();
+        closeQuietly();
+    }
+
+    /** Cuts the power, keeping a random part of the unsynced data. */
+    void losePower(RandomGenerator random) {
+        MemoryDevice killed = disk;
+        disk = killed.crash(random);
+        closeQuietly();
+    }
+
+    private void closeQuietly() {
+        try {
+            store.close();
+        } catch (IOException _) {
+            return; // expected after the crash
+        }
+    }
+
+    void start() throws IOException {
+        device = new FaultyDevice(disk);
+        store = InlineWriteExecutors.open(device, options);
+    }
+
+    void startWithUsableBytes(long bytes) throws IOException {
+        device = new FaultyDevice(disk);
+        device.faults().setUsableBytes(bytes);
+        store = InlineWriteExecutors.open(device, options);
+    }
+
+    /** Starts with a fault that fails the operation on every path containing {@code pathPart}. */
+    void startWithFault(Faults.Operation operation, String pathPart) throws IOException {
+        device = new FaultyDevice(disk);
+        device.faults().failAt(operation, pathPart);
+        store = InlineWriteExecutors.open(device, options);
+    }
+
+    /** Starts with a fault that fails the {@code nth} such operation. */
+    void startWithFailure(Faults.Operation operation, int nth) throws IOException {
+        startWithFailures(operation, nth, /* times= */ 1);
+    }
+
+    /** Starts with a fault that fails {@code times} such operations, from the {@code nth} on. */
+    void startWithFailures(Faults.Operation operation, int nth, int times) throws IOException {
+        device = new FaultyDevice(disk);
+        device.faults().fail(operation, nth, times);
+        store = InlineWriteExecutors.open(device, options);
+    }
+
+    /** Starts with a segment's bytes from {@code start} to {@code end} (exclusive) unreadable. */
+    void startWithBadSectors(int segmentNumber, long start, long end) throws IOException {
+        device = new FaultyDevice(disk);
+        device.faults().makeUnreadable(dataFile(segmentNumber), start, end);
+        store = InlineWriteExecutors.open(device, options);
+    }
+
+    /** Starts with unreadable memory mappings for every path containing {@code pathPart}. */
+    void startWithUnreadableMappings(String pathPart) throws IOException {
+        device = new FaultyDevice(disk);
+        device.faults().makeMappingsUnreadable(pathPart);
+        store = InlineWriteExecutors.open(device, options);
+    }
+
+    void restart() throws IOException {
+        kill();
+        start();
+    }
+
+    /** Waits until the indexes of all sealed segments are written. */
+    void awaitIndexes() {
+        while (bucket().status().index().pendingSeals() > 0) {
+            Polling.pause();
+        }
+    }
+
+    /** Waits until all indexes are written and no index merge is due. */
+    void awaitMerges() {
+        awaitIndexes();
+        while (bucket().status().index().segmentTables() >= IndexOptions.DEFAULT_FAN_OUT) {
+            Polling.pause();
+        }
+    }
+
+    static String dataFile(int segmentNumber) {
+        return new SegmentId(0, segmentNumber, 0).dataFile();
+    }
+
+    void flip(int segmentNumber, long fileOffset) throws IOException {
+        disk.flipBits(dataFile(segmentNumber), fileOffset, 0x10);
+    }
+
+    /** Truncates a segment's file. */
+    void cut(int segmentNumber, long lengthBytes) throws IOException {
+        try (DeviceFile file = disk.open(dataFile(segmentNumber))) {
+            file.setSize(lengthBytes);
+            file.sync();
+        }
+    }
+
+    void overwrite(int segmentNumber, long fileOffset, int lengthBytes, int value)
+            throws IOException {
+        byte[] bytes = new byte[lengthBytes];
+        Arrays.fill(bytes, (byte) value);
+        try (DeviceFile file = disk.open(dataFile(segmentNumber))) {
+            file.write(ByteBuffer.wrap(bytes), fileOffset);
+            file.sync();
+        }
+    }
+
+    /** Creates a segment's file with the given contents. */
+    void create(int segmentNumber, byte[] bytes) throws IOException {
+        try (DeviceFile file = disk.create(dataFile(segmentNumber))) {
+            file.write(ByteBuffer.wrap(bytes), 0);
+            file.sync();
+        }
+    }
+
+    byte[] bytesOf(int segmentNumber) throws IOException {
+        try (DeviceFile file = disk.openForReading(dataFile(segmentNumber))) {
+            ByteBuffer bytes = ByteBuffer.allocate((int) file.size());
+            file.read(bytes, 0);
+            return bytes.array();
+        }
+    }
+
+    /** Returns the valid frames of a segment, starting with its checkpoint. */
+    List<Frame> frames(int segmentNumber) throws IOException {
+        FrameScanner frames = new FrameScanner(disk);
+        return frames.of(frames.segments(0).get(segmentNumber));
+    }
+
+    /** Returns the frame of a segment's nth log entry, counted from 0. */
+    Frame entry(int segmentNumber, int n) throws IOException {
+        return entryFrames(segmentNumber).get(n);
+    }
+
+    /** Returns the number of log entries in a segment. */
+    int entries(int segmentNumber) throws IOException {
+        return entryFrames(segmentNumber).size();
+    }
+
+    private List<Frame> entryFrames(int segmentNumber) throws IOException {
+        return frames(segmentNumber).stream()
+                .filter(frame -> frame.kind() == FrameKind.EVENTS)
+                .toList();
+    }
+
+    void assertOffline(int partitionId) {
+        assertThat(bucket().damageOf(partitionId)).isNotNull();
+        assertThat(tryAppend(partitionId, "refused"))
+                .isInstanceOfSatisfying(
+                        AppendResult.Refused.class,
+                        refused ->
+                                assertThat(refused.failure())
+                                        .isInstanceOf(Failure.PartitionFailed.class));
+        assertThatThrownBy(() -> payloads(partitionId))
+                .isInstanceOf(IOException.class)
+                .hasMessageContaining("offline");
+    }
+
+    /** Rebuilds the indexes of a closed store, and returns the losses by partition. */
+    static Map<Integer, String> reindex(Device device) throws IOException {
+        StoreFiles files = StoreFiles.open(device);
+        try (Reindex reindex =
+                new Reindex(device, files.meta().storeId(), 0, files.partitionIds(0))) {
+            for (SegmentFile segment : files.segments(0)) {
+                if (segment.kind() == SegmentFile.Kind.SEALED) {
+                    reindex.rebuild(segment.id().segmentNumber());
+                }
+            }
+            reindex.finish();
+            return reindex.damages();
+        }
+    }
+
+    @Override
+    public void close() throws IOException {
+        store.close();
+    }
+}
