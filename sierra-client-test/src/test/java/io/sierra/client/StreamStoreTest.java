@@ -3,6 +3,9 @@ package io.sierra.client;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.sierra.client.internal.projection.ParkedEntries;
+import io.sierra.client.internal.projection.ProcessorStore;
+import io.sierra.client.internal.projection.StreamStore;
 import io.sierra.client.resp.StoredEvent;
 import io.sierra.client.test.TestStore;
 import io.sierra.protocol.version.ExpectedVersion;
@@ -18,7 +21,8 @@ class StreamStoreTest {
     private final String stream = "$processor-" + name;
     private final SierraClient client = TestStore.open();
     private final TypedEvents<RawEvent> events = client.store(EventTypes.raw());
-    private final StreamStore store = new StreamStore(events, name, /* saveNanos= */ 0);
+    private final StreamStore store =
+            new StreamStore(events, client::trimming, name, /* saveNanos= */ 0);
 
     @AfterEach
     void close() {
@@ -76,10 +80,10 @@ class StreamStoreTest {
                         "java.lang.IllegalStateException: x.Mails$NoUserException: 550"
                                 + " <ann.Error@example.com>",
                         "ann.smith: no such user",
-                        ParkedEvents.BEHIND);
+                        ParkedEntries.BEHIND);
         store.transact(changes -> {
             for (int i = 0; i < reasons.size(); i++) {
-                changes.park(ParkedEvents.Entry.of(event("user-1", i), reasons.get(i)));
+                changes.park(ParkedEntries.of(event("user-1", i), reasons.get(i)));
             }
             return true;
         });
@@ -88,7 +92,7 @@ class StreamStoreTest {
                 .containsExactly(
                         "java.lang.IllegalStateException: x.Mails$NoUserException",
                         "see the application log",
-                        ParkedEvents.BEHIND);
+                        ParkedEntries.BEHIND);
     }
 
     /** Texts of earlier versions of the client go, and the positions stay. */

@@ -1,6 +1,12 @@
 package io.sierra.client;
 
 import io.sierra.client.CommandHandler.Outcome;
+import io.sierra.client.internal.aggregate.Known;
+import io.sierra.client.internal.aggregate.Replay;
+import io.sierra.client.internal.connection.Calls;
+import io.sierra.client.internal.request.Append;
+import io.sierra.client.internal.request.EventIds;
+import io.sierra.client.internal.request.Lookup;
 import io.sierra.protocol.id.PartitionKey;
 import io.sierra.protocol.version.ExpectedVersion;
 import java.util.ArrayList;
@@ -80,7 +86,9 @@ public final class Boundary<E> {
             wanted = latest(lookup, streams);
             if (made.isEmpty() && wanted.equals(view.versions())) {
                 boolean isRepeated =
-                        id != null && lookup.find(id.eventId(writeTo, key.hash(), 0)).isPresent();
+                        id != null
+                                && lookup.find(EventIds.derive(id, writeTo, key.hash(), 0))
+                                        .isPresent();
                 if (refusal != null && !isRepeated) {
                     throw refusal;
                 }
@@ -135,7 +143,13 @@ public final class Boundary<E> {
                     return count + 1;
                 };
         Known<Integer> read =
-                new Replay<>(events, calls, stream, () -> before, add, unused -> null)
+                new Replay<Integer, E>(
+                                from -> events.read(stream).from(from).pages(),
+                                calls,
+                                stream,
+                                () -> before,
+                                add,
+                                unused -> null)
                         .readOn(new Known<>(before, -1), version);
         all.subList(read.state(), all.size()).clear();
         return read.version();

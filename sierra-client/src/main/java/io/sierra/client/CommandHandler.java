@@ -1,5 +1,13 @@
 package io.sierra.client;
 
+import io.sierra.client.internal.Published;
+import io.sierra.client.internal.aggregate.Known;
+import io.sierra.client.internal.aggregate.Replay;
+import io.sierra.client.internal.aggregate.Snapshots;
+import io.sierra.client.internal.connection.Calls;
+import io.sierra.client.internal.request.Append;
+import io.sierra.client.internal.request.EventIds;
+import io.sierra.client.internal.request.Lookup;
 import io.sierra.client.resp.StoredEvent;
 import io.sierra.protocol.version.ExpectedVersion;
 import java.util.ArrayList;
@@ -98,7 +106,14 @@ public final class CommandHandler<C, S, E> {
                 calls,
                 decider,
                 attempts,
-                new Snapshots<>(calls, events.types(), everyEvents, state, version));
+                new Snapshots<>(
+                        calls,
+                        range -> new EventQuery<>(calls, EventTypes.raw(), range),
+                        events.types().codec(),
+                        events.types().versions(),
+                        everyEvents,
+                        state,
+                        version));
     }
 
     /** Carries out a command that is never repeated. */
@@ -258,7 +273,7 @@ public final class CommandHandler<C, S, E> {
             return null;
         }
         int keyHash = Append.keyOf(stream).hash();
-        StoredEvent first = lookup().find(id.eventId(stream, keyHash, 0)).orElse(null);
+        StoredEvent first = lookup().find(EventIds.derive(id, stream, keyHash, 0)).orElse(null);
         if (first == null) {
             return null;
         }
@@ -266,7 +281,7 @@ public final class CommandHandler<C, S, E> {
         long last = first.version();
         for (Recorded<E> event : events.read(stream).from(first.version())) {
             int index = (int) (event.version() - first.version());
-            if (!event.id().equals(id.eventId(stream, keyHash, index))) {
+            if (!event.id().equals(EventIds.derive(id, stream, keyHash, index))) {
                 break;
             }
             made.add(event.event());
@@ -291,7 +306,7 @@ public final class CommandHandler<C, S, E> {
         CompletableFuture<Long> asked = lookup().askLastVersion(stream);
         // Without its last event the state may be that of an earlier life.
         boolean isAlive = known.isEmpty() || lookup().shows(stream, known.version());
-        long last = Calls.await(asked);
+        long last = calls.await(asked);
         boolean isCurrent =
                 last == known.version() && (isAlive || lookup().life(stream).firstLeft() <= last);
         return isCurrent ? known : readOn(stream, known, last);
@@ -316,7 +331,7 @@ public final class CommandHandler<C, S, E> {
 
     private Replay<S, E> replay(String stream) {
         return new Replay<>(
-                events,
+                from -> events.read(stream).from(from).pages(),
                 calls,
                 stream,
                 decider::initial,

@@ -1,5 +1,8 @@
 package io.sierra.client;
 
+import io.sierra.client.internal.Text;
+import io.sierra.client.internal.codec.FlatJson;
+import io.sierra.client.internal.codec.LostField;
 import io.sierra.client.resp.StoredEvent;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -193,10 +196,10 @@ final class EventClasses<E> extends EventTypes<E> {
     @Override
     Metadata metadataOf(E event, Metadata given) {
         int version = nameAnnotation(event.getClass()).version();
-        boolean isOfAnother = given.entries().containsKey(Metadata.EVENT_VERSION);
+        boolean isOfAnother = given.entries().containsKey(FlatJson.EVENT_VERSION);
         return version == 1 && !isOfAnother
                 ? given
-                : given.with(Metadata.EVENT_VERSION, Integer.toString(version));
+                : given.with(FlatJson.EVENT_VERSION, Integer.toString(version));
     }
 
     @Override
@@ -225,10 +228,10 @@ final class EventClasses<E> extends EventTypes<E> {
     @Override
     boolean isNewer(StoredEvent stored) {
         Class<?> type = classes.get(stored.name());
-        if (type == null || !Text.of(stored.metadata()).contains(Metadata.EVENT_VERSION)) {
+        if (type == null || !Text.of(stored.metadata()).contains(FlatJson.EVENT_VERSION)) {
             return false; // most events, whose metadata need not be parsed
         }
-        String version = Metadata.ofStored(stored.metadata()).entries().get(Metadata.EVENT_VERSION);
+        String version = Metadata.ofStored(stored.metadata()).entries().get(FlatJson.EVENT_VERSION);
         return version != null
                 && NUMBER.matcher(version).matches()
                 && Integer.parseInt(version) > nameAnnotation(type).version();
@@ -248,7 +251,7 @@ final class EventClasses<E> extends EventTypes<E> {
                             .formatted(
                                     placeOf(stored),
                                     stored.name(),
-                                    metadata.entries().get(Metadata.EVENT_VERSION),
+                                    metadata.entries().get(FlatJson.EVENT_VERSION),
                                     nameAnnotation(type).version()));
         }
         try {
@@ -268,7 +271,7 @@ final class EventClasses<E> extends EventTypes<E> {
         if (current == 1) {
             return payload;
         }
-        String stored = metadata.entries().get(Metadata.EVENT_VERSION);
+        String stored = metadata.entries().get(FlatJson.EVENT_VERSION);
         Map<String, Object> fields = null;
         for (int version = stored == null ? 1 : Integer.parseInt(stored);
                 version < current;

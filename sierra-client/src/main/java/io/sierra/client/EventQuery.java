@@ -1,5 +1,10 @@
 package io.sierra.client;
 
+import io.sierra.client.internal.aggregate.EventCursor;
+import io.sierra.client.internal.connection.Call;
+import io.sierra.client.internal.connection.Calls;
+import io.sierra.client.internal.request.Lookup;
+import io.sierra.client.internal.request.Range;
 import io.sierra.client.resp.RespConnection;
 import io.sierra.client.resp.RespReader;
 import io.sierra.client.resp.RespValue;
@@ -124,8 +129,8 @@ public final class EventQuery<E> implements Iterable<Recorded<E>> {
         return pages();
     }
 
-    Pages pages() {
-        Calls.await(whenSeen());
+    EventCursor<E> pages() {
+        calls.await(whenSeen());
         return new Pages();
     }
 
@@ -156,7 +161,7 @@ public final class EventQuery<E> implements Iterable<Recorded<E>> {
     }
 
     /** The events, and how far the stream went. */
-    final class Pages implements Iterator<Recorded<E>> {
+    private final class Pages implements EventCursor<E> {
         private Iterator<StoredEvent> page = List.<StoredEvent>of().iterator();
         private long lastVersion = -1;
         private long count;
@@ -168,7 +173,7 @@ public final class EventQuery<E> implements Iterable<Recorded<E>> {
         public boolean hasNext() {
             CompletableFuture<Page> coming = nextPage;
             while (!page.hasNext() && coming != null) {
-                Page come = Calls.await(coming);
+                Page come = calls.await(coming);
                 List<StoredEvent> events = come.first(left);
                 left -= events.size();
                 coming = after(come, left);
@@ -180,13 +185,13 @@ public final class EventQuery<E> implements Iterable<Recorded<E>> {
             return page.hasNext();
         }
 
-        /** Version of the last event of all pages so far, even if it is erased; -1 without any. */
-        long lastVersion() {
+        @Override
+        public long lastVersion() {
             return lastVersion;
         }
 
-        /** Number of versions, from this one on, that the pages so far have passed over. */
-        long missingFrom(long firstVersion) {
+        @Override
+        public long missingFrom(long firstVersion) {
             return count == 0 ? 0 : lastVersion - firstVersion + 1 - count;
         }
 

@@ -1,5 +1,6 @@
 package io.sierra.client;
 
+import io.sierra.client.internal.codec.EventDecoder;
 import io.sierra.client.resp.StoredEvent;
 import java.time.Instant;
 import java.util.List;
@@ -113,5 +114,9 @@ public abstract sealed class EventTypes<E> permits EventClasses, RawEvents {
                 stored.id(),
                 Instant.ofEpochMilli(stored.timestampMillis()),
                 metadata);
+    }
+
+    EventDecoder<E> decoder() {
+        return new EventDecoder<>(this::read, this::shows, this::isNewer);
     }
 }

@@ -1,9 +1,12 @@
 package io.sierra.client;
 
+import io.sierra.client.internal.request.Range;
+import io.sierra.client.internal.subscription.Follower;
+import io.sierra.client.internal.subscription.Home;
+import io.sierra.client.internal.subscription.Scope;
 import java.util.Map;
 import java.util.Set;
 import java.util.function.Consumer;
-import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /** Builder of a subscription. Each method returns another one and leaves this one unchanged. */
@@ -17,35 +20,6 @@ public final class Following<E> {
 
     private final Positions start;
     private final Consumer<Positions> onCaughtUp;
-
-    /**
-     * Streams and partitions that are followed.
-     *
-     * @param stream null: all streams
-     * @param fromVersion of {@code stream}
-     * @param prefix of stream names; empty: all
-     * @param partitions empty: all
-     */
-    record Scope(
-            @Nullable String stream, long fromVersion, String prefix, Set<Integer> partitions) {
-        @Override
-        public String toString() {
-            if (stream != null) {
-                return "stream " + stream;
-            }
-            return prefix.isEmpty() ? "all streams" : "streams " + prefix + "*";
-        }
-
-        boolean includes(int partition) {
-            return partitions.isEmpty() || partitions.contains(partition);
-        }
-
-        String partitionSet() {
-            return partitions.isEmpty()
-                    ? "*"
-                    : partitions.stream().map(String::valueOf).collect(Collectors.joining(","));
-        }
-    }
 
     Following(SierraClient client, EventTypes<E> types) {
         this(
@@ -134,7 +108,8 @@ public final class Following<E> {
                     "a stream subscription cannot start from partition positions: resume it at the"
                             + " version of the last event plus 1");
         }
-        Positions positions = start.isLatest() ? Calls.await(client.ends()) : start;
+        Home home = client.home();
+        Positions positions = start.isLatest() ? home.calls().await(home.ends()) : start;
         Scope followed = scope;
         if (range != null) {
             int partition = range.partitionIn(client::partitionOf);
@@ -142,9 +117,10 @@ public final class Following<E> {
             positions =
                     new Positions(Map.of(partition, positions.next().getOrDefault(partition, 0L)));
         }
-        return new Follower(
+        Follower follower =
+                new Follower(
                         "the subscription to " + followed,
-                        client,
+                        home,
                         followed,
                         types.names(),
                         positions,
@@ -153,7 +129,7 @@ public final class Following<E> {
                                 handler.accept(types.read(stored));
                             }
                         },
-                        onCaughtUp)
-                .begin();
+                        onCaughtUp);
+        return new SubscriptionHandle(follower.begin());
     }
 }

@@ -1,6 +1,7 @@
 package io.sierra.client;
 
 import com.fasterxml.jackson.annotation.JsonFormat;
+import io.sierra.client.internal.codec.RenamedField;
 import java.sql.Timestamp;
 import java.time.Month;
 import java.util.Calendar;

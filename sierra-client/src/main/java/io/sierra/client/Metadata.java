@@ -1,5 +1,7 @@
 package io.sierra.client;
 
+import io.sierra.client.internal.Text;
+import io.sierra.client.internal.codec.FlatJson;
 import java.util.Collections;
 import java.util.LinkedHashMap;
 import java.util.Map;
@@ -14,7 +16,6 @@ public final class Metadata {
     /** Empty metadata. */
     public static final Metadata NONE = new Metadata(Map.of());
 
-    static final String EVENT_VERSION = "event_version";
     private static final String CORRELATION_ID = "correlation_id";
     private static final String CAUSATION_ID = "causation_id";
 

@@ -1,11 +1,8 @@
 package io.sierra.client;
 
-import io.sierra.client.resp.StoredEvent;
+import io.sierra.client.internal.projection.ProcessorStore;
 import java.util.List;
 import java.util.UUID;
-import java.util.regex.MatchResult;
-import java.util.regex.Pattern;
-import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -13,14 +10,6 @@ import org.jspecify.annotations.Nullable;
  * stay in the event store.
  */
 public final class ParkedEvents {
-    /** Reason of the events after the first one. */
-    static final String BEHIND = "an earlier event of the stream is parked";
-
-    private static final int MAX_REASON = 1000;
-
-    /** Class in the text of an exception; a name of a person or a host is none. */
-    private static final Pattern EXCEPTION =
-            Pattern.compile("(?<![\\w.@$])(?:[\\w$]+\\.)+[\\w$]*(?:Exception|Error)(?![\\w.@$])");
 
     private final ProcessorStore store;
 
@@ -35,52 +24,7 @@ public final class ParkedEvents {
      *     their classes: the log has the rest. Null: the event is about to be tried again
      */
     public record Entry(
-            String stream, int partition, long sequence, UUID id, @Nullable String reason) {
-        static Entry of(StoredEvent event, String reason) {
-            return new Entry(
-                            event.stream(),
-                            event.partition(),
-                            event.sequence(),
-                            event.id(),
-                            /* reason= */ null)
-                    .because(reason);
-        }
-
-        Entry because(@Nullable String newReason) {
-            return new Entry(
-                    stream, partition, sequence, id, newReason == null ? null : line(newReason));
-        }
-
-        /** The same with a reason that cannot have personal data. */
-        Entry withoutText() {
-            if (reason == null || reason.equals(BEHIND)) {
-                return this;
-            }
-            String classes =
-                    EXCEPTION
-                            .matcher(reason)
-                            .results()
-                            .map(MatchResult::group)
-                            .collect(Collectors.joining(": "));
-            return because(classes.isEmpty() ? "see the application log" : classes);
-        }
-
-        private static String line(String text) {
-            return text.substring(0, Math.min(text.length(), MAX_REASON))
-                    .replaceAll("[\\p{Cntrl}\\p{Cs}]+", " ");
-        }
-    }
-
-    /** The text of a failure and of its root cause, which frameworks wrap. */
-    static String reasonOf(Throwable failure) {
-        List<Throwable> causes = Causes.of(failure);
-        Throwable root = causes.get(causes.size() - 1);
-        String text = failure.toString();
-        String beginning = text.substring(0, Math.min(text.length(), MAX_REASON / 2));
-        return beginning.contains(root.getClass().getName())
-                ? text
-                : beginning + "; caused by " + root;
-    }
+            String stream, int partition, long sequence, UUID id, @Nullable String reason) {}
 
     /** All parked events; those of one stream are in their order. */
     public List<Entry> list() {

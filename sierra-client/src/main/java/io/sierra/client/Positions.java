@@ -29,12 +29,6 @@ public record Positions(Map<Integer, Long> next) {
         return equals(LATEST);
     }
 
-    /** Whether all events before these ends are before the positions. */
-    boolean reach(Map<Integer, Long> ends) {
-        return ends.entrySet().stream()
-                .allMatch(end -> next.getOrDefault(end.getKey(), 0L) >= end.getValue());
-    }
-
     /**
      * Reads the text that {@link #toString} returns.
      *

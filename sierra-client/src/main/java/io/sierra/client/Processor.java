@@ -1,6 +1,22 @@
 package io.sierra.client;
 
-import io.sierra.client.Worker.Retries;
+import io.sierra.client.internal.connection.Calls;
+import io.sierra.client.internal.projection.EventWorker;
+import io.sierra.client.internal.projection.FileStore;
+import io.sierra.client.internal.projection.Lanes;
+import io.sierra.client.internal.projection.Leases;
+import io.sierra.client.internal.projection.ProcessorStore;
+import io.sierra.client.internal.projection.Registration;
+import io.sierra.client.internal.projection.RunningProcessor;
+import io.sierra.client.internal.projection.Selection;
+import io.sierra.client.internal.projection.Share;
+import io.sierra.client.internal.projection.SqlStore;
+import io.sierra.client.internal.projection.SqlWorker;
+import io.sierra.client.internal.projection.StreamStore;
+import io.sierra.client.internal.projection.Worker;
+import io.sierra.client.internal.projection.Worker.Retries;
+import io.sierra.client.internal.request.Lookup;
+import io.sierra.client.internal.sql.TimeLimit;
 import java.nio.file.Path;
 import java.sql.Connection;
 import java.time.Duration;
@@ -212,7 +228,7 @@ public final class Processor<E> {
                 new SqlWorker<>(
                         store,
                         lanes(1),
-                        types,
+                        types.decoder(),
                         selection(),
                         new Lookup(calls),
                         retries,
@@ -256,7 +272,8 @@ public final class Processor<E> {
     }
 
     private StreamStore inStream() {
-        return new StreamStore(client.store(EventTypes.raw()), name, StreamStore.SAVE_NANOS);
+        return new StreamStore(
+                client.store(EventTypes.raw()), client::trimming, name, StreamStore.SAVE_NANOS);
     }
 
     private Subscription forEach(ProcessorStore store, EventHandler<E> handler) {
@@ -265,7 +282,7 @@ public final class Processor<E> {
                 new EventWorker<>(
                         store,
                         lanes(STREAMS_AT_A_TIME),
-                        types,
+                        types.decoder(),
                         selection(),
                         new Lookup(calls),
                         retries,
@@ -281,14 +298,16 @@ public final class Processor<E> {
     }
 
     private Subscription start(ProcessorStore store, Worker<E> worker) {
-        return new RunningProcessor(
-                        client,
-                        new Registration(client, store, name, selection(), missed),
+        RunningProcessor processor =
+                new RunningProcessor(
+                        client.home(),
+                        new Registration(client.home(), store, name, selection(), missed),
                         leases == null
                                 ? share
                                 : new Leases(leases, timeLimit, name, calls::partitions).prepared(),
-                        worker)
-                .begin(/* canRegister= */ !(store instanceof StreamStore) || client.hasConnected());
+                        worker);
+        boolean canRegister = !(store instanceof StreamStore) || calls.hasConnected();
+        return new SubscriptionHandle(processor.begin(canRegister));
     }
 
     /** The events that could not be handled, if positions are in this database. */

@@ -6,6 +6,7 @@ import io.micrometer.core.instrument.MeterRegistry;
 import io.micrometer.core.instrument.Tags;
 import io.micrometer.core.instrument.TimeGauge;
 import io.micrometer.core.instrument.binder.MeterBinder;
+import io.sierra.client.internal.projection.RunningProcessor;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
 
@@ -30,7 +31,8 @@ public final class ProcessorMetrics implements MeterBinder {
      * @param processor returned by one of the methods that start a {@link Processor}
      */
     public ProcessorMetrics(Subscription processor) {
-        if (!(processor instanceof RunningProcessor running)) {
+        if (!(processor instanceof SubscriptionHandle handle
+                && handle.task instanceof RunningProcessor running)) {
             throw new IllegalArgumentException("metrics are available only for processors");
         }
         this.processor = running;

@@ -1,5 +1,18 @@
 package io.sierra.client;
 
+import io.sierra.client.internal.aggregate.Snapshots;
+import io.sierra.client.internal.connection.Call;
+import io.sierra.client.internal.connection.Calls;
+import io.sierra.client.internal.connection.Connector;
+import io.sierra.client.internal.connection.NodeAddress;
+import io.sierra.client.internal.connection.Trust;
+import io.sierra.client.internal.connection.Unreachable;
+import io.sierra.client.internal.projection.StreamStore;
+import io.sierra.client.internal.request.Append;
+import io.sierra.client.internal.request.Erasing;
+import io.sierra.client.internal.request.Trimming;
+import io.sierra.client.internal.subscription.Home;
+import io.sierra.client.internal.subscription.SubscriptionTask;
 import io.sierra.client.resp.RespConnection;
 import io.sierra.client.resp.RespReader;
 import io.sierra.client.resp.RespValue;
@@ -10,10 +23,8 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Collections;
-import java.util.HashMap;
 import java.util.List;
 import java.util.Locale;
-import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
@@ -44,11 +55,9 @@ public final class SierraClient implements AutoCloseable {
     private static final Set<String> WITH_ID =
             Set.of("EAPPEND", "EMAPPEND", "EERASE", "ETRIM", "XTRIM");
 
-    private final List<NodeAddress> nodes;
-    private final Connector connector;
+    private final Home home;
     private final Calls calls;
     private final Runnable onClose;
-    private final Set<Subscription> subscriptions = ConcurrentHashMap.newKeySet();
 
     private SierraClient(
             List<NodeAddress> nodes,
@@ -56,10 +65,11 @@ public final class SierraClient implements AutoCloseable {
             int partitions,
             Duration patience,
             Runnable onClose) {
-        this.nodes = nodes;
-        this.connector = connector;
+
         this.onClose = onClose;
-        this.calls = new Calls(nodes, connector, patience, partitions);
+        this.calls =
+                new Calls(nodes, connector, new DefaultExceptionFactory(), patience, partitions);
+        this.home = new Home(nodes, connector, calls, ConcurrentHashMap.newKeySet());
     }
 
     /** Begins the description of a client. */
@@ -123,7 +133,10 @@ public final class SierraClient implements AutoCloseable {
      */
     public Erased erase(String stream, long firstVersion, long lastVersion, CommandId id) {
         Erasing erasing = new Erasing(calls, Append.keyOf(stream), id);
-        long last = Math.min(lastVersion, StreamStore.lastToErase(store(EventTypes.raw()), stream));
+        long last =
+                Math.min(
+                        lastVersion,
+                        StreamStore.lastToErase(store(EventTypes.raw()), this::trimming, stream));
         Erased erased = erasing.erase(stream, firstVersion, last);
         if (Snapshots.arePossible(stream)) {
             var unused = erasing.erase(stream + Snapshots.SUFFIX, 0, Long.MAX_VALUE);
@@ -173,7 +186,7 @@ public final class SierraClient implements AutoCloseable {
     }
 
     private Trimmed trim(String stream, CommandId id, Object... extent) {
-        return Calls.await(new Trimming(calls, stream, Append.keyOf(stream)).start(id, extent));
+        return calls.await(trimming(stream).start(id, extent));
     }
 
     private static long notNegative(String name, long number) {
@@ -190,7 +203,7 @@ public final class SierraClient implements AutoCloseable {
      */
     public int partitions() {
         if (!calls.hasConnected()) {
-            var unused = Calls.await(calls.ping());
+            var unused = calls.await(calls.ping());
         }
         return calls.partitions();
     }
@@ -204,67 +217,18 @@ public final class SierraClient implements AutoCloseable {
         return key.hash() % partitions();
     }
 
-    boolean hasConnected() {
-        return calls.hasConnected();
-    }
-
-    Connector connector() {
-        return connector;
+    Trimming trimming(String stream) {
+        return new Trimming(calls, stream, Append.keyOf(stream));
     }
 
     Home home() {
-        return new Home(nodes, connector, calls, subscriptions);
-    }
-
-    int firstNode() {
-        return ThreadLocalRandom.current().nextInt(nodes.size());
-    }
-
-    NodeAddress node(int index) {
-        return nodes.get(index % nodes.size());
-    }
-
-    /** Asks the leaders of all partitions for the positions after their last events. */
-    CompletableFuture<Positions> ends() {
-        return calls.ping().thenCompose(answered -> ends(calls.partitions()));
-    }
-
-    private CompletableFuture<Positions> ends(int partitions) {
-        List<CompletableFuture<Long>> ends = new ArrayList<>();
-        for (int partition = 0; partition < partitions; partition++) {
-            ends.add(
-                    calls.start(
-                            new Call<>(
-                                    RespConnection.encode(List.of("EPSEQ", partition)),
-                                    Call.READ,
-                                    SierraClient::readEnd)));
-        }
-        return CompletableFuture.allOf(ends.toArray(CompletableFuture[]::new))
-                .thenApply(done -> {
-                    Map<Integer, Long> next = new HashMap<>();
-                    for (int partition = 0; partition < partitions; partition++) {
-                        next.put(partition, ends.get(partition).join());
-                    }
-                    return new Positions(next);
-                });
-    }
-
-    private static long readEnd(RespReader in) throws IOException {
-        return in.read() instanceof RespValue.Int last ? last.value() + 1 : 0;
-    }
-
-    void register(Subscription subscription) {
-        subscriptions.add(subscription);
-    }
-
-    void forget(Subscription subscription) {
-        subscriptions.remove(subscription);
+        return home;
     }
 
     /** Ends all calls and subscriptions. */
     @Override
     public void close() {
-        subscriptions.forEach(Subscription::close);
+        home.subscriptions().forEach(SubscriptionTask::close);
         calls.close();
         onClose.run();
     }

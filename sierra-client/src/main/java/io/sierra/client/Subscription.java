@@ -1,10 +1,6 @@
 package io.sierra.client;
 
 import java.time.Duration;
-import java.util.Optional;
-import java.util.concurrent.ExecutionException;
-import java.util.concurrent.Future;
-import org.jspecify.annotations.Nullable;
 
 /** Follows events until it is closed, even if connections are lost. Thread-safe. */
 public abstract class Subscription implements AutoCloseable {
@@ -25,17 +21,7 @@ public abstract class Subscription implements AutoCloseable {
      *
      * @param reason what it waits for, or why it has ended; empty if it runs
      */
-    public record State(Status status, String reason) {
-        static final State RUNNING = new State(Status.RUNNING, "");
-
-        static State waiting(Object reason) {
-            return new State(Status.WAITING, reason.toString());
-        }
-
-        static State ended(@Nullable RuntimeException failure) {
-            return new State(Status.ENDED, failure == null ? "closed" : failure.toString());
-        }
-    }
+    public record State(Status status, String reason) {}
 
     /** What it does now, for health checks. */
     public abstract State state();
@@ -53,20 +39,6 @@ public abstract class Subscription implements AutoCloseable {
 
     /** Waits for the end; throws the exception with which the handler failed. */
     public abstract void join();
-
-    /** Waits for an end, unless the caller is interrupted; throws its failure if it has one. */
-    static void join(Future<Optional<RuntimeException>> end) {
-        try {
-            Optional<RuntimeException> failure = end.get();
-            if (failure.isPresent()) {
-                throw failure.get();
-            }
-        } catch (InterruptedException e) {
-            Thread.currentThread().interrupt();
-        } catch (ExecutionException e) {
-            throw Causes.unchecked(e);
-        }
-    }
 
     /** Ends the subscription after the current events; {@link #join} waits for that. */
     @Override

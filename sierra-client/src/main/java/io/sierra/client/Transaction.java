@@ -1,10 +1,15 @@
 package io.sierra.client;
 
+import io.sierra.client.internal.connection.Calls;
+import io.sierra.client.internal.request.Append;
+import io.sierra.client.internal.request.Lookup;
+import io.sierra.client.resp.StoredEvent;
 import io.sierra.protocol.id.KeyRule;
 import io.sierra.protocol.id.PartitionKey;
 import io.sierra.protocol.id.StreamId;
 import io.sierra.protocol.version.ExpectedVersion;
 import java.time.Instant;
+import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
 import java.util.UUID;
@@ -53,8 +58,28 @@ public final class Transaction<E> {
      */
     public Transaction<E> append(
             String stream, ExpectedVersion expected, List<? extends E> events, Metadata metadata) {
-        appendTo(stream).add(types, stream, expected, events, completion.apply(metadata));
+        Append request = appendTo(stream);
+        Metadata completed = completion.apply(metadata);
+        ExpectedVersion next = expected;
+        for (E event : events) {
+            request.add(
+                    stream,
+                    types.nameOf(event),
+                    next,
+                    types.payloadOf(event),
+                    types.metadataOf(event, completed).toBytes());
+            next = behind(next);
+        }
         return this;
+    }
+
+    private static ExpectedVersion behind(ExpectedVersion expected) {
+        if (expected instanceof ExpectedVersion.Exactly exactly) {
+            return ExpectedVersion.at(exactly.streamVersion() + 1);
+        }
+        return expected instanceof ExpectedVersion.Empty
+                ? ExpectedVersion.at(0)
+                : ExpectedVersion.any();
     }
 
     /**
@@ -140,7 +165,7 @@ public final class Transaction<E> {
         try {
             return calls.call(complete.toCall());
         } catch (IdConflictException e) {
-            return new Lookup(calls).firstAnswerTo(complete, types, e);
+            return new Lookup(calls).firstAnswerTo(complete, this::isSameAfterUpcast, e);
         } catch (ConflictException e) {
             Append renumbered = complete.renumbered(e);
             if (renumbered == null) {
@@ -165,7 +190,9 @@ public final class Transaction<E> {
     private CompletableFuture<Appended> after(Throwable failure, Append complete) {
         if (mayBeRepeated && failure instanceof IdConflictException conflict) {
             return CompletableFuture.supplyAsync(() ->
-                    complete.last(new Lookup(calls).firstAnswerTo(complete, types, conflict)));
+                    complete.last(
+                            new Lookup(calls)
+                                    .firstAnswerTo(complete, this::isSameAfterUpcast, conflict)));
         }
         Append renumbered =
                 failure instanceof ConflictException conflict
@@ -181,5 +208,18 @@ public final class Transaction<E> {
             throw new IllegalArgumentException("the transaction has no events to append");
         }
         return append;
+    }
+
+    /**
+     * Returns true if an event stored by another application release re-encodes to {@code write}.
+     */
+    private boolean isSameAfterUpcast(StoredEvent stored, Append.Write write) {
+        try {
+            E event = types.read(stored).event();
+            return types.nameOf(event).equals(write.name())
+                    && Arrays.equals(types.payloadOf(event), write.payload());
+        } catch (UnreadableEventException e) {
+            return false;
+        }
     }
 }

@@ -1,5 +1,9 @@
 package io.sierra.client;
 
+import io.sierra.client.internal.connection.Calls;
+import io.sierra.client.internal.group.WorkerSettings;
+import io.sierra.client.internal.request.Append;
+import io.sierra.client.internal.request.Range;
 import io.sierra.protocol.version.ExpectedVersion;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -138,10 +142,6 @@ public final class TypedEvents<E> {
     /** Creates a handler of commands with these rules. */
     public <C, S> CommandHandler<C, S, E> handler(Decider<C, S, E> decider) {
         return new CommandHandler<>(this, calls, decider);
-    }
-
-    Trimming trimming(String stream) {
-        return new Trimming(calls, stream, Append.keyOf(stream));
     }
 
     EventTypes<E> types() {

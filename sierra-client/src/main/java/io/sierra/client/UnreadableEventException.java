@@ -7,10 +7,4 @@ public final class UnreadableEventException extends SierraException {
     UnreadableEventException(String message) {
         super(message);
     }
-
-    /** Whether an event was parked because the program could not read it, or another one. */
-    static boolean isReasonOf(ParkedEvents.Entry entry) {
-        String reason = entry.reason();
-        return reason != null && reason.contains(UnreadableEventException.class.getName());
-    }
 }

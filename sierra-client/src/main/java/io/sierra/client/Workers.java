@@ -1,5 +1,9 @@
 package io.sierra.client;
 
+import io.sierra.client.internal.group.RunningWorkers;
+import io.sierra.client.internal.group.WorkerSettings;
+import io.sierra.client.internal.request.Append;
+import io.sierra.client.internal.subscription.Home;
 import io.sierra.client.resp.StoredEvent;
 import io.sierra.protocol.id.StreamId;
 import java.time.Duration;
@@ -126,7 +130,8 @@ public final class Workers<E> {
                             + settings.group
                             + " has no stream: set one, for example with stream(\"orders\")");
         }
-        return new RunningWorkers(home, settings, stored -> resultOf(stored, handler)).begin();
+        return new SubscriptionHandle(
+                new RunningWorkers(home, settings, stored -> resultOf(stored, handler)).begin());
     }
 
     private List<byte[]> resultOf(StoredEvent stored, ResultHandler<E> handler) throws Exception {

@@ -1,0 +1,38 @@
+package io.sierra.client;
+
+import io.sierra.client.internal.subscription.SubscriptionTask;
+import java.time.Duration;
+
+/** The {@link Subscription} that applications get for a running task. */
+final class SubscriptionHandle extends Subscription {
+    final SubscriptionTask task;
+
+    SubscriptionHandle(SubscriptionTask task) {
+        this.task = task;
+    }
+
+    @Override
+    public State state() {
+        return task.state();
+    }
+
+    @Override
+    public Positions positions() {
+        return task.positions();
+    }
+
+    @Override
+    public boolean awaitPast(Appended appended, Duration timeout) {
+        return task.awaitPast(appended, timeout);
+    }
+
+    @Override
+    public void join() {
+        task.join();
+    }
+
+    @Override
+    public void close() {
+        task.close();
+    }
+}

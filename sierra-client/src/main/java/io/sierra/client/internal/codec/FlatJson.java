@@ -1,0 +1,132 @@
+package io.sierra.client.internal.codec;
+
+import java.util.LinkedHashMap;
+import java.util.Map;
+
+/**
+ * Reads and writes JSON objects whose values are strings, the form of metadata. A value of another
+ * kind is read as its JSON text.
+ */
+public final class FlatJson {
+    /** Metadata key for the schema version of an event or snapshot. */
+    public static final String EVENT_VERSION = "event_version";
+
+    private static final int HEX_DIGITS = 4;
+
+    private final String text;
+    private int position;
+
+    private FlatJson(String text) {
+        this.text = text;
+    }
+
+    public static String write(Map<String, String> entries) {
+        StringBuilder json = new StringBuilder("{");
+        entries.forEach((key, value) -> {
+            if (json.length() > 1) {
+                json.append(',');
+            }
+            quote(key, json);
+            json.append(':');
+            quote(value, json);
+        });
+        return json.append('}').toString();
+    }
+
+    private static void quote(String value, StringBuilder json) {
+        json.append('"');
+        for (int i = 0; i < value.length(); i++) {
+            char c = value.charAt(i);
+            if (c == '"' || c == '\\') {
+                json.append('\\').append(c);
+            } else if (c < ' ') {
+                json.append(String.format("\\u%04x", (int) c));
+            } else {
+                json.append(c);
+            }
+        }
+        json.append('"');
+    }
+
+    /** Reads the entries of an object; none if the text is not an object. */
+    public static Map<String, String> read(String text) {
+        FlatJson json = new FlatJson(text);
+        try {
+            return json.object();
+        } catch (IllegalArgumentException | StringIndexOutOfBoundsException e) {
+            return Map.of();
+        }
+    }
+
+    private Map<String, String> object() {
+        Map<String, String> entries = new LinkedHashMap<>();
+        expect('{');
+        if (next() != '}') {
+            do {
+                String key = string();
+                expect(':');
+                entries.put(key, next() == '"' ? string() : raw());
+            } while (next() == ',' && position++ >= 0);
+        }
+        expect('}');
+        return entries;
+    }
+
+    /** Skips white space and returns the next character without consuming it. */
+    private char next() {
+        while (Character.isWhitespace(text.charAt(position))) {
+            position++;
+        }
+        return text.charAt(position);
+    }
+
+    private void expect(char expected) {
+        if (next() != expected) {
+            throw new IllegalArgumentException(
+                    "invalid JSON: expected " + expected + " at position " + position);
+        }
+        position++;
+    }
+
+    private String string() {
+        expect('"');
+        StringBuilder value = new StringBuilder();
+        for (char c = text.charAt(position++); c != '"'; c = text.charAt(position++)) {
+            value.append(c == '\\' ? escaped() : c);
+        }
+        return value.toString();
+    }
+
+    private char escaped() {
+        char c = text.charAt(position++);
+        return switch (c) {
+            case 'n' -> '\n';
+            case 't' -> '\t';
+            case 'r' -> '\r';
+            case 'b' -> '\b';
+            case 'f' -> '\f';
+            case 'u' -> {
+                position += HEX_DIGITS;
+                yield (char) Integer.parseInt(text, position - HEX_DIGITS, position, 16);
+            }
+            default -> c;
+        };
+    }
+
+    /** Reads a number, a word, an array or an object, up to the comma or brace after it. */
+    private String raw() {
+        int start = position;
+        int depth = 0;
+        while (depth > 0 || (text.charAt(position) != ',' && text.charAt(position) != '}')) {
+            char c = text.charAt(position);
+            if (c == '"') {
+                string();
+                continue;
+            }
+            depth += c == '{' || c == '[' ? 1 : 0;
+            depth -= c == '}' || c == ']' ? 1 : 0;
+            position++;
+        }
+        return text.substring(start, position).strip();
+    }
+}

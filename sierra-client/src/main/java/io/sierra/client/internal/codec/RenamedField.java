@@ -1,0 +1,31 @@
+package io.sierra.client.internal.codec;
+
+import java.util.List;
+import java.util.Map;
+import org.jspecify.annotations.Nullable;
+
+/** Tells a field that has got another name from one that was added or removed. */
+public final class RenamedField {
+    private RenamedField() {}
+
+    /**
+     * Whether each of two JSON objects has a field that the other lacks, at any depth. What a class
+     * computes is in both.
+     */
+    public static boolean isBetween(@Nullable Object stored, @Nullable Object written) {
+        if (stored instanceof Map<?, ?> before && written instanceof Map<?, ?> now) {
+            return (!now.keySet().containsAll(before.keySet())
+                            && !before.keySet().containsAll(now.keySet()))
+                    || before.keySet().stream()
+                            .anyMatch(name -> isBetween(before.get(name), now.get(name)));
+        }
+        if (stored instanceof List<?> before && written instanceof List<?> now) {
+            for (int i = 0; i < Math.min(before.size(), now.size()); i++) {
+                if (isBetween(before.get(i), now.get(i))) {
+                    return true;
+                }
+            }
+        }
+        return false;
+    }
+}

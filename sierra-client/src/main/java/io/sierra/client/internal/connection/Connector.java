@@ -1,0 +1,187 @@
+package io.sierra.client.internal.connection;
+
+import io.sierra.client.resp.RespConnection;
+import io.sierra.client.resp.RespValue;
+import io.sierra.client.resp.TlsSockets;
+import java.io.EOFException;
+import java.io.IOException;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
+import java.net.Socket;
+import java.net.SocketException;
+import java.net.UnknownHostException;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import javax.net.ssl.SSLContext;
+import javax.net.ssl.SSLPeerUnverifiedException;
+import jdk.net.ExtendedSocketOptions;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Opens connections and logs in.
+ *
+ * @param tls null: in plain text
+ * @param user null: no login
+ * @param name that operators see; empty: none
+ * @param lastUsed address by host, of those that its name has
+ */
+public record Connector(
+        @Nullable SSLContext tls,
+        @Nullable String user,
+        String password,
+        String name,
+        Unreachable unreachable,
+        Map<String, InetAddress> lastUsed) {
+    private static final int TIMEOUT_MILLIS = 3_000;
+
+    /** Load balancers forget connections that are idle for longer, mostly after minutes. */
+    private static final int KEEP_ALIVE_SECONDS = 30;
+
+    /** Permanent refusals. */
+    private static final Set<String> FINAL =
+            Set.of("WRONGPASS", "NOAUTH", "NOPERM", "DENIED", "NOPROTO");
+
+    /**
+     * A connection whose login was accepted.
+     *
+     * @param index of the node in its cluster; -1 if it does not tell
+     */
+    public record Opened(RespConnection connection, Socket socket, int partitions, int index) {}
+
+    /** The server refuses the client's login, not a single call. */
+    public static final class LoginRefusedException extends IOException {
+        private static final long serialVersionUID = 1L;
+
+        LoginRefusedException(String message) {
+            super(message);
+        }
+    }
+
+    public Connector(
+            @Nullable SSLContext tls,
+            @Nullable String user,
+            String password,
+            String name,
+            List<NodeAddress> nodes) {
+        this(tls, user, password, name, new Unreachable(nodes), new ConcurrentHashMap<>());
+    }
+
+    /** Connects and logs in; each step may take {@link #TIMEOUT_MILLIS}. */
+    public Opened open(NodeAddress node) throws IOException {
+        return open(node, TIMEOUT_MILLIS);
+    }
+
+    public Opened open(NodeAddress node, int timeoutMillis) throws IOException {
+        try {
+            Opened opened = openAny(node, timeoutMillis);
+            unreachable.onOpened(node);
+            return opened;
+        } catch (IOException e) {
+            unreachable.onFailed(node, e);
+            throw e;
+        }
+    }
+
+    /** Tries all addresses that the node's name has, the last one that has answered first. */
+    private Opened openAny(NodeAddress node, int timeoutMillis) throws IOException {
+        List<InetAddress> addresses = new ArrayList<>(addressesOf(node.host()));
+        InetAddress last = lastUsed.get(node.host());
+        if (last != null && addresses.remove(last)) {
+            addresses.add(0, last);
+        }
+        IOException failure = new IOException("no node address to connect to");
+        for (InetAddress address : addresses) {
+            try {
+                Opened opened = open(node, address, timeoutMillis);
+                lastUsed.put(node.host(), address);
+                return opened;
+            } catch (IOException e) {
+                failure = e;
+            }
+        }
+        throw failure;
+    }
+
+    private static List<InetAddress> addressesOf(String host) throws IOException {
+        try {
+            return List.of(InetAddress.getAllByName(host));
+        } catch (UnknownHostException e) {
+            throw new IOException("unknown host", e);
+        }
+    }
+
+    private Opened open(NodeAddress node, InetAddress address, int timeoutMillis)
+            throws IOException {
+        Socket socket = new Socket();
+        try {
+            socket.setTcpNoDelay(true);
+            socket.setKeepAlive(true);
+            if (socket.supportedOptions().contains(ExtendedSocketOptions.TCP_KEEPIDLE)) {
+                socket.setOption(ExtendedSocketOptions.TCP_KEEPIDLE, KEEP_ALIVE_SECONDS);
+            }
+            socket.setSoTimeout(timeoutMillis);
+            socket.connect(new InetSocketAddress(address, node.port()), timeoutMillis);
+            Socket secured =
+                    tls == null ? socket : TlsSockets.begin(tls, socket, node.host(), "tls(…)");
+            RespConnection connection = new RespConnection(socket, secured);
+            RespValue hello = hello(connection);
+            int partitions = partitionsOf(hello);
+            socket.setSoTimeout(0);
+            return new Opened(connection, socket, partitions, indexOf(hello));
+        } catch (SSLPeerUnverifiedException e) {
+            socket.close();
+            throw new LoginRefusedException("TLS handshake failed: " + e.getMessage());
+        } catch (IOException | RuntimeException e) {
+            socket.close();
+            throw e;
+        }
+    }
+
+    private RespValue hello(RespConnection connection) throws IOException {
+        List<Object> words = new ArrayList<>(List.of("HELLO", "3"));
+        if (user != null) {
+            words.addAll(List.of("AUTH", user, password));
+        }
+        if (!name.isEmpty()) {
+            words.addAll(List.of("SETNAME", name));
+        }
+        try {
+            return connection.call(words.toArray());
+        } catch (EOFException | SocketException e) {
+            String hint =
+                    tls == null
+                            ? "if the server requires TLS, call tls() on the builder"
+                            : "if the server requires a client certificate, supply one with"
+                                    + " tls(SSLContext)";
+            throw new IOException(e.getMessage() + " (" + hint + ")", e);
+        }
+    }
+
+    private static int indexOf(RespValue hello) throws IOException {
+        return hello.asDictionary().entries().get("node") instanceof RespValue.Int number
+                ? Math.toIntExact(number.value())
+                : -1;
+    }
+
+    private static int partitionsOf(RespValue hello) throws IOException {
+        if (hello instanceof RespValue.Failed refusal) {
+            if (refusal.code().equals("NOAUTH")) { // the server's words, those of Redis, name HELLO
+                throw new LoginRefusedException(
+                        "NOAUTH the server requires a password: call login(user, password) on the"
+                                + " builder");
+            }
+            throw FINAL.contains(refusal.code())
+                    ? new LoginRefusedException(refusal.message())
+                    : new IOException(refusal.message());
+        }
+        if (hello instanceof RespValue.Dictionary server
+                && server.entries().get("num_partitions") instanceof RespValue.Int number) {
+            return Math.toIntExact(number.value());
+        }
+        throw new LoginRefusedException(
+                "ERR not a SierraDB server: the HELLO reply has no partition count");
+    }
+}

@@ -1,0 +1,70 @@
+package io.sierra.client.internal.connection;
+
+import io.sierra.client.internal.Published;
+import io.sierra.client.internal.connection.Connector.LoginRefusedException;
+import java.io.IOException;
+import java.lang.System.Logger.Level;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Nodes to which the last attempt to connect has failed, and why. Tells in the log when no node is
+ * left, and when one answers again.
+ */
+public final class Unreachable {
+    private static final System.Logger LOG = System.getLogger("io.sierra.client");
+
+    private final int nodes;
+
+    /** Never changed, but replaced by {@link #note}. */
+    @Published private volatile Map<NodeAddress, IOException> reasons = Map.of();
+
+    Unreachable(List<NodeAddress> nodes) {
+        this.nodes = Set.copyOf(nodes).size();
+    }
+
+    void onFailed(NodeAddress node, IOException reason) {
+        note(node, reason);
+    }
+
+    void onOpened(NodeAddress node) {
+        note(node, /* reason= */ null);
+    }
+
+    /** Takes one result at a time: each thread that connects has to see its own at once. */
+    private synchronized void note(NodeAddress node, @Nullable IOException reason) {
+        boolean wasStoreLost = reasons.size() == nodes;
+        Map<NodeAddress, IOException> next = new LinkedHashMap<>(reasons);
+        next.compute(node, (same, before) -> reason);
+        reasons = next;
+        boolean isStoreLost = next.size() == nodes;
+        if (isStoreLost && !wasStoreLost) {
+            LOG.log(Level.WARNING, "no node is reachable: {0}", this);
+        } else if (wasStoreLost && !isStoreLost) {
+            LOG.log(Level.INFO, "reconnected to the store at {0}", node);
+        }
+    }
+
+    public boolean contains(NodeAddress node) {
+        return reasons.containsKey(node);
+    }
+
+    /** Whether every node refuses the login, so that another attempt would end in the same way. */
+    public boolean isLoginRefused() {
+        Map<NodeAddress, IOException> known = reasons;
+        return known.size() == nodes
+                && known.values().stream().allMatch(LoginRefusedException.class::isInstance);
+    }
+
+    /** The nodes with their reasons; empty if all can be reached. */
+    @Override
+    public String toString() {
+        return reasons.entrySet().stream()
+                .map(reason -> reason.getKey() + ": " + reason.getValue().getMessage())
+                .collect(Collectors.joining("; "));
+    }
+}

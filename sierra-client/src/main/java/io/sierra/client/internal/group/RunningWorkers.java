@@ -1,0 +1,187 @@
+package io.sierra.client.internal.group;
+
+import io.sierra.client.Appended;
+import io.sierra.client.Positions;
+import io.sierra.client.RefusedException;
+import io.sierra.client.Subscription.State;
+import io.sierra.client.UnavailableException;
+import io.sierra.client.internal.Causes;
+import io.sierra.client.internal.connection.Call;
+import io.sierra.client.internal.request.Lookup;
+import io.sierra.client.internal.subscription.Home;
+import io.sierra.client.internal.subscription.SubscriptionTask;
+import io.sierra.client.resp.RespConnection;
+import io.sierra.client.resp.RespReader;
+import io.sierra.client.resp.RespValue;
+import io.sierra.client.resp.StoredEvent;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.lang.System.Logger.Level;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.UUID;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.CountDownLatch;
+
+/** The workers of a group that one program has started. If one fails for good, all end. */
+public final class RunningWorkers extends SubscriptionTask {
+    private static final System.Logger LOG = System.getLogger("io.sierra.client");
+    private static final long ASK_MILLIS = 20;
+
+    private final Home home;
+    private final WorkerSettings settings;
+    private final StreamWorker.Work work;
+    private final CountDownLatch closing = new CountDownLatch(1);
+
+    /** States of the workers that have not ended, by their names. */
+    private final Map<String, State> states = new ConcurrentHashMap<>();
+
+    /** Completes with the first failure that ends a worker. */
+    private final CompletableFuture<RuntimeException> failure = new CompletableFuture<>();
+
+    /** Completes when all have ended, with that failure if there was one. */
+    private final CompletableFuture<Optional<RuntimeException>> end = new CompletableFuture<>();
+
+    public RunningWorkers(Home home, WorkerSettings settings, StreamWorker.Work work) {
+        this.home = home;
+        this.settings = settings;
+        this.work = work;
+    }
+
+    public RunningWorkers begin() {
+        if (settings.isFromLatest) {
+            createNow();
+        }
+        home.subscriptions().add(this);
+        String client = home.connector().name().isEmpty() ? "worker" : home.connector().name();
+        List<String> names = new ArrayList<>();
+        for (int i = 0; i < settings.parallel; i++) {
+            names.add(client + "-" + UUID.randomUUID());
+        }
+        names.forEach(name -> states.put(name, waiting("the first connection")));
+        for (String name : names) {
+            Thread thread = new Thread(() -> run(name), "sierra-worker");
+            thread.setDaemon(true);
+            thread.start();
+        }
+        return this;
+    }
+
+    /** Creates the group before the caller goes on, whose next event has to count. */
+    private void createNow() {
+        try {
+            var unused = ask(settings.creation());
+        } catch (RefusedException e) {
+            if (!e.code().equals("BUSYGROUP")) {
+                throw e;
+            }
+        }
+    }
+
+    /** Makes a call after which nothing is in doubt: it is the same if it is repeated. */
+    private RespValue ask(List<Object> words) {
+        return home.calls()
+                .call(new Call<>(RespConnection.encode(words), Call.READ, RespReader::read));
+    }
+
+    private void run(String name) {
+        try {
+            new StreamWorker(home, settings, name, work, closing, state -> states.put(name, state))
+                    .run();
+        } catch (RuntimeException | Error e) {
+            if (failure.complete(Causes.unchecked(e))) {
+                LOG.log(
+                        Level.ERROR,
+                        "the workers of " + settings + " have stopped because of an error",
+                        e);
+            }
+        }
+        close();
+        states.remove(name);
+        if (states.isEmpty()) {
+            end.complete(failure.isDone() ? Optional.of(failure.join()) : Optional.empty());
+        }
+    }
+
+    @Override
+    public State state() {
+        if (end.isDone()) {
+            return ended(end.join().orElse(null));
+        }
+        List<State> all = List.copyOf(states.values());
+        return all.isEmpty() || all.contains(RUNNING) ? RUNNING : all.get(0);
+    }
+
+    /** {@link Positions#START}: events are done in any order, and the store knows which. */
+    @Override
+    public Positions positions() {
+        return Positions.START;
+    }
+
+    @Override
+    public boolean awaitPast(Appended appended, Duration patience) {
+        long startNanos = System.nanoTime();
+        try {
+            while (!isPast(appended)) {
+                if (end.isDone() || System.nanoTime() - startNanos >= patience.toNanos()) {
+                    return false;
+                }
+                Thread.sleep(ASK_MILLIS);
+            }
+            return true;
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+            return false;
+        }
+    }
+
+    /** Whether the group has given the event out, and it is acknowledged or set aside since. */
+    private boolean isPast(Appended appended) {
+        if (!appended.stream().equals(settings.stream)) {
+            return true;
+        }
+        try {
+            UUID last = appended.ids().get(appended.ids().size() - 1);
+            Optional<StoredEvent> event = new Lookup(home.calls()).find(last);
+            if (event.isEmpty() || lastGivenOut() < appended.lastVersion()) {
+                return false;
+            }
+            String id = event.get().timestampMillis() + "-" + appended.lastVersion();
+            return PendingEntry.listOf(
+                            ask(List.of("XPENDING", settings.stream, settings.group, id, id, 1)))
+                    .stream()
+                    .allMatch(PendingEntry::isSetAside);
+        } catch (UnavailableException e) {
+            return false;
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
+    }
+
+    /** Version of the last event that the group has given out; -1 if there is none. */
+    private long lastGivenOut() throws IOException {
+        for (RespValue group :
+                PendingEntry.elementsOf(ask(List.of("XINFO", "GROUPS", settings.stream)))) {
+            String id = group.asDictionary().text("last-delivered-id");
+            if (group.asDictionary().text("name").equals(settings.group) && !id.equals("0-0")) {
+                return PendingEntry.versionOf(id);
+            }
+        }
+        return -1;
+    }
+
+    @Override
+    public void join() {
+        join(end);
+    }
+
+    @Override
+    public void close() {
+        closing.countDown();
+        home.subscriptions().remove(this);
+    }
+}

@@ -1,0 +1,49 @@
+package io.sierra.client.internal.group;
+
+import io.sierra.client.Workers;
+import java.util.List;
+
+/** Settings of {@link Workers}. Only a copy that nobody else has yet is changed. */
+public final class WorkerSettings {
+    public final String group;
+    public String stream = "";
+    public boolean isFromLatest;
+    public int parallel = 1;
+    public int maxDeliveries = 5;
+    public long firstPauseMillis = 1_000;
+    public long claimMillis = 30_000;
+
+    public WorkerSettings(String group) {
+        if (group.isEmpty()) {
+            throw new IllegalArgumentException("the consumer group name must not be empty");
+        }
+        this.group = group;
+    }
+
+    public WorkerSettings copy() {
+        WorkerSettings copy = new WorkerSettings(group);
+        copy.stream = stream;
+        copy.isFromLatest = isFromLatest;
+        copy.parallel = parallel;
+        copy.maxDeliveries = maxDeliveries;
+        copy.firstPauseMillis = firstPauseMillis;
+        copy.claimMillis = claimMillis;
+        return copy;
+    }
+
+    /** Pause after so many deliveries have failed. */
+    long pauseMillisAfter(long deliveries) {
+        return (long)
+                Math.min((double) claimMillis, firstPauseMillis * Math.pow(2, deliveries - 1.0));
+    }
+
+    /** The command that creates the group. */
+    List<Object> creation() {
+        return List.of("XGROUP", "CREATE", stream, group, isFromLatest ? "$" : "0", "MKSTREAM");
+    }
+
+    @Override
+    public String toString() {
+        return "consumer group " + group + " of stream " + stream;
+    }
+}

@@ -1,0 +1,8 @@
+/**
+ * Consumes a stream as a member of a consumer group ({@code XREADGROUP}). Start with {@link
+ * io.sierra.client.internal.group.StreamWorker}.
+ */
+@NullMarked
+package io.sierra.client.internal.group;
+
+import org.jspecify.annotations.NullMarked;

@@ -1,0 +1,71 @@
+package io.sierra.client.internal.projection;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import java.io.IOException;
+import java.io.StringReader;
+import java.io.StringWriter;
+import java.net.URLEncoder;
+import java.nio.ByteBuffer;
+import java.nio.channels.FileChannel;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.StandardCopyOption;
+import java.nio.file.StandardOpenOption;
+import java.util.Map;
+import java.util.Properties;
+
+/**
+ * Positions and parked events in a file of their own. Each change replaces the file, so it is whole
+ * after a crash.
+ */
+public final class FileStore implements ProcessorStore {
+    private final Path folder;
+    private final Path file;
+
+    public FileStore(Path folder, String processor) {
+        this.folder = folder;
+        this.file = folder.resolve(URLEncoder.encode(processor, UTF_8) + ".properties");
+    }
+
+    @Override
+    public <T> T transact(Transaction<T> transaction) throws Exception {
+        synchronized (FileStore.class) { // a lock of the file keeps other processes out
+            if (!Files.isDirectory(folder)) { // Java 17 refuses links to folders otherwise
+                Files.createDirectories(folder);
+            }
+            try (FileChannel lock = open(file.resolveSibling(file.getFileName() + ".lock"))) {
+                var unused = lock.lock();
+                ProcessorLines lines = new ProcessorLines(new Properties());
+                if (Files.exists(file)) {
+                    lines.properties().load(new StringReader(Files.readString(file)));
+                }
+                Map<Object, Object> before = Map.copyOf(lines.properties());
+                T result = transaction.run(lines);
+                if (!lines.properties().equals(before)) {
+                    write(lines.properties());
+                }
+                return result;
+            }
+        }
+    }
+
+    private static FileChannel open(Path path) throws IOException {
+        return FileChannel.open(path, StandardOpenOption.CREATE, StandardOpenOption.WRITE);
+    }
+
+    private void write(Properties properties) throws IOException {
+        StringWriter text = new StringWriter();
+        properties.store(text, /* comments= */ null);
+        Path next = file.resolveSibling(file.getFileName() + ".new");
+        Files.deleteIfExists(next);
+        try (FileChannel out = open(next)) {
+            ByteBuffer bytes = UTF_8.encode(text.toString());
+            while (bytes.hasRemaining()) {
+                out.write(bytes);
+            }
+            out.force(true);
+        }
+        Files.move(next, file, StandardCopyOption.REPLACE_EXISTING, StandardCopyOption.ATOMIC_MOVE);
+    }
+}

@@ -1,0 +1,160 @@
+package io.sierra.client.internal.projection;
+
+import io.sierra.client.internal.sql.Database;
+import java.sql.Connection;
+import java.sql.SQLException;
+import java.time.Duration;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import java.util.UUID;
+import java.util.concurrent.TimeUnit;
+import java.util.function.IntSupplier;
+import javax.sql.DataSource;
+
+/**
+ * Divides the partitions of a processor among its running instances. Each has a row in a table as
+ * its lease and counts it up once a second. An instance whose count stands still for 5 seconds is
+ * gone; no clocks are compared.
+ *
+ * <p>Instances may disagree for a moment. Then two of them handle the same partition, and its
+ * position tells whose result counts.
+ *
+ * <p>Instances that know less than another release are a reserve. They stand by while any other
+ * runs. Their leases have another name, because all clients count those with the processor's.
+ */
+public final class Leases implements Share {
+    private static final long LEASE_NANOS = TimeUnit.SECONDS.toNanos(5);
+
+    /** Time for others to notice a change and to finish what they no longer handle. */
+    private static final long HANDOVER_NANOS = TimeUnit.SECONDS.toNanos(2);
+
+    private final Database database;
+    private final Group regular;
+    private final Group reserve;
+    private final IntSupplier partitions;
+    private final String instance = UUID.randomUUID().toString();
+
+    private Group joined;
+    private List<String> instances = List.of(instance);
+    private long changedNanos = System.nanoTime() - HANDOVER_NANOS;
+    private Set<Integer> mine = Set.of();
+
+    private record Beat(long count, long nanos) {}
+
+    public Leases(
+            DataSource database, Duration timeLimit, String processor, IntSupplier partitions) {
+        this.database = new Database(database, timeLimit, Database.Table.SIERRA_LEASES);
+        this.regular = new Group(processor);
+        this.reserve = new Group(processor + "~");
+        this.joined = regular;
+        this.partitions = partitions;
+    }
+
+    /** Makes sure that the table is there, for a processor that is about to start. */
+    public Leases prepared() {
+        database.prepare();
+        return this;
+    }
+
+    @Override
+    public Set<Integer> renew(boolean knowsLess) throws Exception {
+        long now = System.nanoTime();
+        Group group = knowsLess ? reserve : regular;
+        List<String> running =
+                database.transact(connection -> {
+                    if (group != joined) {
+                        joined.delete(connection, instance);
+                    }
+                    group.beat(connection);
+                    List<String> members = group.running(connection, now);
+                    boolean standsBy = knowsLess && !regular.running(connection, now).isEmpty();
+                    return standsBy ? List.of() : members;
+                });
+        joined = group;
+        if (!running.equals(instances)) {
+            instances = running;
+            changedNanos = now;
+        }
+        int index = running.indexOf(instance);
+        Set<Integer> part =
+                index < 0
+                        ? new TreeSet<>()
+                        : Share.part(partitions.getAsInt(), index, running.size());
+        if (now - changedNanos < HANDOVER_NANOS) {
+            part.retainAll(mine);
+        }
+        mine = part;
+        return part;
+    }
+
+    @Override
+    public void end() throws Exception {
+        database.transact(connection -> {
+            joined.delete(connection, instance);
+            return true;
+        });
+    }
+
+    /** The leases that have one name in the table. */
+    private final class Group {
+        private final String processor;
+
+        /** The last count of each instance, and when it came. */
+        private final Map<String, Beat> beats = new HashMap<>();
+
+        private Group(String processor) {
+            this.processor = processor;
+        }
+
+        private void beat(Connection connection) throws SQLException {
+            int renewed =
+                    Database.update(
+                            connection,
+                            "UPDATE sierra_leases SET beats = beats + 1"
+                                    + " WHERE processor = ? AND instance = ?",
+                            processor,
+                            instance);
+            if (renewed == 0) {
+                Database.update(
+                        connection,
+                        "INSERT INTO sierra_leases (processor, instance, beats) VALUES (?, ?, 0)",
+                        processor,
+                        instance);
+            }
+        }
+
+        /** Returns the running instances, in the order that all of them see. */
+        private List<String> running(Connection connection, long now) throws SQLException {
+            Map<String, Long> counts = new TreeMap<>();
+            Database.query(
+                            connection,
+                            row -> Map.entry(row.getString(1), row.getLong(2)),
+                            "SELECT instance, beats FROM sierra_leases WHERE processor = ?",
+                            processor)
+                    .forEach(row -> counts.put(row.getKey(), row.getValue()));
+            beats.keySet().retainAll(counts.keySet());
+            for (Map.Entry<String, Long> count : Map.copyOf(counts).entrySet()) {
+                Beat last = beats.get(count.getKey());
+                if (last == null || last.count() != count.getValue()) {
+                    beats.put(count.getKey(), new Beat(count.getValue(), now));
+                } else if (now - last.nanos() > LEASE_NANOS) {
+                    counts.remove(count.getKey());
+                    delete(connection, count.getKey());
+                }
+            }
+            return List.copyOf(counts.keySet());
+        }
+
+        private void delete(Connection connection, String other) throws SQLException {
+            Database.update(
+                    connection,
+                    "DELETE FROM sierra_leases WHERE processor = ? AND instance = ?",
+                    processor,
+                    other);
+        }
+    }
+}

@@ -1,0 +1,209 @@
+package io.sierra.client.internal.projection;
+
+import io.sierra.client.MissedEvents;
+import io.sierra.client.MissedEventsException;
+import io.sierra.client.Positions;
+import io.sierra.client.internal.subscription.Follower;
+import io.sierra.client.internal.subscription.Home;
+import io.sierra.client.internal.subscription.Scope;
+import io.sierra.client.resp.StoredEvent;
+import java.lang.System.Logger.Level;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
+
+/** Adds the selection of this release to the {@link Selections}, and finds the missed events. */
+public final class Registration {
+    private static final System.Logger LOG = System.getLogger("io.sierra.client");
+
+    /** Most missed events that are handled: each is parked until then. */
+    private static final int MAX_MISSED = 1_000;
+
+    private static final long LOOK_MILLIS = 10;
+
+    final Selection mine;
+    private final Home home;
+    private final ProcessorStore store;
+    private final String processor;
+    private final MissedEvents choice;
+
+    public Registration(
+            Home home,
+            ProcessorStore store,
+            String processor,
+            Selection mine,
+            MissedEvents choice) {
+        this.home = home;
+        this.store = store;
+        this.processor = processor;
+        this.mine = mine;
+        this.choice = choice;
+    }
+
+    /** Returns the present selections, among which this one is, if only unchecked. */
+    Selections renew() throws Exception {
+        while (true) {
+            Selections present = store.transact(ProcessorStore.Changes::selections);
+            if (present.allow(mine) || present.unchecked().contains(mine)) {
+                return present;
+            }
+            if (!present.checked().isEmpty()) {
+                var unused = replace(present, present.withUnchecked(mine), List.of());
+            } else if (replace(present, present.withChecked(mine), List.of())
+                    && !settledPositions().isEmpty()) {
+                LOG.log(
+                        Level.INFO,
+                        "{0} has checkpoints but no recorded event selection; assuming that they"
+                                + " apply to {1}",
+                        processor,
+                        mine);
+            }
+        }
+    }
+
+    /**
+     * Looks for missed events, and lets this release handle events if they do not stand against it.
+     * Changes nothing if somebody else has changed the selections meanwhile.
+     *
+     * @param closing ends the search
+     * @throws MissedEventsException if there are some that are neither to be handled nor skipped
+     */
+    void check(Selections present, CountDownLatch closing) throws Exception {
+        List<StoredEvent> missed = find(present, closing);
+        if (closing.getCount() == 0) {
+            return;
+        }
+        if (missed.isEmpty()) {
+            var unused = replace(present, present.withChecked(mine), List.of());
+            return;
+        }
+        StoredEvent first = missed.get(0);
+        String what =
+                "%s selects events that an earlier release of the application skipped, starting with event %d of stream %s (%s)"
+                        .formatted(processor, first.version(), first.stream(), first.name());
+        if (choice == MissedEvents.FAIL || missed.size() > MAX_MISSED) {
+            // Older releases go on as before.
+            if (replace(present, present.withoutUnchecked(mine), List.of())) {
+                throw home.exceptions().missedEvents(what + ". " + advice());
+            }
+        } else if (choice == MissedEvents.SKIP) {
+            if (replace(present, present.withChecked(mine), List.of())) {
+                LOG.log(Level.WARNING, "{0}; ignoring these events", what);
+            }
+        } else if (replace(present, present.withChecked(mine), missed)) {
+            LOG.log(Level.WARNING, "{0}; handling all {1} of them now", what, missed.size());
+        }
+    }
+
+    /** Takes the selection back unless it was checked, so that older releases go on as before. */
+    void end(Selections present) throws Exception {
+        if (present.unchecked().contains(mine)) {
+            var unused = replace(present, present.withoutUnchecked(mine), List.of());
+        }
+    }
+
+    private String advice() {
+        return choice == MissedEvents.FAIL
+                ? "Increase the version of the processor to replay all events, or choose"
+                        + " missedEvents(HANDLE) or missedEvents(SKIP)"
+                : "More than %d events were missed, too many to handle late: increase the version of the processor to replay all events"
+                        .formatted(MAX_MISSED);
+    }
+
+    /** Returns false if the selections are others by now. */
+    private boolean replace(Selections present, Selections next, List<StoredEvent> missed)
+            throws Exception {
+        return store.transact(changes -> {
+            if (!changes.lockSelections().equals(present)) {
+                return false;
+            }
+            changes.setSelections(next);
+            for (StoredEvent event : missed) {
+                changes.park(ParkedEntries.of(event, ParkedEntries.BEHIND));
+                changes.retryFirstOf(event.partition(), event.stream());
+            }
+            return true;
+        });
+    }
+
+    /** The positions that are not 0, after all moves that have not seen the present selections. */
+    private Map<Integer, Long> settledPositions() throws Exception {
+        Map<Integer, Long> positions =
+                new TreeMap<>(store.transact(ProcessorStore.Changes::lockPositions));
+        positions.values().removeIf(position -> position == 0);
+        return positions;
+    }
+
+    /** Reads what is before the positions, until there are enough missed events to decide. */
+    private List<StoredEvent> find(Selections present, CountDownLatch closing) throws Exception {
+        List<String> names =
+                mine.versions().keySet().stream()
+                        .filter(name -> !present.haveSelected(mine.prefix(), name))
+                        .toList();
+        boolean hasOnlyNewVersions = names.isEmpty() && !mine.versions().isEmpty();
+        Map<Integer, Long> ends = hasOnlyNewVersions ? Map.of() : settledPositions();
+        if (ends.isEmpty()) {
+            return List.of();
+        }
+        // Positions of another store would never be reached; the processor tells of them later.
+        Map<Integer, Long> stored = home.calls().await(home.ends()).next();
+        ends.keySet().retainAll(stored.keySet());
+        ends.replaceAll((partition, end) -> Math.min(end, stored.getOrDefault(partition, 0L)));
+
+        int enough = choice == MissedEvents.HANDLE ? MAX_MISSED + 1 : 1;
+        List<StoredEvent> missed = new CopyOnWriteArrayList<>();
+        Consumer<StoredEvent> collector =
+                event -> {
+                    if (event.sequence() < ends.getOrDefault(event.partition(), 0L)
+                            && !event.isErased()
+                            && !present.haveSelected(event)
+                            && missed.size() < enough) {
+                        missed.add(withoutContents(event));
+                    }
+                };
+        Scope scope = new Scope(null, 0, mine.prefix(), ends.keySet());
+        try (Follower search =
+                new Follower(
+                                /* name= */ "",
+                                home,
+                                scope,
+                                names,
+                                Positions.START,
+                                collector,
+                                positions -> {})
+                        .begin()) {
+            while (!hasReached(search.positions(), ends) && missed.size() < enough) {
+                if (closing.await(LOOK_MILLIS, TimeUnit.MILLISECONDS)) {
+                    break;
+                }
+                if (search.hasEnded()) {
+                    search.join(); // throws the reason
+                    throw home.exceptions().unavailable("the client is closed");
+                }
+            }
+        }
+        return List.copyOf(missed);
+    }
+
+    private static boolean hasReached(Positions positions, Map<Integer, Long> ends) {
+        return ends.entrySet().stream()
+                .allMatch(end -> positions.next().getOrDefault(end.getKey(), 0L) >= end.getValue());
+    }
+
+    private static StoredEvent withoutContents(StoredEvent event) {
+        return new StoredEvent(
+                event.id(),
+                event.partition(),
+                event.sequence(),
+                event.version(),
+                event.timestampMillis(),
+                event.stream(),
+                event.name(),
+                /* metadata= */ new byte[0],
+                /* payload= */ new byte[0]);
+    }
+}

@@ -1,0 +1,300 @@
+package io.sierra.client.internal.projection;
+
+import io.sierra.client.ParkedEvents;
+import io.sierra.client.Processor.SqlHandler;
+import io.sierra.client.Recorded;
+import io.sierra.client.Transactions;
+import io.sierra.client.internal.sql.Database;
+import io.sierra.client.internal.sql.Database.Table;
+import io.sierra.client.internal.sql.Dialect;
+import io.sierra.client.internal.sql.TimeLimit;
+import java.sql.Connection;
+import java.sql.SQLException;
+import java.time.Duration;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.UUID;
+import javax.sql.DataSource;
+
+/** Positions, selections and parked events in the application's database. */
+public final class SqlStore implements ProcessorStore {
+    private static final String WHERE = " WHERE processor = ? AND partition_id = ?";
+
+    private static final Table[] TABLES = {
+        Table.SIERRA_POSITIONS, Table.SIERRA_PARKED, Table.SIERRA_SELECTIONS
+    };
+
+    private final Database database;
+    private final String processor;
+
+    public SqlStore(DataSource database, Duration timeLimit, String processor) {
+        this(new Database(database, timeLimit, TABLES), processor);
+    }
+
+    public SqlStore(Transactions transactions, Duration timeLimit, String processor) {
+        this(new Database(transactions, timeLimit, TABLES), processor);
+    }
+
+    private SqlStore(Database database, String processor) {
+        this.database = database;
+        this.processor = processor;
+    }
+
+    /** Makes sure that the tables are there, for a processor that is about to start. */
+    public SqlStore prepared() {
+        database.prepare();
+        return this;
+    }
+
+    /** Statements of one transaction, and what it changes in the tables of the processor. */
+    @FunctionalInterface
+    interface SqlTransaction<T> {
+        T run(Rows changes) throws Exception;
+    }
+
+    @Override
+    public <T> T transact(Transaction<T> transaction) throws Exception {
+        return transact(Transactions.USUAL_ISOLATION, newLimit(), transaction::run);
+    }
+
+    TimeLimit newLimit() {
+        return database.newLimit();
+    }
+
+    <T> T transact(int isolation, TimeLimit limit, SqlTransaction<T> transaction) throws Exception {
+        return database.transact(
+                isolation,
+                limit,
+                connection ->
+                        transaction.run(
+                                new Rows(connection, database.dialect(connection), processor)));
+    }
+
+    /** The tables within a transaction. */
+    record Rows(Connection connection, Dialect dialect, String processor) implements Changes {
+        /**
+         * Calls a handler.
+         *
+         * @throws SQLException if it has passed over an error that rolled the transaction back, as
+         *     a deadlock does. PostgreSQL refuses the next statement then; others begin a new
+         *     transaction
+         */
+        <E> void call(SqlHandler<E> handler, List<Recorded<E>> events) throws Exception {
+            if (dialect.keepsTransactions()) {
+                handler.handle(connection, events);
+                return;
+            }
+            // A row, not a savepoint, which CREATE TABLE would remove.
+            String mark = "transaction " + UUID.randomUUID();
+            insertSelections(mark);
+            handler.handle(connection, events);
+            if (Database.update(
+                            connection, "DELETE FROM sierra_selections WHERE processor = ?", mark)
+                    == 0) {
+                throw new SQLException(
+                        "the transaction was rolled back within the handler", "40000");
+            }
+        }
+
+        private void insertSelections(String name) throws SQLException {
+            Database.update(
+                    connection,
+                    "INSERT INTO sierra_selections (processor, selection) VALUES (?, '')",
+                    name);
+        }
+
+        private Optional<Selections> readSelections(String lock) throws SQLException {
+            return Database.query(
+                            connection,
+                            row -> Selections.parse(row.getString(1)),
+                            "SELECT selection FROM sierra_selections WHERE processor = ?" + lock,
+                            processor)
+                    .stream()
+                    .findFirst();
+        }
+
+        @Override
+        public Selections selections() throws SQLException {
+            return readSelections("").orElse(Selections.NONE);
+        }
+
+        @Override
+        public Selections latestSelections() throws SQLException {
+            return readSelections(dialect.latestRead()).orElse(Selections.NONE);
+        }
+
+        @Override
+        public Selections lockSelections() throws SQLException {
+            // An update, not FOR UPDATE: a transaction whose snapshot is older than the commit of
+            // the one before it then fails.
+            Database.update(
+                    connection,
+                    "UPDATE sierra_selections SET selection = selection WHERE processor = ?",
+                    processor);
+            Optional<Selections> locked = readSelections(dialect.latestRead());
+            if (locked.isEmpty()) {
+                insertSelections(processor);
+            }
+            return locked.orElse(Selections.NONE);
+        }
+
+        @Override
+        public void setSelections(Selections selections) throws SQLException {
+            Database.update(
+                    connection,
+                    "UPDATE sierra_selections SET selection = ? WHERE processor = ?",
+                    selections.toString(),
+                    processor);
+        }
+
+        @Override
+        public Map<Integer, Long> lockPositions() throws SQLException {
+            // An update, not FOR UPDATE: it also fails moves that have an older snapshot.
+            Database.update(
+                    connection,
+                    "UPDATE sierra_positions SET next_sequence = next_sequence WHERE processor = ?",
+                    processor);
+            return positions();
+        }
+
+        @Override
+        public Map<Integer, Long> positions() throws SQLException {
+            Map<Integer, Long> positions = new HashMap<>();
+            Database.query(
+                            connection,
+                            row -> Map.entry(row.getInt(1), row.getLong(2)),
+                            "SELECT partition_id, next_sequence FROM sierra_positions"
+                                    + " WHERE processor = ?",
+                            processor)
+                    .forEach(position -> positions.put(position.getKey(), position.getValue()));
+            return positions;
+        }
+
+        /** Next sequence to handle; -1 if the partition was never begun. */
+        long position(int partition) throws SQLException {
+            return position(partition, "");
+        }
+
+        private long position(int partition, String lock) throws SQLException {
+            List<Long> positions =
+                    Database.query(
+                            connection,
+                            row -> row.getLong(1),
+                            "SELECT next_sequence FROM sierra_positions" + WHERE + lock,
+                            processor,
+                            partition);
+            return positions.isEmpty() ? -1 : positions.get(0);
+        }
+
+        @Override
+        public void begin(int partition) throws SQLException {
+            Database.update(
+                    connection,
+                    "INSERT INTO sierra_positions (processor, partition_id, next_sequence)"
+                            + " VALUES (?, ?, 0)",
+                    processor,
+                    partition);
+        }
+
+        @Override
+        public boolean move(int partition, long from, long to) throws SQLException {
+            if (from == to) { // drivers of MySQL may count only rows that change
+                return position(partition, " FOR UPDATE") == from;
+            }
+            return Database.update(
+                            connection,
+                            "UPDATE sierra_positions SET next_sequence = ?"
+                                    + WHERE
+                                    + " AND next_sequence = ?",
+                            to,
+                            processor,
+                            partition,
+                            from)
+                    == 1;
+        }
+
+        private List<ParkedEvents.Entry> select(String condition, Object... values)
+                throws SQLException {
+            return Database.query(
+                    connection,
+                    row ->
+                            new ParkedEvents.Entry(
+                                    row.getString(1),
+                                    row.getInt(2),
+                                    row.getLong(3),
+                                    UUID.fromString(row.getString(4)),
+                                    row.getString(5)),
+                    "SELECT stream, partition_id, event_sequence, event_id, reason"
+                            + " FROM sierra_parked WHERE processor = ?"
+                            + condition
+                            + " ORDER BY partition_id, event_sequence",
+                    values);
+        }
+
+        @Override
+        public List<ParkedEvents.Entry> parked() throws SQLException {
+            return select("", processor);
+        }
+
+        @Override
+        public int countParked() throws SQLException {
+            return Database.query(
+                            connection,
+                            row -> row.getInt(1),
+                            "SELECT COUNT(*) FROM sierra_parked WHERE processor = ?",
+                            processor)
+                    .get(0);
+        }
+
+        @Override
+        public List<ParkedEvents.Entry> toRetry() throws SQLException {
+            return select(" AND reason IS NULL", processor);
+        }
+
+        @Override
+        public Optional<ParkedEvents.Entry> firstOf(int partition, String stream)
+                throws SQLException {
+            return select(
+                            " AND partition_id = ? AND event_sequence = (SELECT MIN(event_sequence)"
+                                    + " FROM sierra_parked"
+                                    + WHERE
+                                    + " AND stream = ?)",
+                            processor,
+                            partition,
+                            processor,
+                            partition,
+                            stream)
+                    .stream()
+                    .findFirst();
+        }
+
+        @Override
+        public void park(ParkedEvents.Entry entry) throws SQLException {
+            var unused = remove(entry);
+            Database.update(
+                    connection,
+                    "INSERT INTO sierra_parked"
+                            + " (processor, partition_id, event_sequence, event_id, stream, reason)"
+                            + " VALUES (?, ?, ?, ?, ?, ?)",
+                    processor,
+                    entry.partition(),
+                    entry.sequence(),
+                    entry.id().toString(),
+                    entry.stream(),
+                    entry.reason());
+        }
+
+        @Override
+        public boolean remove(ParkedEvents.Entry entry) throws SQLException {
+            return Database.update(
+                            connection,
+                            "DELETE FROM sierra_parked" + WHERE + " AND event_sequence = ?",
+                            processor,
+                            entry.partition(),
+                            entry.sequence())
+                    == 1;
+        }
+    }
+}

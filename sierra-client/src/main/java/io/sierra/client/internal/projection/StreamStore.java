@@ -1,0 +1,231 @@
+package io.sierra.client.internal.projection;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import io.sierra.client.ConflictException;
+import io.sierra.client.RawEvent;
+import io.sierra.client.Recorded;
+import io.sierra.client.SierraException;
+import io.sierra.client.TypedEvents;
+import io.sierra.client.internal.request.Trimming;
+import io.sierra.client.resp.StoredEvent;
+import io.sierra.protocol.version.ExpectedVersion;
+import java.io.StringReader;
+import java.io.StringWriter;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Properties;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Function;
+
+/**
+ * Positions and parked events in the event store itself: the last event of the stream {@code
+ * $processor-<name>} has them all. Positions that move are stored every ten seconds, so after a
+ * crash the events of this time come again; all else is stored at once.
+ *
+ * <p>What exceptions say is not stored: it may be personal data, and events stay.
+ */
+public final class StreamStore implements ProcessorStore {
+    static final String PREFIX = "$processor-";
+    private static final String GROUP_PREFIX = "$group-";
+    private static final String NAME = "ProcessorChanged";
+    public static final long SAVE_NANOS = TimeUnit.SECONDS.toNanos(10);
+
+    /** Events without a handler that are worth a new position. */
+    private static final long WORTH_STORING = 1000;
+
+    /** Age from which the state is read again: other instances and operators change it, too. */
+    private static final long FRESH_NANOS = TimeUnit.SECONDS.toNanos(1);
+
+    private static final int ATTEMPTS = 100;
+
+    /** Old states that are trimmed together: those of five busy minutes. */
+    private static final int TRIMMED_TOGETHER = 32;
+
+    private final TypedEvents<RawEvent> events;
+    private final Function<String, Trimming> trimmers;
+    private final String stream;
+    private final long saveNanos;
+
+    /** Sequence of the last event that was handled, by partition. */
+    private final Map<Integer, Long> handled = new ConcurrentHashMap<>();
+
+    // Guarded by this.
+    private final Map<String, String> unsaved = new HashMap<>();
+    private Properties properties = new Properties();
+    private Map<Integer, Long> storedPositions = Map.of();
+
+    /** Whether the next transaction stores the state, even if it changes nothing. */
+    private boolean isUrgent;
+
+    private long version = -1;
+    private long readNanos;
+    private long savedNanos = System.nanoTime();
+
+    /**
+     * Creates the store of a processor.
+     *
+     * @param saveNanos pause between positions that are stored
+     */
+    public StreamStore(
+            TypedEvents<RawEvent> events,
+            Function<String, Trimming> trimmers,
+            String processor,
+            long saveNanos) {
+        this.events = events;
+        this.trimmers = trimmers;
+        this.stream = PREFIX + processor;
+        this.saveNanos = saveNanos;
+        this.readNanos = System.nanoTime() - FRESH_NANOS;
+    }
+
+    @Override
+    public <T> T transact(Transaction<T> transaction) throws Exception {
+        return transact(transaction, /* storesPositions= */ false);
+    }
+
+    /** Runs one transaction at a time, on its caller's thread. */
+    private synchronized <T> T transact(Transaction<T> transaction, boolean storesPositions)
+            throws Exception {
+        isUrgent |= storesPositions && !unsaved.isEmpty();
+        for (int attempt = 1; ; attempt++) {
+            if (System.nanoTime() - readNanos >= FRESH_NANOS) {
+                read();
+            }
+            Properties next = new Properties();
+            next.putAll(properties);
+            T result = transaction.run(new ProcessorLines(next));
+            boolean isDue = System.nanoTime() - savedNanos >= saveNanos && isWorthStoring(next);
+            if (!isUrgent && !isDue && hasOnlyMoved(next)) {
+                next.forEach((key, value) -> {
+                    if (!value.equals(properties.put(key, value))) {
+                        unsaved.put((String) key, (String) value);
+                    }
+                });
+                return result;
+            }
+            try {
+                save(next);
+                return result;
+            } catch (ConflictException e) {
+                if (attempt == ATTEMPTS) {
+                    throw e;
+                }
+                readNanos -= FRESH_NANOS; // another instance was faster: once more with its changes
+            }
+        }
+    }
+
+    /** Whether at most positions differ, of partitions that were begun before. */
+    private boolean hasOnlyMoved(Properties next) {
+        return next.keySet().equals(properties.keySet())
+                && next.entrySet().stream()
+                        .allMatch(entry ->
+                                ((String) entry.getKey()).startsWith(ProcessorLines.POSITION)
+                                        || entry.getValue().equals(properties.get(entry.getKey())));
+    }
+
+    /**
+     * Whether positions have moved past an event that was handled, or past many others. Each state
+     * is an event, too: if that were enough for the next one, there would never be an end.
+     */
+    private boolean isWorthStoring(Properties next) {
+        long passed = 0;
+        for (Map.Entry<Integer, Long> position : new ProcessorLines(next).positions().entrySet()) {
+            long stored = storedPositions.getOrDefault(position.getKey(), 0L);
+            if (position.getValue() > stored
+                    && handled.getOrDefault(position.getKey(), -1L) >= stored) {
+                return true;
+            }
+            passed += position.getValue() - stored;
+        }
+        return passed >= WORTH_STORING;
+    }
+
+    @Override
+    public void onHandled(StoredEvent event) {
+        if (!event.stream().startsWith(PREFIX) && !event.stream().startsWith(GROUP_PREFIX)) {
+            handled.merge(event.partition(), event.sequence(), Math::max);
+        }
+    }
+
+    private List<Recorded<RawEvent>> newest() {
+        return events.read(stream).backwards().limit(1).stream().toList();
+    }
+
+    /** Reads the last state. Positions that were not stored yet are newer than those in it. */
+    private void read() throws Exception {
+        List<Recorded<RawEvent>> last = newest();
+        if (!last.isEmpty() && last.get(0).version() > version) {
+            RawEvent state = last.get(0).event();
+            if (state.name().equals(StoredEvent.ERASED_NAME)) {
+                throw new IllegalStateException(
+                        "the checkpoints in stream %s were erased: increase the version of the processor to replay all events"
+                                .formatted(stream));
+            }
+            Selections before = new ProcessorLines(properties).selections();
+            properties = new Properties();
+            properties.load(new StringReader(new String(state.payload(), UTF_8)));
+            if (!new ProcessorLines(properties).selections().equals(before)) {
+                unsaved.clear(); // they may have passed over events of the new release
+            }
+            version = last.get(0).version();
+            storedPositions = new ProcessorLines(properties).positions();
+        }
+        properties.putAll(unsaved);
+        readNanos = System.nanoTime();
+    }
+
+    private void save(Properties next) throws Exception {
+        ProcessorLines lines = new ProcessorLines(next);
+        lines.parked().forEach(entry -> lines.park(ParkedEntries.redacted(entry)));
+        StringWriter text = new StringWriter();
+        next.store(text, /* comments= */ null);
+        ExpectedVersion expected =
+                version < 0 ? ExpectedVersion.empty() : ExpectedVersion.at(version);
+        RawEvent state = new RawEvent(NAME, text.toString().getBytes(UTF_8));
+        version = events.append(stream, expected, state).lastVersion();
+        trimmers.apply(stream).keepNewest(version, TRIMMED_TOGETHER);
+        properties = next;
+        storedPositions = lines.positions();
+        unsaved.clear();
+        isUrgent = false;
+        savedNanos = System.nanoTime();
+    }
+
+    @Override
+    public void flush() throws Exception {
+        var unused = transact(Changes::positions, /* storesPositions= */ true);
+    }
+
+    /**
+     * Version up to which a stream can be erased. If it has the state of a processor, this is
+     * stored once more, and all events before it can go.
+     */
+    public static long lastToErase(
+            TypedEvents<RawEvent> events, Function<String, Trimming> trimmers, String stream) {
+        if (!stream.startsWith(PREFIX)) {
+            return Long.MAX_VALUE;
+        }
+        StreamStore store =
+                new StreamStore(events, trimmers, stream.substring(PREFIX.length()), SAVE_NANOS);
+        return store.newest().stream().anyMatch(last -> last.event().name().equals(NAME))
+                ? store.renew() - 1
+                : Long.MAX_VALUE;
+    }
+
+    /** Stores the state once more; for a store that no other thread knows. */
+    private long renew() {
+        isUrgent = true;
+        try {
+            var unused = transact(Changes::positions);
+            return version;
+        } catch (SierraException e) {
+            throw e;
+        } catch (Exception e) {
+            throw new IllegalStateException(e);
+        }
+    }
+}

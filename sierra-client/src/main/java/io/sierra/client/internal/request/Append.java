@@ -1,0 +1,338 @@
+package io.sierra.client.internal.request;
+
+import io.sierra.client.Appended;
+import io.sierra.client.CommandId;
+import io.sierra.client.ConflictException;
+import io.sierra.client.internal.connection.Call;
+import io.sierra.client.resp.RespConnection;
+import io.sierra.client.resp.RespKeys;
+import io.sierra.client.resp.RespReader;
+import io.sierra.protocol.id.EventId;
+import io.sierra.protocol.id.KeyRule;
+import io.sierra.protocol.id.PartitionKey;
+import io.sierra.protocol.id.StreamId;
+import io.sierra.protocol.version.ExpectedVersion;
+import java.io.ByteArrayOutputStream;
+import java.io.IOException;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.UUID;
+import java.util.concurrent.ThreadLocalRandom;
+import java.util.regex.Pattern;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Events that are stored together or not at all. Each has an id before it is sent, so repeating the
+ * append stores nothing twice.
+ */
+public final class Append {
+    private static final RespKeys ANSWER =
+            new RespKeys(
+                    "event_id",
+                    "partition_key",
+                    "partition_id",
+                    "partition_sequence",
+                    "stream_version",
+                    "timestamp",
+                    "last_partition_sequence",
+                    "events",
+                    "leader");
+
+    /** Streams that the server takes for options behind another event. */
+    private static final Pattern OPTION =
+            Pattern.compile(
+                    "(?i)payload|metadata|timestamp|event_id|expected_version|partition_key");
+
+    /** Names of events that the server may take for an option's value. */
+    private static final Pattern VALUE = Pattern.compile("(?i)any|exists|empty|.*\\d.*");
+
+    private static final Pattern LOWER_CASE = Pattern.compile("[a-z]");
+
+    private final PartitionKey key;
+    private final boolean isKeyNamed;
+    private final @Nullable CommandId command;
+    private final List<Write> writes = new ArrayList<>();
+    private final List<Check> checks = new ArrayList<>();
+    private @Nullable Call<Answer> call;
+
+    /** Whether the stream of the first event has to have events. */
+    private boolean ifExists;
+
+    /**
+     * An event to store.
+     *
+     * @param time null: that of the server's clock
+     */
+    public record Write(
+            String stream,
+            UUID id,
+            @Nullable Instant time,
+            String name,
+            ExpectedVersion expected,
+            byte[] payload,
+            byte[] metadata) {
+        Write expecting(ExpectedVersion other) {
+            return new Write(stream, id, time, name, other, payload, metadata);
+        }
+    }
+
+    /**
+     * Where the events are.
+     *
+     * @param versions of all events, in their order
+     */
+    public record Answer(int partition, long lastSequence, List<Long> versions) {}
+
+    /** A condition on a stream that is not written. */
+    private record Check(String stream, ExpectedVersion expected) {}
+
+    /**
+     * Begins an append.
+     *
+     * @param isKeyNamed whether the command has to name the key
+     * @param command determines the events' ids; null: they are random
+     */
+    public Append(PartitionKey key, boolean isKeyNamed, @Nullable CommandId command) {
+        this.key = key;
+        this.isKeyNamed = isKeyNamed;
+        this.command = command;
+    }
+
+    /** The key of a stream: that of its tag if it has one, even if server or store have no tags. */
+    public static PartitionKey keyOf(String stream) {
+        return KeyRule.TAG.keyOf(StreamId.of(stream));
+    }
+
+    public void add(
+            String stream, String name, ExpectedVersion expected, byte[] payload, byte[] metadata) {
+        UUID id =
+                command == null
+                        ? EventId.generate(
+                                        System.currentTimeMillis(),
+                                        key.hash(),
+                                        ThreadLocalRandom.current())
+                                .toUuid()
+                        : EventIds.derive(command, stream, key.hash(), writes.size());
+        add(new Write(stream, id, /* time= */ null, name, expected, payload, metadata));
+    }
+
+    public void add(Write write) {
+        writes.add(write);
+    }
+
+    /** Makes the append depend on another stream with the same key. */
+    public void check(String stream, ExpectedVersion expected) {
+        checks.add(new Check(stream, expected));
+    }
+
+    /** Sets whether the only stream of an append without other conditions has to have events. */
+    public void setIfExists(boolean isNeeded) {
+        assert checks.isEmpty();
+        ifExists = isNeeded;
+    }
+
+    /**
+     * The same for a stream that is empty since its events have expired: its versions go on, so the
+     * second event does not follow version 0. Null if that is not the reason for the conflict.
+     */
+    public @Nullable Append renumbered(ConflictException conflict) {
+        String refusal = String.valueOf(conflict.getMessage());
+        Append copy = new Append(key, isKeyNamed, command);
+        copy.checks.addAll(checks);
+        String stream = null;
+        long next = conflict.currentVersion();
+        boolean hasChanged = false;
+        for (Write write : writes) {
+            if (write.stream().equals(stream)
+                    && write.expected()
+                            .equals(ExpectedVersion.at(next - conflict.currentVersion()))) {
+                copy.add(write.expecting(ExpectedVersion.at(next++)));
+                hasChanged = true;
+                continue;
+            }
+            if (write.expected() instanceof ExpectedVersion.Empty
+                    && refusal.endsWith(
+                            " but expected 0 for partition key %s and stream id %s"
+                                    .formatted(key, write.stream()))) {
+                stream = write.stream();
+            }
+            copy.add(write);
+        }
+        return hasChanged && conflict.currentVersion() > 0 ? copy : null;
+    }
+
+    public List<Write> writes() {
+        return writes;
+    }
+
+    public Call<Answer> toCall() {
+        List<byte[]> commands = commands();
+        List<Check> all = checks;
+        if (ifExists && commands.size() > 1) {
+            all = new ArrayList<>(checks);
+            all.add(new Check(writes.get(0).stream(), ExpectedVersion.exists()));
+        }
+        Call<Answer> made =
+                all.isEmpty() && commands.size() == 1
+                        ? new Call<>(commands.get(0), key.hash(), this::read)
+                        : inTransaction(all, commands);
+        call = made;
+        return made;
+    }
+
+    /** One command if possible. Streams that look like options there get commands of their own. */
+    private List<byte[]> commands() {
+        if ((writes.size() == 1 && !ifExists)
+                || writes.stream().skip(1).anyMatch(Append::isLikeOption)) {
+            return writes.stream().map(this::commandOf).toList();
+        }
+        List<Object> words = new ArrayList<>(List.of("EMAPPEND", key));
+        for (Write write : writes) {
+            words.addAll(List.of(write.stream(), write.name()));
+            addOptions(words, write);
+        }
+        if (ifExists) {
+            words.add("IF_EXISTS"); // an older server refuses it as a stream without an event name
+        }
+        return List.of(RespConnection.encode(words));
+    }
+
+    private static boolean isLikeOption(Write write) {
+        return OPTION.matcher(write.stream()).matches()
+                || (VALUE.matcher(write.name()).matches()
+                        && !LOWER_CASE.matcher(write.stream()).find());
+    }
+
+    private byte[] commandOf(Write write) {
+        List<Object> words = new ArrayList<>(List.of("EAPPEND", write.stream(), write.name()));
+        if (isKeyNamed || writes.size() > 1) {
+            words.addAll(List.of("PARTITION_KEY", key));
+        }
+        addOptions(words, write);
+        return RespConnection.encode(words);
+    }
+
+    private static void addOptions(List<Object> words, Write write) {
+        words.addAll(List.of("EVENT_ID", write.id()));
+        if (!(write.expected() instanceof ExpectedVersion.Any)) {
+            words.addAll(List.of("EXPECTED_VERSION", write.expected()));
+        }
+        Instant time = write.time();
+        if (time != null) {
+            words.addAll(List.of("TIMESTAMP", time.toEpochMilli()));
+        }
+        addOption(words, "PAYLOAD", write.payload());
+        addOption(words, "METADATA", write.metadata());
+    }
+
+    private List<byte[]> encoded(List<Check> conditions) {
+        return conditions.stream()
+                .map(check ->
+                        RespConnection.encode(
+                                List.of(
+                                        "ECHECK",
+                                        check.stream(),
+                                        check.expected(),
+                                        "PARTITION_KEY",
+                                        key)))
+                .toList();
+    }
+
+    /** The conditions and the commands, for a transaction that has more. */
+    public List<byte[]> queued() {
+        List<byte[]> queued = new ArrayList<>(encoded(checks));
+        queued.addAll(commands());
+        return queued;
+    }
+
+    /** Puts the conditions and the commands between MULTI and EXEC. */
+    private Call<Answer> inTransaction(List<Check> conditions, List<byte[]> appends) {
+        ByteArrayOutputStream commands = new ByteArrayOutputStream();
+        commands.writeBytes(RespConnection.encode(List.of("MULTI")));
+        encoded(conditions).forEach(commands::writeBytes);
+        appends.forEach(commands::writeBytes);
+        commands.writeBytes(RespConnection.encode(List.of("EXEC")));
+        return new Call<>(
+                commands.toByteArray(),
+                key.hash(),
+                conditions.size() + appends.size() + 1,
+                in -> readAll(in, appends.size()));
+    }
+
+    /** Reads a transaction's array, which ends with the replies to the appends. */
+    private Answer readAll(RespReader in, int appends) throws IOException {
+        for (long left = in.number(); left > appends; left--) {
+            in.skip();
+        }
+        List<Long> versions = new ArrayList<>(writes.size());
+        for (int left = appends; left > 1; left--) {
+            var unused = read(in, versions);
+        }
+        return read(in, versions);
+    }
+
+    private static void addOption(List<Object> words, String option, byte[] value) {
+        if (value.length > 0) {
+            words.add(option);
+            words.add(value);
+        }
+    }
+
+    private Answer read(RespReader in) throws IOException {
+        return read(in, new ArrayList<>(writes.size()));
+    }
+
+    /** Reads the reply to either command, and adds its versions to those before it. */
+    private Answer read(RespReader in, List<Long> versions) throws IOException {
+        long partition = 0;
+        long sequence = 0;
+        long count = in.number();
+        for (int i = 0; i < count; i++) {
+            switch (ANSWER.next(in, i)) {
+                case 2 -> partition = in.number();
+                case 3, 6 -> sequence = in.number();
+                case 4 -> versions.add(in.number());
+                case 7 -> {
+                    for (long left = in.number(); left > 0; left--) {
+                        versions.add(in.read().asDictionary().number("stream_version"));
+                    }
+                }
+                case 8 -> Objects.requireNonNull(call).leader = (int) in.number();
+                default -> in.skip();
+            }
+        }
+        return new Answer((int) partition, sequence, versions);
+    }
+
+    /** The position of the last event, with the ids of all. */
+    public Appended last(Answer answer) {
+        return positionOf(writes.size() - 1, answer, writes.stream().map(Write::id).toList());
+    }
+
+    /** The position of each stream's last event, with the ids of its events. */
+    public Map<String, Appended> byStream(Answer answer) {
+        Map<String, List<Integer>> indexes = new LinkedHashMap<>();
+        for (int i = 0; i < writes.size(); i++) {
+            indexes.computeIfAbsent(writes.get(i).stream(), stream -> new ArrayList<>()).add(i);
+        }
+        Map<String, Appended> streams = new LinkedHashMap<>();
+        indexes.forEach((stream, own) -> {
+            List<UUID> ids = own.stream().map(i -> writes.get(i).id()).toList();
+            streams.put(stream, positionOf(own.get(own.size() - 1), answer, ids));
+        });
+        return streams;
+    }
+
+    private Appended positionOf(int index, Answer answer, List<UUID> ids) {
+        return new Appended(
+                writes.get(index).stream(),
+                answer.versions().get(index),
+                answer.partition(),
+                answer.lastSequence() - (writes.size() - 1 - index),
+                ids);
+    }
+}

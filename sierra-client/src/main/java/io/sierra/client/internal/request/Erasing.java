@@ -1,0 +1,69 @@
+package io.sierra.client.internal.request;
+
+import io.sierra.client.CommandId;
+import io.sierra.client.Erased;
+import io.sierra.client.internal.connection.Call;
+import io.sierra.client.internal.connection.Calls;
+import io.sierra.client.resp.RespConnection;
+import io.sierra.client.resp.RespReader;
+import io.sierra.client.resp.RespValue;
+import io.sierra.protocol.id.PartitionKey;
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.List;
+
+/** Erases events of streams with one partition key. */
+public final class Erasing {
+    /** Keeps the ids of orders apart from those of events that the same command appends. */
+    private static final String ORDER = "$erased ";
+
+    private final Calls calls;
+    private final PartitionKey key;
+    private final CommandId command;
+
+    public Erasing(Calls calls, PartitionKey key, CommandId command) {
+        this.calls = calls;
+        this.key = key;
+        this.command = command;
+    }
+
+    public Erased erase(String stream, long firstVersion, long lastVersion) {
+        List<Object> words = new ArrayList<>(List.of("EERASE", stream, firstVersion));
+        words.add(lastVersion == Long.MAX_VALUE ? "+" : lastVersion);
+        words.addAll(List.of("PARTITION_KEY", key));
+        words.addAll(List.of("EVENT_ID", EventIds.derive(command, ORDER + stream, key.hash(), 0)));
+        return calls.call(
+                new Call<>(RespConnection.encode(words), key.hash(), in -> read(stream, in)));
+    }
+
+    /** Reads the reply to an order. */
+    public static Erased read(String stream, RespReader in) throws IOException {
+        RespValue.Dictionary reply = in.read().asDictionary();
+        long events = reply.number("events");
+        return events == 0
+                ? new Erased(stream, 0, -1, -1)
+                : new Erased(
+                        stream,
+                        events,
+                        reply.number("first_version"),
+                        reply.number("last_version"));
+    }
+
+    /** Whether no file of any node has erased events of this stream. */
+    public static boolean isDone(Calls calls, String stream) {
+        return calls.call(
+                new Call<>(
+                        RespConnection.encode(List.of("EERASED", stream)),
+                        Call.READ,
+                        Erasing::readDone));
+    }
+
+    private static boolean readDone(RespReader in) throws IOException {
+        boolean isDone = true;
+        for (long left = in.number(); left > 0; left--) {
+            // A node that does not answer has null here.
+            isDone &= in.read().asDictionary().get("waiting").equals(new RespValue.Int(0));
+        }
+        return isDone;
+    }
+}

@@ -1,0 +1,32 @@
+package io.sierra.client.internal.request;
+
+import io.sierra.client.CommandId;
+import io.sierra.client.internal.Text;
+import io.sierra.protocol.id.EventId;
+import java.nio.ByteBuffer;
+import java.security.MessageDigest;
+import java.security.NoSuchAlgorithmException;
+import java.util.UUID;
+
+/** Derives event ids from a command id, so that the server can deduplicate a retried command. */
+public final class EventIds {
+    private EventIds() {}
+
+    /** Returns the id of the event at {@code index} among the events of {@code command}. */
+    public static UUID derive(CommandId command, String stream, int keyHash, int index) {
+        UUID id = command.id();
+        byte[] name = Text.bytes(stream);
+        ByteBuffer source = ByteBuffer.allocate(2 * Long.BYTES + Integer.BYTES + name.length);
+        source.putLong(id.getMostSignificantBits()).putLong(id.getLeastSignificantBits());
+        source.putInt(index).put(name);
+        return EventId.derive(sha256(source.array()), keyHash).toUuid();
+    }
+
+    public static byte[] sha256(byte[] text) {
+        try {
+            return MessageDigest.getInstance("SHA-256").digest(text);
+        } catch (NoSuchAlgorithmException e) {
+            throw new IllegalStateException("every Java platform has SHA-256", e);
+        }
+    }
+}

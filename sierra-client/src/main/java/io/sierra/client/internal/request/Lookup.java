@@ -1,0 +1,195 @@
+package io.sierra.client.internal.request;
+
+import io.sierra.client.Appended;
+import io.sierra.client.IdConflictException;
+import io.sierra.client.internal.connection.Call;
+import io.sierra.client.internal.connection.Calls;
+import io.sierra.client.resp.RespConnection;
+import io.sierra.client.resp.RespReader;
+import io.sierra.client.resp.RespValue;
+import io.sierra.client.resp.StoredEvent;
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.List;
+import java.util.Optional;
+import java.util.UUID;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
+import java.util.concurrent.TimeUnit;
+import java.util.function.BiPredicate;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+
+/** Finds events by their ids. */
+public final class Lookup {
+    private static final long LONGEST_PAUSE_MILLIS = 64;
+
+    /** Normal lag of a node. */
+    private static final long LAG_NANOS = 1_000_000_000;
+
+    private static final Pattern ID = Pattern.compile("[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}");
+
+    private final Calls calls;
+
+    public Lookup(Calls calls) {
+        this.calls = calls;
+    }
+
+    /** The event with this id, if the node shows one. */
+    public Optional<StoredEvent> find(UUID id) {
+        return calls.await(ask(id));
+    }
+
+    /** The last version that a stream was given according to its leader, or -1. */
+    public long lastVersion(String stream) {
+        return calls.await(askLastVersion(stream));
+    }
+
+    public CompletableFuture<Long> askLastVersion(String stream) {
+        List<Object> command = List.of("ESVER", stream, "PARTITION_KEY", Append.keyOf(stream));
+        return calls.start(
+                new Call<>(RespConnection.encode(command), Call.READ, Lookup::readVersion));
+    }
+
+    /** Whether the node shows an event of this version, even an erased one. */
+    public boolean shows(String stream, long version) {
+        String at = Long.toString(version);
+        return showsAny(Range.ofStream(stream, Append.keyOf(stream)).scan(at, at));
+    }
+
+    private boolean showsAny(List<Object> scan) {
+        return calls.call(new Call<>(RespConnection.encode(scan), Call.READ, Lookup::readsAny));
+    }
+
+    private static boolean readsAny(RespReader in) throws IOException {
+        return in.read().asDictionary().get("events") instanceof RespValue.Array events
+                && !events.elements().isEmpty();
+    }
+
+    public Life life(String stream) {
+        return calls.await(Life.of(calls, stream, Append.keyOf(stream)));
+    }
+
+    /** Whether the event that was stored at a place has expired. */
+    public boolean hasExpired(String stream, int partition, long sequence) {
+        // Once its leader has answered, the node sees the partition up to its end.
+        byte[] command = RespConnection.encode(List.of("EPSEQ", partition));
+        String at = Long.toString(sequence);
+        return calls.call(new Call<>(command, Call.READ, Lookup::readVersion)) > sequence
+                && !showsAny(Range.ofPartition(partition).scan(at, at))
+                && life(stream).canExpire();
+    }
+
+    private static long readVersion(RespReader in) throws IOException {
+        if (in.peek() == ':') {
+            return in.number();
+        }
+        in.skip();
+        return -1;
+    }
+
+    private CompletableFuture<Optional<StoredEvent>> ask(UUID id) {
+        return calls.start(
+                new Call<>(
+                        RespConnection.encode(List.of("EGET", id)), Call.READ, Lookup::readEvent));
+    }
+
+    private static Optional<StoredEvent> readEvent(RespReader in) throws IOException {
+        if (in.peek() == '%') {
+            return Optional.of(StoredEvent.read(in));
+        }
+        in.skip();
+        return Optional.empty();
+    }
+
+    /** Completes when the node shows these events, or when they turn out to have expired. */
+    public CompletableFuture<Boolean> whenShown(Appended appended) {
+        UUID id = appended.ids().get(appended.ids().size() - 1);
+        long since = System.nanoTime();
+        return ask(id).thenCompose(event ->
+                event.isPresent()
+                        ? CompletableFuture.completedFuture(true)
+                        : haveExpired(appended)
+                                .thenCompose(areGone ->
+                                        areGone
+                                                ? CompletableFuture.completedFuture(true)
+                                                : whenShown(id, since, calls.patienceNanos(), 1)));
+    }
+
+    private CompletableFuture<Boolean> haveExpired(Appended appended) {
+        return Life.of(calls, appended.stream(), Append.keyOf(appended.stream()))
+                .handle((life, failure) ->
+                        failure == null && life.firstLeft() > appended.lastVersion());
+    }
+
+    private CompletableFuture<Boolean> whenShown(
+            UUID id, long since, long patienceNanos, long pauseMillis) {
+        return ask(id).thenCompose(event -> {
+            if (event.isPresent()) {
+                return CompletableFuture.completedFuture(true);
+            }
+            if (System.nanoTime() - since > patienceNanos) {
+                throw calls.exceptions()
+                        .unavailable("timed out waiting for a node to return event " + id);
+            }
+            long longer = Math.min(2 * pauseMillis, LONGEST_PAUSE_MILLIS);
+            return CompletableFuture.supplyAsync(
+                            () -> true,
+                            CompletableFuture.delayedExecutor(pauseMillis, TimeUnit.MILLISECONDS))
+                    .thenCompose(rested -> whenShown(id, since, patienceNanos, longer));
+        });
+    }
+
+    /**
+     * The answer that these events got when they were first stored. Metadata may differ: they
+     * describe how a command came, not its effect.
+     *
+     * @param types convert events that another release of the program has stored
+     * @param conflict reports that an id is in use; thrown if the stored events are different
+     */
+    public Append.Answer firstAnswerTo(
+            Append append,
+            BiPredicate<StoredEvent, Append.Write> isEquivalent,
+            IdConflictException conflict) {
+        Matcher id = ID.matcher(String.valueOf(conflict.getMessage()));
+        if (id.find()) {
+            awaitBriefly(UUID.fromString(id.group()));
+        }
+        Append.Answer answer = null;
+        List<Long> versions = new ArrayList<>();
+        for (Append.Write write : append.writes()) {
+            StoredEvent stored = find(write.id()).orElse(null);
+            if (stored == null || !isSame(stored, write, isEquivalent)) {
+                throw conflict;
+            }
+            versions.add(stored.version());
+            answer = new Append.Answer(stored.partition(), stored.sequence(), versions);
+        }
+        if (answer == null) {
+            throw conflict;
+        }
+        return answer;
+    }
+
+    /** Compares all that is still there of the stored event. */
+    private static boolean isSame(
+            StoredEvent stored,
+            Append.Write write,
+            BiPredicate<StoredEvent, Append.Write> isEquivalent) {
+        return stored.stream().equals(write.stream())
+                && (stored.isErased()
+                        || (stored.name().equals(write.name())
+                                && Arrays.equals(stored.payload(), write.payload()))
+                        || isEquivalent.test(stored, write));
+    }
+
+    /** Waits for an event: the node may lag a moment, or never show it to this user. */
+    private void awaitBriefly(UUID id) {
+        try {
+            var unused = whenShown(id, System.nanoTime(), LAG_NANOS, 1).join();
+        } catch (CompletionException e) {
+            // The caller then finds a conflict.
+        }
+    }
+}

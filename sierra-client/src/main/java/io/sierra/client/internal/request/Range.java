@@ -1,0 +1,76 @@
+package io.sierra.client.internal.request;
+
+import io.sierra.client.resp.StoredEvent;
+import io.sierra.protocol.id.PartitionKey;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Objects;
+import java.util.function.ToIntFunction;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The events that a query reads: those of a stream, of a partition, or of a tag.
+ *
+ * @param stream null: events of several streams, numbered by their sequences
+ * @param key of the stream or the tag; null for a whole partition
+ */
+public record Range(@Nullable String stream, @Nullable PartitionKey key, int partition) {
+    public static Range ofStream(String stream, PartitionKey key) {
+        return new Range(stream, key, /* partition= */ -1);
+    }
+
+    public static Range ofPartition(int partition) {
+        if (partition < 0) {
+            throw new IllegalArgumentException(
+                    "partition must not be negative, but got " + partition);
+        }
+        return new Range(/* stream= */ null, /* key= */ null, partition);
+    }
+
+    public static Range ofTag(String tag) {
+        if (tag.isEmpty() || tag.contains("{") || tag.contains("}")) {
+            throw new IllegalArgumentException(
+                    "invalid tag \""
+                            + tag
+                            + "\": pass only the text between the braces, such as shop for"
+                            + " {shop}:order-17");
+        }
+        return new Range(/* stream= */ null, Append.keyOf("{" + tag + "}"), /* partition= */ -1);
+    }
+
+    public boolean isStream() {
+        return stream != null;
+    }
+
+    /** The beginning of a command that reads a page. */
+    public List<Object> scan(String start, String end) {
+        return new ArrayList<>(
+                stream == null
+                        ? List.of("EPSCAN", key == null ? partition : key, start, end)
+                        : List.of(
+                                "ESCAN",
+                                stream,
+                                start,
+                                end,
+                                "PARTITION_KEY",
+                                Objects.requireNonNull(key)));
+    }
+
+    public long numberOf(StoredEvent event) {
+        return isStream() ? event.version() : event.sequence();
+    }
+
+    /** Whether an event that the server has sent belongs here: it does not select by tags. */
+    public boolean includes(StoredEvent event) {
+        return isStream() || key == null || Append.keyOf(event.stream()).equals(key);
+    }
+
+    /**
+     * The partition that has these events.
+     *
+     * @param partitionOf gives the partition of a key
+     */
+    public int partitionIn(ToIntFunction<PartitionKey> partitionOf) {
+        return key == null ? partition : partitionOf.applyAsInt(key);
+    }
+}

@@ -1,0 +1,400 @@
+package io.sierra.client.internal.sql;
+
+import io.sierra.client.Transactions;
+import io.sierra.client.internal.Causes;
+import io.sierra.client.internal.Published;
+import java.lang.System.Logger.Level;
+import java.sql.Connection;
+import java.sql.PreparedStatement;
+import java.sql.ResultSet;
+import java.sql.SQLException;
+import java.sql.SQLRecoverableException;
+import java.sql.SQLTimeoutException;
+import java.sql.SQLTransientConnectionException;
+import java.sql.SQLTransientException;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.List;
+import java.util.Locale;
+import java.util.concurrent.Executor;
+import java.util.stream.Collectors;
+import javax.sql.DataSource;
+import org.jspecify.annotations.Nullable;
+
+/** Runs transactions and statements of plain SQL, which all databases understand. */
+public final class Database {
+    private static final System.Logger LOG = System.getLogger("io.sierra.client");
+
+    /**
+     * Beginnings of the SQLSTATEs that are about the database, not about an event: connection lost,
+     * transaction rolled back, no resources, time-out or shutdown, system error, a lock held by
+     * others, a standby, a pause that was too long.
+     */
+    private static final List<String> TRANSIENT =
+            List.of("08", "40", "53", "57", "58", "55P03", "HYT", "25006", "25P03");
+
+    /**
+     * Beginnings of the SQLSTATEs for tables, schemas and columns that are missing or forbidden.
+     */
+    private static final List<String> MISSING = List.of("42", "3D", "3F", "90096");
+
+    /** Beginning of the SQLSTATEs of deadlocks and of transactions that cannot be serialized. */
+    private static final List<String> CONFLICT = List.of("40");
+
+    /**
+     * Beginnings of the SQLSTATEs that are about what is written: warning, several rows, wrong
+     * data, constraint, an error that the handler passed over, check of a view, refusal by a
+     * trigger.
+     */
+    private static final List<String> REFUSED =
+            List.of("01", "21", "22", "23", "25P02", "44", "45", "P0");
+
+    /** Lock time-out of MySQL, whose SQLSTATE tells nothing. */
+    private static final int LOCK_WAIT_TIMEOUT = 1205;
+
+    private final Transactions transactions;
+    private final Duration timeLimit;
+    private final List<Table> tables;
+
+    /** Whether a framework ends transactions at their limit, with an exception of its own. */
+    private final boolean endsAtLimit;
+
+    // Any thread may write these, as all would write the same.
+    @Published private volatile boolean isPrepared;
+    @Published private volatile @Nullable Dialect dialect;
+
+    /** A database with transactions of JDBC. */
+    public Database(DataSource source, Duration timeLimit, Table... tables) {
+        this(new PlainTransactions(source), /* endsAtLimit= */ false, timeLimit, tables);
+    }
+
+    /** A database with the transactions of a framework. */
+    public Database(Transactions transactions, Duration timeLimit, Table... tables) {
+        this(transactions, /* endsAtLimit= */ true, timeLimit, tables);
+    }
+
+    private Database(
+            Transactions transactions, boolean endsAtLimit, Duration timeLimit, Table... tables) {
+        this.transactions = transactions;
+        this.endsAtLimit = endsAtLimit;
+        this.timeLimit = timeLimit;
+        this.tables = List.of(tables);
+    }
+
+    /** Tables of the client. Programs of all releases share them. */
+    public enum Table {
+        SIERRA_POSITIONS(
+                "processor VARCHAR(200) NOT NULL, partition_id INT NOT NULL,"
+                        + " next_sequence BIGINT NOT NULL, PRIMARY KEY (processor, partition_id)"),
+        SIERRA_PARKED(
+                "processor VARCHAR(200) NOT NULL, partition_id INT NOT NULL,"
+                        + " event_sequence BIGINT NOT NULL, event_id VARCHAR(36) NOT NULL,"
+                        + " stream VARCHAR(255) NOT NULL, reason VARCHAR(1000),"
+                        + " PRIMARY KEY (processor, partition_id, event_sequence)"),
+        SIERRA_LEASES(
+                "processor VARCHAR(200) NOT NULL, instance VARCHAR(36) NOT NULL,"
+                        + " beats BIGINT NOT NULL, PRIMARY KEY (processor, instance)"),
+        SIERRA_SELECTIONS("processor VARCHAR(200) NOT NULL PRIMARY KEY, selection TEXT NOT NULL");
+
+        private final String columns;
+
+        Table(String columns) {
+            this.columns = columns;
+        }
+
+        private String definition(@Nullable Dialect dialect) {
+            return this + " (" + columns + ")" + (dialect == null ? "" : dialect.tableOptions);
+        }
+
+        @Override
+        public String toString() {
+            return name().toLowerCase(Locale.ROOT);
+        }
+    }
+
+    /** Statements of one transaction. */
+    @FunctionalInterface
+    public interface Transaction<T> {
+        T run(Connection connection) throws Exception;
+    }
+
+    /** Converts a row. */
+    @FunctionalInterface
+    public interface Row<T> {
+        T read(ResultSet row) throws SQLException;
+    }
+
+    /**
+     * Creates the tables that are missing, if the database is there. Else the first transaction
+     * does that.
+     *
+     * @throws IllegalStateException if this cannot work, and why
+     */
+    public void prepare() {
+        try {
+            createTables();
+        } catch (Exception e) {
+            if (e instanceof RuntimeException lasting
+                    && (e instanceof IllegalStateException || !isTransient(e))) {
+                throw lasting;
+            }
+            LOG.log(Level.WARNING, "the database for processors is unavailable: {0}", e.toString());
+        }
+    }
+
+    /** Commits a transaction, or rolls it back if it throws an exception. */
+    public <T> T transact(Transaction<T> transaction) throws Exception {
+        return transact(Transactions.USUAL_ISOLATION, newLimit(), transaction);
+    }
+
+    /** The same within a limit that grows with the transactions that it is used for. */
+    public <T> T transact(int isolation, TimeLimit limit, Transaction<T> transaction)
+            throws Exception {
+        createTables();
+        return run(isolation, limit, transaction);
+    }
+
+    public TimeLimit newLimit() {
+        return new TimeLimit(timeLimit);
+    }
+
+    private <T> T run(Transaction<T> transaction) throws Exception {
+        return run(Transactions.USUAL_ISOLATION, newLimit(), transaction);
+    }
+
+    private <T> T run(int isolation, TimeLimit limit, Transaction<T> transaction) throws Exception {
+        long start = System.nanoTime();
+        Duration allowed = Duration.ofMillis(limit.millis());
+        Attempt<T> attempt = new Attempt<>(transaction, limit.millis());
+        try {
+            transactions.run(isolation, allowed, attempt);
+            T result = attempt.result();
+            limit.onSuccess(System.nanoTime() - start);
+            return result;
+        } catch (Exception e) {
+            long tookNanos = System.nanoTime() - start;
+            limit.onFailure(tookNanos);
+            Exception reason = attempt.reasonOf(e);
+            boolean wasEnded = endsAtLimit && tookNanos >= allowed.toNanos();
+            throw wasEnded && !isTransient(reason)
+                    ? new SQLTimeoutException(
+                            "the transaction timed out after %s: %s".formatted(allowed, reason),
+                            reason)
+                    : reason;
+        }
+    }
+
+    /** One run of a transaction. It keeps its own outcome, which frameworks may wrap or drop. */
+    private final class Attempt<T> implements Transactions.Work {
+        private final Transaction<T> transaction;
+        private final int limitMillis;
+        private boolean hasBegun;
+        private @Nullable T result;
+        private @Nullable Exception failure;
+
+        private Attempt(Transaction<T> transaction, int limitMillis) {
+            this.transaction = transaction;
+            this.limitMillis = limitMillis;
+        }
+
+        @Override
+        public void run(Connection connection, Executor afterEnd) {
+            try {
+                if (hasBegun || connection.getAutoCommit()) {
+                    throw new IllegalStateException(
+                            "Transactions.run must run its callback exactly once, on a connection"
+                                    + " with an open transaction");
+                }
+                hasBegun = true;
+                result = runLimited(connection, afterEnd);
+            } catch (Exception e) {
+                failure = e;
+                throw Causes.unchecked(e);
+            }
+        }
+
+        private T runLimited(Connection connection, Executor afterEnd) throws Exception {
+            int timeout = connection.getNetworkTimeout();
+            if (timeout == 0 || timeout > limitMillis) {
+                connection.setNetworkTimeout(Runnable::run, limitMillis);
+            }
+            try {
+                dialect(connection).limitPauses(connection, limitMillis);
+                return transaction.run(connection);
+            } finally {
+                afterEnd.execute(() -> unlimit(connection, timeout));
+            }
+        }
+
+        private T result() throws Exception {
+            if (failure != null) {
+                throw failure;
+            }
+            if (result == null) {
+                throw new IllegalStateException(
+                        "Transactions.run returned without running its callback");
+            }
+            return result;
+        }
+
+        /** What has gone wrong; no event is to blame if the transaction could not begin. */
+        private Exception reasonOf(Exception thrown) {
+            if (failure != null) {
+                return failure;
+            }
+            return hasBegun
+                            || thrown instanceof IllegalStateException
+                            || thrown instanceof SQLException
+                    ? thrown
+                    : new SQLTransientConnectionException(
+                            "cannot begin a transaction: " + thrown, thrown);
+        }
+    }
+
+    private void unlimit(Connection connection, int timeout) {
+        try {
+            Dialect known = dialect;
+            if (known != null) {
+                known.unlimitPauses(connection);
+            }
+            connection.setNetworkTimeout(Runnable::run, timeout);
+        } catch (SQLException e) {
+            LOG.log(Level.DEBUG, "a connection is lost after its transaction: {0}", e.toString());
+        }
+    }
+
+    public Dialect dialect(Connection connection) throws SQLException {
+        Dialect known = dialect;
+        if (known == null) {
+            known = Dialect.of(connection);
+            dialect = known;
+        }
+        return known;
+    }
+
+    /** Returns the number of changed rows. */
+    public static int update(Connection connection, String sql, @Nullable Object... values)
+            throws SQLException {
+        try (PreparedStatement statement = prepare(connection, sql, values)) {
+            return statement.executeUpdate();
+        }
+    }
+
+    public static <T> List<T> query(
+            Connection connection, Row<T> row, String sql, @Nullable Object... values)
+            throws SQLException {
+        try (PreparedStatement statement = prepare(connection, sql, values);
+                ResultSet results = statement.executeQuery()) {
+            List<T> rows = new ArrayList<>();
+            while (results.next()) {
+                rows.add(row.read(results));
+            }
+            return rows;
+        }
+    }
+
+    private static PreparedStatement prepare(
+            Connection connection, String sql, @Nullable Object... values) throws SQLException {
+        PreparedStatement statement = connection.prepareStatement(sql);
+        for (int i = 0; i < values.length; i++) {
+            statement.setObject(i + 1, values[i]);
+        }
+        return statement;
+    }
+
+    private void createTables() throws Exception {
+        if (!isPrepared) {
+            for (Table table : tables) {
+                SQLException missing = tryToRead(table);
+                if (missing != null) {
+                    create(table, missing);
+                }
+            }
+            isPrepared = true;
+        }
+    }
+
+    /** Returns why a table cannot be read, or null if it can. */
+    private @Nullable SQLException tryToRead(Table table) throws Exception {
+        try {
+            run(connection ->
+                    query(
+                            connection,
+                            row -> true,
+                            "SELECT 1 FROM %s WHERE 1 = 0".formatted(table)));
+            return null;
+        } catch (SQLException e) {
+            if (hasState(e, MISSING)) {
+                return e;
+            }
+            throw e;
+        }
+    }
+
+    private void create(Table table, SQLException missing) throws Exception {
+        try {
+            run(connection -> update(connection, "CREATE TABLE " + table.definition(dialect)));
+        } catch (SQLException e) {
+            if (hasState(e, TRANSIENT)) {
+                throw e;
+            }
+            if (tryToRead(table) != null) { // else another instance was faster
+                throw new IllegalStateException(
+                        "the database user can neither read table %s (%s) nor create it (%s). Run these statements as an administrator, filling in the user name: %s"
+                                .formatted(table, missing.getMessage(), e.getMessage(), byHand()),
+                        e);
+            }
+        }
+    }
+
+    /** The statements that an administrator runs for a user who may not create tables. */
+    private String byHand() {
+        return Arrays.stream(Table.values())
+                .map(table ->
+                        "CREATE TABLE IF NOT EXISTS %s; GRANT SELECT, INSERT, UPDATE, DELETE ON %s TO …;"
+                                .formatted(table.definition(dialect), table))
+                .collect(Collectors.joining(" "));
+    }
+
+    /** Whether a failure is temporary and has nothing to do with what was to be written. */
+    public static boolean isTransient(Throwable failure) {
+        for (Throwable cause : Causes.of(failure)) {
+            if (cause instanceof SQLException sql && sql.getSQLState() != null) {
+                return hasState(sql, TRANSIENT)
+                        || hasState(sql, MISSING)
+                        || sql.getErrorCode() == LOCK_WAIT_TIMEOUT;
+            }
+            if (cause instanceof SQLRecoverableException
+                    || cause instanceof SQLTransientException) {
+                return true;
+            }
+        }
+        return false;
+    }
+
+    /** Whether a database or its pool has failed and does not blame what was to be written. */
+    public static boolean isUnclear(Throwable failure) {
+        for (Throwable cause : Causes.of(failure)) {
+            if (cause instanceof SQLException sql) {
+                return !hasState(sql, REFUSED);
+            }
+        }
+        return false;
+    }
+
+    /** Whether a transaction was the victim of another one, as in a deadlock. */
+    public static boolean isConflict(Throwable failure) {
+        for (Throwable cause : Causes.of(failure)) {
+            if (cause instanceof SQLException sql && hasState(sql, CONFLICT)) {
+                return true;
+            }
+        }
+        return false;
+    }
+
+    private static boolean hasState(SQLException failure, List<String> beginnings) {
+        String state = failure.getSQLState();
+        return state != null && beginnings.stream().anyMatch(state::startsWith);
+    }
+}

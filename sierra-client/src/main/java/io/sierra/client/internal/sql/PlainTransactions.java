@@ -1,0 +1,104 @@
+package io.sierra.client.internal.sql;
+
+import io.sierra.client.Transactions;
+import io.sierra.client.internal.Published;
+import java.sql.Connection;
+import java.sql.SQLException;
+import java.sql.SQLTransientConnectionException;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import javax.sql.DataSource;
+
+/** Transactions of JDBC, which no framework knows of. */
+final class PlainTransactions implements Transactions {
+    private static final int VALIDATION_SECONDS = 5;
+
+    private final DataSource source;
+
+    /** Whether the last transaction of any thread failed. Other connections may be lost then. */
+    @Published private volatile boolean isDoubtful;
+
+    PlainTransactions(DataSource source) {
+        this.source = source;
+    }
+
+    @Override
+    public void run(int isolation, Duration timeLimit, Work work) throws SQLException {
+        boolean hasFailed = true;
+        try (Connection connection = connect()) {
+            if (isolation == USUAL_ISOLATION) {
+                run(connection, work);
+            } else {
+                runIsolated(connection, isolation, timeLimit, work);
+            }
+            hasFailed = false;
+        } finally {
+            isDoubtful = hasFailed;
+        }
+    }
+
+    private Connection connect() throws SQLException {
+        Connection connection;
+        try {
+            connection = source.getConnection();
+        } catch (SQLException | RuntimeException e) { // pools have reasons of their own
+            throw new SQLTransientConnectionException("cannot get a database connection: " + e, e);
+        }
+        if (isDoubtful && !connection.isValid(VALIDATION_SECONDS)) {
+            connection.abort(Runnable::run);
+            connection.close();
+            throw new SQLTransientConnectionException("a pooled database connection was lost");
+        }
+        return connection;
+    }
+
+    private static void runIsolated(
+            Connection connection, int isolation, Duration timeLimit, Work work)
+            throws SQLException {
+        int timeout = connection.getNetworkTimeout();
+        if (timeout == 0) { // asking for the level is a statement, too
+            connection.setNetworkTimeout(Runnable::run, (int) timeLimit.toMillis());
+        }
+        int usual = connection.getTransactionIsolation();
+        Restoring level =
+                () -> {
+                    connection.setTransactionIsolation(usual);
+                    connection.setNetworkTimeout(Runnable::run, timeout);
+                };
+        try (level) {
+            connection.setTransactionIsolation(isolation);
+            run(connection, work);
+        }
+    }
+
+    /** Sets a connection back. If that fails, an earlier failure stays the one that is thrown. */
+    private interface Restoring extends AutoCloseable {
+        @Override
+        void close() throws SQLException;
+    }
+
+    private static void run(Connection connection, Work work) throws SQLException {
+        boolean isAutomatic = connection.getAutoCommit();
+        connection.setAutoCommit(false);
+        List<Runnable> afterEnd = new ArrayList<>();
+        Restoring settings =
+                () -> {
+                    afterEnd.forEach(Runnable::run);
+                    connection.setAutoCommit(isAutomatic);
+                };
+        try {
+            work.run(connection, afterEnd::add);
+            connection.commit();
+        } catch (Throwable e) {
+            try {
+                connection.rollback();
+                settings.close(); // not after a failed rollback: auto-commit would commit
+            } catch (SQLException suppressed) {
+                e.addSuppressed(suppressed);
+            }
+            throw e;
+        }
+        settings.close();
+    }
+}

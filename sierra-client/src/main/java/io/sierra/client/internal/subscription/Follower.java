@@ -1,0 +1,437 @@
+package io.sierra.client.internal.subscription;
+
+import io.sierra.client.Appended;
+import io.sierra.client.Positions;
+import io.sierra.client.Subscription.State;
+import io.sierra.client.Subscription.Status;
+import io.sierra.client.internal.Causes;
+import io.sierra.client.internal.Published;
+import io.sierra.client.internal.connection.Calls;
+import io.sierra.client.internal.connection.Connector;
+import io.sierra.client.internal.connection.Connector.Opened;
+import io.sierra.client.internal.connection.NodeAddress;
+import io.sierra.client.internal.request.Append;
+import io.sierra.client.resp.RespConnection;
+import io.sierra.client.resp.RespReader;
+import io.sierra.client.resp.StoredEvent;
+import java.io.IOException;
+import java.lang.System.Logger.Level;
+import java.net.SocketTimeoutException;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.TreeMap;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Follows events. One thread reads and handles them, so a slow handler needs no memory: further
+ * events wait in the sockets and then in the server's files. That thread owns all state.
+ */
+public final class Follower extends SubscriptionTask {
+    private static final System.Logger LOG = System.getLogger("io.sierra.client");
+
+    private static final int WINDOW = 10_000;
+    private static final int HEARTBEAT_MILLIS = 500;
+
+    /** Silence after which a node counts as lost or frozen. */
+    private static final int SILENCE_MILLIS = 3 * HEARTBEAT_MILLIS;
+
+    /** Time without events until a leader is asked: old nodes send heartbeats even if cut off. */
+    private static final long QUIET_NANOS = 10_000_000_000L;
+
+    private static final long CAUGHT_UP_NANOS = 1_000_000_000;
+    private static final long LONGEST_PAUSE_MILLIS = 500;
+
+    private final String name;
+    private final Home home;
+    private final Scope scope;
+    private final List<String> names;
+    private final Consumer<StoredEvent> handler;
+    private final Consumer<Positions> onCaughtUp;
+    private final Thread thread;
+    private final CountDownLatch closing = new CountDownLatch(1);
+
+    /** Completes at the end, with the failure if there was one. */
+    private final CompletableFuture<Optional<RuntimeException>> end = new CompletableFuture<>();
+
+    private final Waits waits = new Waits();
+
+    /** Positions of the partitions that have one. */
+    private final Map<Integer, Position> next = new ConcurrentHashMap<>();
+
+    private Progress progress = (partition, sequence) -> {};
+
+    /** Number of partitions, once a node has told it. */
+    private int partitions;
+
+    /** The next version, if a single stream is followed. */
+    private long nextVersion;
+
+    private long pauseMillis;
+
+    @Published private volatile State state = waiting("the first connection");
+
+    /** The connection in use; {@link #close} ends a read by closing it. */
+    @Published private volatile @Nullable RespConnection connection;
+
+    /** The next sequence of a partition. */
+    private static final class Position {
+        @Published private volatile long sequence;
+    }
+
+    /** Hears of each position before which all events were handed on or filtered out. */
+    @FunctionalInterface
+    public interface Progress {
+        void onPosition(int partition, long sequence);
+    }
+
+    /**
+     * Describes a subscription.
+     *
+     * @param name for the log, which tells of an end by failure; empty if somebody else tells
+     */
+    public Follower(
+            String name,
+            Home home,
+            Scope scope,
+            List<String> names,
+            Positions start,
+            Consumer<StoredEvent> handler,
+            Consumer<Positions> onCaughtUp) {
+        this.name = name;
+        this.home = home;
+        this.scope = scope;
+        this.names = names;
+        this.handler = handler;
+        this.onCaughtUp = onCaughtUp;
+        this.nextVersion = scope.fromVersion();
+        start.next().forEach(this::setPosition);
+        this.thread = new Thread(this::run, "sierra-subscription");
+        thread.setDaemon(true);
+    }
+
+    public Follower begin() {
+        home.subscriptions().add(this);
+        thread.start();
+        return this;
+    }
+
+    /** Begins, and tells of positions on the subscription's thread. */
+    public Follower begin(Progress listener) {
+        progress = listener;
+        return begin();
+    }
+
+    public boolean hasEnded() {
+        return !thread.isAlive();
+    }
+
+    @Override
+    public State state() {
+        return state;
+    }
+
+    private long position(int partition) {
+        Position position = next.get(partition);
+        return position == null ? 0 : position.sequence;
+    }
+
+    private void setPosition(int partition, long sequence) {
+        next.computeIfAbsent(partition, unused -> new Position()).sequence = sequence;
+    }
+
+    @Override
+    public Positions positions() {
+        Map<Integer, Long> positions = new TreeMap<>();
+        next.forEach((partition, position) -> {
+            long sequence = position.sequence;
+            if (sequence > 0) {
+                positions.put(partition, sequence);
+            }
+        });
+        return new Positions(positions);
+    }
+
+    @Override
+    public boolean awaitPast(Appended appended, Duration patience) {
+        try {
+            waits.await(() -> isPast(appended) || end.isDone(), patience.toNanos());
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+        }
+        return isPast(appended);
+    }
+
+    private boolean isPast(Appended appended) {
+        return position(appended.partition()) > appended.lastSequence();
+    }
+
+    @Override
+    public void join() {
+        join(end);
+    }
+
+    /** Closes, and waits for the end even if the caller is interrupted; throws like a join. */
+    public void closeAndJoin() {
+        close();
+        var unused = end.join();
+        join();
+    }
+
+    @Override
+    public void close() {
+        closing.countDown(); // first, so that the thread itself drops a later connection
+        RespConnection open = connection;
+        if (open != null) {
+            open.close();
+        }
+        home.subscriptions().remove(this);
+    }
+
+    private void run() {
+        @Nullable RuntimeException thrown = null;
+        try {
+            for (int node = home.firstNode(); !isClosed(); node++) {
+                follow(home.node(node));
+            }
+        } catch (RuntimeException | Error e) {
+            thrown = Causes.unchecked(e);
+            if (!name.isEmpty()) {
+                LOG.log(Level.ERROR, name + " has stopped because of an error", e);
+            }
+        }
+        state = ended(thrown);
+        close();
+        end.complete(Optional.ofNullable(thrown));
+        waits.onMoved();
+    }
+
+    private boolean isClosed() {
+        return closing.getCount() == 0;
+    }
+
+    /** Follows events on one node until that fails. */
+    private void follow(NodeAddress node) {
+        long startNanos = System.nanoTime();
+        try {
+            Opened opened = home.connector().open(node);
+            partitions = opened.partitions();
+            connection = opened.connection();
+            if (!isClosed()) {
+                opened.socket().setSoTimeout(SILENCE_MILLIS);
+                new Feed(opened.connection()).read();
+            }
+        } catch (SocketTimeoutException e) {
+            onLost(node, "silent");
+        } catch (Connector.LoginRefusedException e) {
+            if (home.connector().unreachable().isLoginRefused()) {
+                throw home.exceptions().refused(String.valueOf(e.getMessage()));
+            }
+            onLost(node, e.getMessage());
+        } catch (IOException e) {
+            onLost(node, e.getMessage());
+        } finally {
+            drop();
+        }
+        rest(System.nanoTime() - startNanos);
+    }
+
+    private void onLost(NodeAddress node, @Nullable String reason) {
+        LOG.log(Level.DEBUG, "{0} is lost: {1}", node, reason);
+        state = waiting(node + ": " + reason);
+    }
+
+    private void drop() {
+        RespConnection open = connection;
+        connection = null;
+        if (open != null) {
+            open.close();
+        }
+    }
+
+    /** Pauses before the next node if this one was of no use, longer each time. */
+    private void rest(long followedNanos) {
+        pauseMillis =
+                followedNanos > CAUGHT_UP_NANOS
+                        ? 0
+                        : Math.min(Math.max(5, 2 * pauseMillis), LONGEST_PAUSE_MILLIS);
+        try {
+            var unused = closing.await(pauseMillis, TimeUnit.MILLISECONDS);
+        } catch (InterruptedException e) {
+            closing.countDown(); // an interrupt is meant to end this thread
+        }
+    }
+
+    private List<Object> command() {
+        List<Object> words = new ArrayList<>();
+        String stream = scope.stream();
+        if (stream == null) {
+            Map<Integer, Long> positions = positions().next();
+            words.addAll(List.of("EPSUB", scope.partitionSet(), "FROM"));
+            if (!positions.isEmpty()) {
+                words.add("MAP");
+                positions.forEach((partition, sequence) -> words.add(partition + "=" + sequence));
+                words.add("DEFAULT");
+            }
+            words.add(0);
+        } else {
+            words.addAll(List.of("ESUB", stream, "PARTITION_KEY", Append.keyOf(stream)));
+            words.addAll(List.of("FROM", nextVersion));
+        }
+        words.addAll(List.of("WINDOW", WINDOW, "WITH", "CAUGHTUP", "HEARTBEAT", HEARTBEAT_MILLIS));
+        if (!scope.prefix().isEmpty()) {
+            words.addAll(List.of("STREAMPREFIX", scope.prefix()));
+        }
+        if (!names.isEmpty()) {
+            words.addAll(List.of("NAMES", names.size()));
+            words.addAll(names);
+        }
+        return words;
+    }
+
+    /** The messages of one node. */
+    private final class Feed {
+        private final RespConnection server;
+        private final RespReader in;
+        private @Nullable String id;
+        private long acknowledged = -1;
+        private long newsNanos = System.nanoTime();
+        private long caughtUpNanos = System.nanoTime() - CAUGHT_UP_NANOS;
+        private int asked;
+        private boolean isInDoubt;
+        private long missed;
+        private boolean isCaughtUp;
+
+        private Feed(RespConnection server) {
+            this.server = server;
+            this.in = server.reader();
+        }
+
+        private void read() throws IOException {
+            send(command());
+            while (!isClosed()) {
+                switch (in.peek()) {
+                    case '>' -> readPush();
+                    case '-' -> onError(in.error());
+                    case ':' -> onEnd(in.number());
+                    default -> in.skip(); // the id, and replies to acknowledgements
+                }
+            }
+        }
+
+        /** Tries another node, unless the server refuses such a subscription permanently. */
+        private void onError(String error) throws IOException {
+            if (Calls.isFinal(error)) {
+                throw home.exceptions().refused(error);
+            }
+            throw new IOException(error);
+        }
+
+        private void send(List<Object> words) throws IOException {
+            server.write(words);
+            server.flush();
+        }
+
+        private void readPush() throws IOException {
+            long elements = in.number();
+            if (state.status() != Status.RUNNING) {
+                state = RUNNING;
+            }
+            String kind = in.text();
+            if (id == null) {
+                id = in.text();
+            } else {
+                in.skip();
+            }
+            switch (kind) {
+                case "message" -> readEvent();
+                case "caughtup", "heartbeat" -> readPositions(kind.equals("caughtup"));
+                case "error" -> onError(in.text());
+                default -> {
+                    for (long left = elements - 2; left > 0; left--) {
+                        in.skip();
+                    }
+                }
+            }
+        }
+
+        private void readEvent() throws IOException {
+            long cursor = in.number();
+            StoredEvent event = StoredEvent.read(in);
+            handler.accept(event);
+            nextVersion = event.version() + 1;
+            advance(event.partition(), event.sequence() + 1);
+            if (cursor - acknowledged >= WINDOW / 2) {
+                acknowledged = cursor;
+                send(List.of("EACK", String.valueOf(id), cursor));
+            }
+            newsNanos = System.nanoTime();
+            isInDoubt = false;
+            isCaughtUp = false;
+        }
+
+        /** Reads positions. All events before them have been sent or filtered out. */
+        private void readPositions(boolean isNews) throws IOException {
+            for (long left = in.number(); left > 0; left--) {
+                String name = in.text();
+                long position = in.number();
+                if (scope.stream() == null) {
+                    advance(Integer.parseInt(name), position);
+                } else {
+                    nextVersion = position;
+                }
+            }
+            long now = System.nanoTime();
+            isCaughtUp |= isNews;
+            if (isNews || (isCaughtUp && now - caughtUpNanos >= CAUGHT_UP_NANOS)) {
+                caughtUpNanos = now;
+                onCaughtUp.accept(positions());
+            }
+            if (now - newsNanos > QUIET_NANOS) {
+                newsNanos = now;
+                askForEnd();
+            }
+        }
+
+        /** Asks the leader for the last event. A node that is cut off cannot reach the leader. */
+        private void askForEnd() throws IOException {
+            String stream = scope.stream();
+            if (stream != null) {
+                send(List.of("ESVER", stream, "PARTITION_KEY", Append.keyOf(stream)));
+                return;
+            }
+            while (!isInDoubt) {
+                asked = (asked + 1) % partitions;
+                if (scope.includes(asked)) {
+                    break;
+                }
+            }
+            send(List.of("EPSEQ", asked));
+        }
+
+        private void onEnd(long last) throws IOException {
+            long position = scope.stream() == null ? position(asked) : nextVersion;
+            if (isInDoubt && position <= missed) {
+                throw new IOException("the subscription has stopped receiving new events");
+            }
+            isInDoubt = !isInDoubt && last >= position;
+            missed = last;
+            if (isInDoubt) {
+                newsNanos += CAUGHT_UP_NANOS - QUIET_NANOS; // ask again in a second
+            }
+        }
+    }
+
+    private void advance(int partition, long sequence) {
+        setPosition(partition, sequence);
+        progress.onPosition(partition, sequence);
+        waits.onMoved();
+    }
+}

@@ -1,0 +1,51 @@
+package io.sierra.client.internal.subscription;
+
+import io.sierra.client.Appended;
+import io.sierra.client.Positions;
+import io.sierra.client.Subscription;
+import io.sierra.client.Subscription.State;
+import io.sierra.client.Subscription.Status;
+import io.sierra.client.internal.Causes;
+import java.time.Duration;
+import java.util.Optional;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.Future;
+import org.jspecify.annotations.Nullable;
+
+/** The background work behind a {@link Subscription}, which documents the abstract methods. */
+public abstract class SubscriptionTask implements AutoCloseable {
+    public static final State RUNNING = new State(Status.RUNNING, "");
+
+    public static State waiting(String reason) {
+        return new State(Status.WAITING, reason);
+    }
+
+    protected static State ended(@Nullable RuntimeException failure) {
+        return new State(Status.ENDED, failure == null ? "closed" : failure.toString());
+    }
+
+    public abstract State state();
+
+    public abstract Positions positions();
+
+    public abstract boolean awaitPast(Appended appended, Duration timeout);
+
+    public abstract void join();
+
+    /** Waits for {@code end} and throws the failure that it holds. Returns early if interrupted. */
+    protected static void join(Future<Optional<RuntimeException>> end) {
+        try {
+            Optional<RuntimeException> failure = end.get();
+            if (failure.isPresent()) {
+                throw failure.get();
+            }
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+        } catch (ExecutionException e) {
+            throw Causes.unchecked(e);
+        }
+    }
+
+    @Override
+    public abstract void close();
+}
