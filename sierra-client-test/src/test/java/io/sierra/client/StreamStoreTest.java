@@ -15,7 +15,7 @@ import java.util.UUID;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
-/** What a processor stores in the event store. */
+/** Tests the checkpoints that a processor keeps in the event store. */
 class StreamStoreTest {
     private final String name = "größe-" + UUID.randomUUID();
     private final String stream = "$processor-" + name;
@@ -58,7 +58,7 @@ class StreamStoreTest {
         move(2, 3);
         assertThat(stored()).as("the position after the event itself").hasSize(3);
 
-        move(3, 4); // past its own event
+        move(3, 4); // past the checkpoint event itself
         store.onHandled(event(stream, 4));
         store.onHandled(event("$group-mails", 5));
         move(4, 6);
@@ -95,7 +95,7 @@ class StreamStoreTest {
                         ParkedEntries.BEHIND);
     }
 
-    /** Texts of earlier versions of the client go, and the positions stay. */
+    /** Older clients stored exception messages. Erasing removes them but keeps the checkpoints. */
     @Test
     void erase_storesTheStateWithoutTexts_andErasesAllBefore() throws Exception {
         String old =
@@ -117,7 +117,7 @@ class StreamStoreTest {
         move(3, 4);
     }
 
-    /** Servers of earlier versions erase all that they are told to. */
+    /** Older servers also erase the newest checkpoint when asked to. */
     @Test
     void positionsThatWereErased_areNotTakenForABeginning() {
         events.append(stream, ExpectedVersion.empty(), new RawEvent("$erased", new byte[0]));

@@ -4,11 +4,12 @@ import java.util.List;
 import java.util.UUID;
 
 /**
- * Position of events that were stored.
+ * The result of an append: where the events were stored. Pass it to {@link Subscription#awaitPast}
+ * or {@link EventQuery#notBefore} to read your own writes.
  *
- * @param lastVersion of the last event in its stream
- * @param lastSequence of the last event in its partition
- * @param ids of all events, in their order
+ * @param lastVersion the stream version of the last event
+ * @param lastSequence the partition sequence of the last event
+ * @param ids the ids of the appended events, in order
  */
 public record Appended(
         String stream, long lastVersion, int partition, long lastSequence, List<UUID> ids) {}

@@ -18,9 +18,9 @@ import java.util.function.BiFunction;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Decisions that rest on several streams with one tag, and write to one of them or to another. The
- * server stores the events only if none of the streams has changed since they were read.
- * Thread-safe.
+ * A consistency boundary: makes decisions that depend on several streams with the same tag. The
+ * resulting events are stored only if none of the streams has changed since it was read. Created by
+ * {@link TypedEvents#within}. Thread-safe.
  */
 public final class Boundary<E> {
     private static final int ATTEMPTS = 10;
@@ -37,22 +37,23 @@ public final class Boundary<E> {
         this.key = Append.keyOf("{" + tag + "}");
     }
 
-    /** Decides on a command that is never repeated. */
+    /** Handles a command without a {@link CommandId} and without metadata. */
     public <C, S> Outcome<S, E> decide(
             Decider<C, S, E> decider, List<String> streams, C command, String writeTo) {
         return decide(decider, streams, command, writeTo, /* id= */ null, Metadata.NONE);
     }
 
     /**
-     * Applies the events of these streams in the order in which they were stored, decides, and
-     * stores what the command causes. Begins anew if one of the streams changes meanwhile.
+     * Rebuilds one state from {@code streams}, applying their events in the order of storage, and
+     * appends the events that the decider returns. Retries if another writer changes one of the
+     * streams meanwhile, up to 10 attempts in total.
      *
-     * @param writeTo stream that gets the events; need not be among the others
-     * @param id makes that a repeated command is carried out once
-     * @throws IllegalArgumentException if a stream does not have the tag
-     * @throws ConflictException if others were faster at every attempt
+     * @param writeTo the stream to append to, which need not be among {@code streams}
+     * @param id makes the call idempotent; null if the caller never retries the command
+     * @throws IllegalArgumentException if a stream does not have the tag of this boundary
+     * @throws ConflictException if every attempt conflicted with another writer
      * @throws ExpiredEventsException if events of one of the streams have expired
-     * @throws RuntimeException from the rules, if they refuse the command
+     * @throws RuntimeException whatever the decider throws to reject the command
      */
     public <C, S> Outcome<S, E> decide(
             Decider<C, S, E> decider,
@@ -64,7 +65,7 @@ public final class Boundary<E> {
         streams.forEach(this::requireTag);
         requireTag(writeTo);
         Lookup lookup = new Lookup(calls);
-        Map<String, Long> wanted = Map.of(); // versions that others are known to have reached
+        Map<String, Long> wanted = Map.of(); // versions that the next read must reach
         for (int attempt = 1; ; attempt++) {
             View<S> view = view(decider, streams, wanted);
             List<E> made = List.of();
@@ -98,11 +99,7 @@ public final class Boundary<E> {
         }
     }
 
-    /**
-     * A state, and what it rests on.
-     *
-     * @param versions of the last events, by stream; -1 if a stream is empty
-     */
+    /** A state, and the last version of each stream that it was built from (-1 if empty). */
     private record View<S>(S state, Map<String, Long> versions) {}
 
     private void requireTag(String stream) {
@@ -128,13 +125,11 @@ public final class Boundary<E> {
     }
 
     /**
-     * Adds the events of a stream's present life, up to this version at least: a node may lag for a
-     * moment.
-     *
-     * @return the last version that the stream was given, or -1
+     * Adds the events of the stream's current generation to {@code all}, waiting until the node has
+     * caught up with {@code version}. Returns the stream's last version, or -1.
      */
     private long read(String stream, long version, List<Recorded<E>> all) {
-        // The state is a number of events, so that a read that begins again drops the later ones.
+        // The state is the list's size, so that a restarted read drops the events added since.
         Integer before = all.size();
         BiFunction<Integer, Recorded<E>, Integer> add =
                 (count, event) -> {

@@ -1,13 +1,13 @@
 package io.sierra.client;
 
-/** Converts objects to bytes and back. */
+/** Serializes events and snapshots. See {@link JacksonCodec} and {@link Jackson3Codec} for JSON. */
 public interface Codec {
-    /** The payload of an event. */
+    /** Serializes an event or a snapshot state to the payload that is stored. */
     byte[] encode(Object value);
 
     /**
-     * The object given to {@link #encode}, or an equal one. Passes over fields that the class
-     * lacks: they are of a newer program.
+     * Deserializes a payload written by {@link #encode}. Must ignore fields that {@code type}
+     * lacks, because a newer release of the application may have written them.
      */
     <T> T decode(byte[] bytes, Class<T> type);
 }

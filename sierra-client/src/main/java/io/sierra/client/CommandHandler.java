@@ -20,15 +20,18 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Loads a state, decides and appends, and repeats this if another writer was faster. The latest
- * states are kept in memory, so that most commands take one round trip: the append shows whether
- * the state was still current. Thread-safe.
+ * Executes commands against aggregates with optimistic concurrency: loads the state of a stream,
+ * calls the {@link Decider}, appends the resulting events, and retries after a conflict. Created by
+ * {@link TypedEvents#handler}. Thread-safe.
+ *
+ * <p>The 1,000 most recently used states are cached, so most commands take one round trip: the
+ * expected version of the append detects a stale state.
  */
 public final class CommandHandler<C, S, E> {
     private static final int DEFAULT_ATTEMPTS = 5;
     private static final int KEPT_STATES = 1000;
 
-    /** Time after which an older server may have been upgraded. */
+    /** How long to omit {@code IF_EXISTS} before testing whether the server was upgraded. */
     private static final long OLDER_SERVER_NANOS = TimeUnit.SECONDS.toNanos(10);
 
     private final TypedEvents<E> events;
@@ -38,17 +41,17 @@ public final class CommandHandler<C, S, E> {
     private final @Nullable Snapshots<S> snapshots;
     private final Map<String, Known<S>> states;
 
-    /** Time until which appends go without {@code IF_EXISTS}, since a server has refused it. */
+    /** Until this time, appends omit {@code IF_EXISTS}, because an older server rejected it. */
     @Published private volatile long plainUntilNanos = System.nanoTime();
 
     /**
      * The result of a command.
      *
-     * @param state after the command
-     * @param events made by it; none if there was nothing to do
-     * @param version of the stream; -1 if it is empty
-     * @param repeated whether the command had been carried out before; false also if only its
-     *     answer had been lost, and this call got it
+     * @param state the state after the command
+     * @param events the events that the command produced; empty if there was nothing to do
+     * @param version the stream's last version; -1 if the stream is empty
+     * @param repeated true if an earlier call with the same {@link CommandId} had already executed
+     *     the command; false if this call executed it, even if the client had to resend the append
      */
     public record Outcome<S, E>(S state, List<E> events, long version, boolean repeated) {}
 
@@ -83,7 +86,7 @@ public final class CommandHandler<C, S, E> {
         }
     }
 
-    /** Sets how often to decide if others write to the stream; 5 by default. */
+    /** Returns a handler that tries a command this many times on conflicts. The default is 5. */
     public CommandHandler<C, S, E> attempts(int newAttempts) {
         if (newAttempts < 1) {
             throw new IllegalArgumentException(
@@ -93,12 +96,14 @@ public final class CommandHandler<C, S, E> {
     }
 
     /**
-     * Stores the state after every {@code everyEvents} events, in the stream of the same name plus
-     * {@code ~}. Long streams are then not read from their beginning. Snapshots of a state with
-     * other fields are ignored, and those from before an event got a new version. A stream whose id
-     * has the full length of 255 bytes gets none.
+     * Returns a handler that stores a snapshot every {@code everyEvents} events, so that long
+     * streams need not be replayed from the start. Snapshots go to the stream {@code <stream>~}, so
+     * a stream whose id has the maximum length of 255 bytes gets none.
      *
-     * @param version to be raised if the same fields get another meaning
+     * <p>Existing snapshots are ignored once the fields of the state class change or an event class
+     * gets a new version.
+     *
+     * @param version increase this to ignore existing snapshots when the meaning of a field changes
      */
     public CommandHandler<C, S, E> snapshots(int everyEvents, Class<S> state, int version) {
         return new CommandHandler<>(
@@ -116,17 +121,18 @@ public final class CommandHandler<C, S, E> {
                         version));
     }
 
-    /** Carries out a command that is never repeated. */
+    /** Executes a command without a {@link CommandId} and without metadata. */
     public Outcome<S, E> handle(String stream, C command) {
         return handle(stream, command, /* id= */ null, Metadata.NONE);
     }
 
     /**
-     * Carries out a command once, however often it is repeated.
+     * Executes a command against a stream. Calls with the same id take effect only once.
      *
-     * @throws ConflictException if others were faster at every attempt
+     * @param id makes the call idempotent; null if the caller never retries the command
+     * @throws ConflictException if every attempt conflicted with another writer
      * @throws ExpiredEventsException if events have expired that no snapshot covers
-     * @throws RuntimeException from the rules, if they refuse the command
+     * @throws RuntimeException whatever the decider throws to reject the command
      */
     public Outcome<S, E> handle(
             String stream, C command, @Nullable CommandId id, Metadata metadata) {
@@ -150,7 +156,7 @@ public final class CommandHandler<C, S, E> {
                 return append(stream, known, decision.events(), id, metadata);
             } catch (ConflictException e) {
                 if (!wasEmptied && e.isAboutMissingEvents()) {
-                    wasEmptied = true; // no writer was faster, so it counts as no attempt
+                    wasEmptied = true; // the stream was deleted; this does not count as an attempt
                 } else if (attempt++ == attempts) {
                     throw e;
                 }
@@ -159,7 +165,7 @@ public final class CommandHandler<C, S, E> {
         }
     }
 
-    /** The result of the rules; a refusal has no events. */
+    /** The decider's result: events, or the exception that rejects the command. */
     private record Decision<E>(List<E> events, @Nullable RuntimeException refusal) {}
 
     private Decision<E> decide(Known<S> known, C command) {
@@ -192,7 +198,7 @@ public final class CommandHandler<C, S, E> {
         try {
             Appended appended = store(stream, known, decided, id, metadata);
             long version = appended.lastVersion();
-            // A stream that was seen without events may have had a whole life since.
+            // A stream that was read as empty may have been written and deleted since.
             if (version == known.version() + decided.size()
                     || (known.version() < 0 && id == null)) {
                 S state = known.state();
@@ -203,7 +209,7 @@ public final class CommandHandler<C, S, E> {
                 return new Outcome<>(state, decided, version, /* repeated= */ false);
             }
             if (!lookup().shows(stream, version) && lookup().life(stream).firstLeft() > version) {
-                // The command was carried out before, and its events have expired.
+                // The command was already executed, and its events have expired.
                 Known<S> now = current(stream, known);
                 return new Outcome<>(now.state(), List.of(), now.version(), /* repeated= */ true);
             }
@@ -214,8 +220,8 @@ public final class CommandHandler<C, S, E> {
     }
 
     /**
-     * Appends the events. A stream that was trimmed altogether keeps its last version, so the
-     * append also asks that it still has events: the state might be that of its earlier life.
+     * Appends the events. A deleted stream keeps its last version, so the append also requires that
+     * the stream still has events. Otherwise the state could be of an earlier generation.
      */
     private Appended store(
             String stream,
@@ -243,7 +249,7 @@ public final class CommandHandler<C, S, E> {
         return new Lookup(calls);
     }
 
-    /** The outcome of a command that is stored already, perhaps with other events. */
+    /** Returns the outcome of a command that is already stored, perhaps with other events. */
     private Outcome<S, E> before(
             String stream,
             Known<S> known,
@@ -266,7 +272,7 @@ public final class CommandHandler<C, S, E> {
         return before;
     }
 
-    /** The outcome of a command if it has stored events before; otherwise null. */
+    /** Returns the outcome of an earlier execution of the command, or null if none is stored. */
     private @Nullable Outcome<S, E> carriedOut(
             String stream, @Nullable CommandId id, Known<S> known) {
         if (id == null) {
@@ -292,7 +298,7 @@ public final class CommandHandler<C, S, E> {
     }
 
     /**
-     * The current state of a stream.
+     * Returns the current state of a stream.
      *
      * @throws ExpiredEventsException if events have expired that no snapshot covers
      */
@@ -301,10 +307,10 @@ public final class CommandHandler<C, S, E> {
         return current(stream, known == null ? load(stream) : known).state();
     }
 
-    /** Updates a state to the last event that the stream's leader has: other nodes may lag. */
+    /** Updates a state to the last version on the stream's leader, because followers may lag. */
     private Known<S> current(String stream, Known<S> known) {
         CompletableFuture<Long> asked = lookup().askLastVersion(stream);
-        // Without its last event the state may be that of an earlier life.
+        // If the state's last event has expired, the state may be of an earlier generation.
         boolean isAlive = known.isEmpty() || lookup().shows(stream, known.version());
         long last = calls.await(asked);
         boolean isCurrent =
@@ -316,13 +322,16 @@ public final class CommandHandler<C, S, E> {
         return readOn(stream, start(stream), -1);
     }
 
-    /** The newest snapshot, or the state of a stream without events. */
+    /** Returns the newest snapshot, or the initial state if there is none. */
     private Known<S> start(String stream) {
         Known<S> snapshot = snapshots == null ? null : snapshots.newest(stream);
         return snapshot == null ? new Known<>(decider.initial(), -1) : snapshot;
     }
 
-    /** Applies the events after a state, at least up to this version. */
+    /**
+     * Applies the events after {@code known}, at least up to {@code version}, and caches the
+     * result.
+     */
     private Known<S> readOn(String stream, Known<S> known, long version) {
         Known<S> current = replay(stream).readOn(known, version);
         keep(stream, known.version(), current);
@@ -341,9 +350,9 @@ public final class CommandHandler<C, S, E> {
 
     private void keep(String stream, long before, Known<S> known) {
         if (known.version() < 0) {
-            return; // its append expects "empty", which also holds after events came and went
+            return; // an append would expect "empty", which also holds after a write and a deletion
         }
-        // Whether it is empty is not kept: its life may end without a new version.
+        // Emptiness is not cached, because deleting a stream does not change its version.
         Known<S> kept = new Known<>(known.state(), known.version());
         states.merge(stream, kept, (old, now) -> old.version() > now.version() ? old : now);
         if (snapshots != null && !known.isEmpty()) {
@@ -352,8 +361,8 @@ public final class CommandHandler<C, S, E> {
     }
 
     /**
-     * A state as the store has it now. The one that is known here may rest on events that were
-     * erased since, and must not bring them back.
+     * Rebuilds the state for a snapshot from the store. The cached state may contain data of events
+     * that were erased since, which a snapshot must not bring back.
      */
     private Known<S> stored(String stream, long version) {
         return replay(stream).readOn(start(stream), /* version= */ -1, /* lastVersion= */ version);

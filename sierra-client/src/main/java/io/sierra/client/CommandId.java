@@ -6,17 +6,17 @@ import java.nio.ByteBuffer;
 import java.util.UUID;
 
 /**
- * Identifies one intention. Event ids are derived from it, so the command is carried out once,
- * however often it is sent.
+ * An idempotency key for a command. Event ids are derived from the key, so the server stores the
+ * command's events only once, however often the command is retried.
  */
 public record CommandId(UUID id) {
-    /** Derives an id from text that repeated requests share, such as an idempotency key. */
+    /** Derives an id from a key that is the same for all retries, such as a request id. */
     public static CommandId of(String requestKey) {
         ByteBuffer digest = ByteBuffer.wrap(EventIds.sha256(Text.bytes(requestKey)));
         return new CommandId(new UUID(digest.getLong(), digest.getLong()));
     }
 
-    /** The id of the command that a reaction of this name sends for an event; always the same. */
+    /** Derives a deterministic id for the command that the named reaction sends for an event. */
     public static CommandId causedBy(String reaction, Recorded<?> event) {
         return of(reaction + '\0' + event.id());
     }

@@ -1,6 +1,6 @@
 package io.sierra.client;
 
-/** The stream does not have the expected version; nothing was stored. */
+/** Thrown if a stream does not have the expected version. Nothing was stored. */
 public final class ConflictException extends SierraException {
     private static final long serialVersionUID = 1L;
 
@@ -11,12 +11,12 @@ public final class ConflictException extends SierraException {
         this.currentVersion = currentVersion;
     }
 
-    /** Whether the stream was expected to have events, and has none. */
+    /** Returns true if the append expected the stream to exist, but the stream is empty. */
     boolean isAboutMissingEvents() {
         return String.valueOf(getMessage()).contains(" but expected exists for ");
     }
 
-    /** Version of the stream's last event; -1 if there is none. */
+    /** Returns the actual version of the stream's last event, or -1 if the stream is empty. */
     public long currentVersion() {
         return currentVersion;
     }

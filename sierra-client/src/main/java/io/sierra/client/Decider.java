@@ -3,21 +3,27 @@ package io.sierra.client;
 import java.util.List;
 import java.util.function.BiFunction;
 
-/** Rules for one kind of stream, without any input or output. */
+/**
+ * The business logic of an aggregate, as pure functions without I/O.
+ *
+ * @param <C> the command type
+ * @param <S> the state type
+ * @param <E> the event type
+ */
 public interface Decider<C, S, E> {
-    /** The state of a stream without events. */
+    /** Returns the state of a stream that has no events. */
     S initial();
 
     /**
-     * The events that a command causes; none if there is nothing to do. To refuse the command,
-     * throws the exception that the caller is to get.
+     * Returns the events that a command produces, or an empty list if there is nothing to do. To
+     * reject the command, throw an exception, which is passed on to the caller.
      */
     List<E> decide(S state, C command);
 
-    /** The state after an event. */
+    /** Returns the state that results from applying an event to {@code state}. */
     S evolve(S state, E event);
 
-    /** Creates rules from functions. */
+    /** Creates a decider from an initial state and two functions. */
     static <C, S, E> Decider<C, S, E> of(
             S initial, BiFunction<S, C, List<E>> decide, BiFunction<S, E, S> evolve) {
         return new Decider<>() {

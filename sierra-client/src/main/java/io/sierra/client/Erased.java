@@ -1,10 +1,10 @@
 package io.sierra.client;
 
 /**
- * Events whose contents are erased. Those that were erased before count, too.
+ * The result of {@link SierraClient#erase}. Includes events that were already erased.
  *
- * @param events 0 if the stream has no such events
- * @param firstVersion of the first one; -1 if there is none
- * @param lastVersion of the last one; -1 if there is none
+ * @param events the number of erased events; 0 if the range contains none
+ * @param firstVersion the version of the first erased event, or -1
+ * @param lastVersion the version of the last erased event, or -1
  */
 public record Erased(String stream, long events, long firstVersion, long lastVersion) {}

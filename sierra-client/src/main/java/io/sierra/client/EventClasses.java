@@ -17,24 +17,23 @@ import java.util.function.Consumer;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
-/** Event classes of a sealed interface, by event name. */
+/** Maps the classes of a sealed interface to event names, and upcasts old payloads. */
 final class EventClasses<E> extends EventTypes<E> {
-    /** A version; other programs may have texts of their own in its place. */
+    /** Matches a version number. Other applications may store any text under the same key. */
     private static final Pattern NUMBER = Pattern.compile("\\d{1,9}");
 
     private final Class<E> sealed;
     private final Codec codec;
 
-    /** Classes by each of their names. */
+    /** Event classes by current and former name. */
     private final Map<String, Class<? extends E>> classes;
 
-    /** Changes of a shape into the next; null: it fits as it is. */
+    /** Upcasters by source version. A null value means that the payload needs no change. */
     private final Map<Shape, @Nullable Consumer<Map<String, Object>>> changes;
 
-    /** Classes of which an event was found whole after reading. */
+    /** Classes for which an event has survived a serialization round trip without losing fields. */
     private final Set<Class<?>> compared = ConcurrentHashMap.newKeySet();
 
-    /** A class and the version of the payload's shape. */
     private record Shape(Class<?> type, int version) {}
 
     private EventClasses(
@@ -79,7 +78,7 @@ final class EventClasses<E> extends EventTypes<E> {
     private static <E> void add(
             String name, Class<? extends E> type, Map<String, Class<? extends E>> classes) {
         Class<? extends E> other = classes.put(name, type);
-        if (other != null && other != type) { // a record may have two sealed interfaces
+        if (other != null && other != type) { // a record may implement two sealed interfaces
             throw new IllegalArgumentException(
                     "%s and %s both have the event name %s"
                             .formatted(other.getName(), type.getName(), name));
@@ -185,7 +184,7 @@ final class EventClasses<E> extends EventTypes<E> {
             fields = fieldsOf(payload);
             left = fieldsOf(afterReading);
         } catch (RuntimeException e) {
-            return; // no JSON object, or a codec for nothing but events
+            return; // not a JSON object, or the codec cannot decode maps
         }
         String lost = LostField.of(fields, left);
         if (lost != null) {
@@ -229,7 +228,7 @@ final class EventClasses<E> extends EventTypes<E> {
     boolean isNewer(StoredEvent stored) {
         Class<?> type = classes.get(stored.name());
         if (type == null || !Text.of(stored.metadata()).contains(FlatJson.EVENT_VERSION)) {
-            return false; // most events, whose metadata need not be parsed
+            return false; // the common case, which avoids parsing the metadata
         }
         String version = Metadata.ofStored(stored.metadata()).entries().get(FlatJson.EVENT_VERSION);
         return version != null

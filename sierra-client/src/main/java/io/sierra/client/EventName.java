@@ -5,19 +5,20 @@ import java.lang.annotation.Retention;
 import java.lang.annotation.RetentionPolicy;
 import java.lang.annotation.Target;
 
-/** Name under which events of a class are stored, independent of the class's own name. */
+/** Sets the name under which events of a class are stored, so that the class can be renamed. */
 @Retention(RetentionPolicy.RUNTIME)
 @Target(ElementType.TYPE)
 public @interface EventName {
-    /** The present name. */
+    /** The name under which new events are stored. */
     String value();
 
-    /** Former names, under which older events are stored. */
+    /** Previous names, so that events stored under them can still be read. */
     String[] formerly() default {};
 
     /**
-     * Version of the payload's shape; stored in the metadata from 2 on. Programs that know only an
-     * older version do not read the event.
+     * The schema version of the payload, stored in the metadata if above 1. Each earlier version
+     * needs {@link EventTypes#upcast} or {@link EventTypes#unchanged}. Applications that know only
+     * an earlier version cannot read the event.
      */
     int version() default 1;
 }

@@ -22,9 +22,9 @@ import java.util.stream.StreamSupport;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Events of a stream, a partition or a tag, fetched in pages, one page ahead of their use. Erased
- * events are passed over, unless they are read as raw ones. Each method returns another query and
- * leaves this one unchanged.
+ * A query for the events of a stream, a partition or a tag. Iterating runs the query, which fetches
+ * events in pages and prefetches one page. Erased events are skipped, except with {@link
+ * EventTypes#raw}. Immutable: each option returns a new query.
  */
 public final class EventQuery<E> implements Iterable<Recorded<E>> {
     private static final int PAGE_EVENTS = 1000;
@@ -62,17 +62,17 @@ public final class EventQuery<E> implements Iterable<Recorded<E>> {
         return copy;
     }
 
-    /** Begins at this version, or this sequence of a partition or a tag, in either direction. */
+    /** Starts at this stream version, or sequence for a partition or tag. Inclusive. */
     public EventQuery<E> from(long version) {
         return with(copy -> copy.from = version);
     }
 
-    /** Begins with the last event. */
+    /** Reads from newest to oldest. */
     public EventQuery<E> backwards() {
         return with(copy -> copy.isBackwards = true);
     }
 
-    /** Limits the number of events. */
+    /** Returns at most this many events. */
     public EventQuery<E> limit(long events) {
         if (events < 0) {
             throw new IllegalArgumentException("limit must not be negative, but got " + events);
@@ -80,35 +80,35 @@ public final class EventQuery<E> implements Iterable<Recorded<E>> {
         return with(copy -> copy.limit = events);
     }
 
-    /** Excludes events of this time or later, to get a state of the past. */
+    /** Selects events with a timestamp before {@code time}, for example to rebuild a past state. */
     public EventQuery<E> until(Instant time) {
         return with(copy -> copy.until = time);
     }
 
-    /** Excludes events before this time. */
+    /** Selects events with a timestamp at or after {@code time}. */
     public EventQuery<E> since(Instant time) {
         return with(copy -> copy.since = time);
     }
 
-    /** Selects events of one type; the server leaves out all others. */
+    /** Selects events of one class or sealed interface. The server does the filtering. */
     public EventQuery<E> only(Class<? extends E> type) {
         return with(copy -> copy.names = types.namesOf(type));
     }
 
     /**
-     * Waits until the node shows these events. For reads after a write through another client, or
-     * through this one before it lost a node.
+     * Delays the read until the node has the given events. Use this to read your own writes after
+     * an append through another client, or through this client before a failover.
      */
     public EventQuery<E> notBefore(Appended appended) {
         return with(copy -> copy.seen = appended);
     }
 
-    /** The events in order; this stream need not be closed. */
+    /** Runs the query and returns the events lazily. The stream need not be closed. */
     public Stream<Recorded<E>> stream() {
         return StreamSupport.stream(spliterator(), /* parallel= */ false);
     }
 
-    /** Fetches all events into a list. */
+    /** Runs the query without blocking, and collects all events in a list. */
     public CompletableFuture<List<Recorded<E>>> listAsync() {
         List<Recorded<E>> events = new ArrayList<>();
         return whenSeen()
@@ -135,13 +135,12 @@ public final class EventQuery<E> implements Iterable<Recorded<E>> {
     }
 
     /**
-     * A page of events.
+     * One reply to a scan.
      *
-     * @param events without those that the program does not see: erased ones, and those of other
-     *     tags
-     * @param lastVersion of the last event, even if it is erased; -1 without any
-     * @param count of all events, seen or not
-     * @param next null on the last page
+     * @param events the visible events, without erased events and events of other tags
+     * @param lastVersion the version of the last event, visible or not; -1 if there is none
+     * @param count the number of events, visible or not
+     * @param next the start of the next page; null on the last page
      */
     private record Page(
             List<StoredEvent> events,
@@ -154,13 +153,12 @@ public final class EventQuery<E> implements Iterable<Recorded<E>> {
         }
     }
 
-    /** Fetches the next page if there is one. After gaps it may be longer than needed. */
+    /** Fetches the next page, or returns null at the end. Asks for a full page after filtering. */
     private @Nullable CompletableFuture<Page> after(Page page, long left) {
         String next = page.next();
         return next == null || left <= 0 ? null : fetch(next, page.hasGaps() ? PAGE_EVENTS : left);
     }
 
-    /** The events, and how far the stream went. */
     private final class Pages implements EventCursor<E> {
         private Iterator<StoredEvent> page = List.<StoredEvent>of().iterator();
         private long lastVersion = -1;
@@ -228,7 +226,7 @@ public final class EventQuery<E> implements Iterable<Recorded<E>> {
         return calls.start(new Call<>(RespConnection.encode(words), Call.READ, this::readPage));
     }
 
-    /** The time in milliseconds, within those of events. */
+    /** Converts to epoch milliseconds, clamped to the range from 0 to {@code Long.MAX_VALUE}. */
     private static long millis(Instant time) {
         if (time.isBefore(Instant.EPOCH)) {
             return 0;

@@ -8,41 +8,46 @@ import java.util.Map;
 import java.util.UUID;
 import java.util.function.Consumer;
 
-/** Mapping between classes and event names. Immutable. */
+/**
+ * Maps event classes to stored event names, and defines how payloads are serialized and upcast.
+ * Pass an instance to {@link SierraClient#store}. Immutable.
+ */
 public abstract sealed class EventTypes<E> permits EventClasses, RawEvents {
     EventTypes() {}
 
     /**
-     * Maps all classes of a sealed interface; each has an {@link EventName}.
+     * Maps all classes of a sealed interface, each of which needs an {@link EventName}.
      *
-     * @throws IllegalArgumentException if a class has no name, or two have the same
+     * @throws IllegalArgumentException if a class has no name, or two classes have the same name
      */
     public static <E> EventTypes<E> of(Class<E> sealed, Codec codec) {
         return EventClasses.below(sealed, codec);
     }
 
-    /** Accepts events of any name, as bytes. */
+    /** Returns types that accept events of any name and leave their payloads as bytes. */
     public static EventTypes<RawEvent> raw() {
         return new RawEvents();
     }
 
     /**
-     * Converts payloads of this version to the next one, before they become objects.
+     * Returns a copy with an upcaster, which converts a stored payload from {@code version} to the
+     * next version before deserialization.
      *
-     * @param name one of the class's names
+     * @param name the current or a former name of the event class
+     * @param change modifies the payload's fields in place
      */
     public abstract EventTypes<E> upcast(
             String name, int version, Consumer<Map<String, Object>> change);
 
     /**
-     * Takes payloads of this version for ones of the next: they fit as they are, and fields that
-     * they lack are null or 0.
+     * Returns a copy that reads payloads of {@code version} as the next version without conversion.
+     * Missing fields become null or 0.
      *
-     * @param name one of the class's names
+     * @param name the current or a former name of the event class
      */
     public abstract EventTypes<E> unchanged(String name, int version);
 
-    /** Returns an event as it would be read from the store, for tests of the codec. */
+    /** Serializes and deserializes an event as the store would, for testing the codec. */
     public E storedAndRead(E event) {
         requireUpcasts();
         Metadata metadata = metadataOf(event, Metadata.NONE);
@@ -60,45 +65,37 @@ public abstract sealed class EventTypes<E> permits EventClasses, RawEvents {
                 metadata);
     }
 
-    /**
-     * Makes sure that events of all former versions can be read.
-     *
-     * @throws IllegalArgumentException if it is not said how one becomes the next
-     */
+    /** Throws {@link IllegalArgumentException} if an earlier event version has no upcaster. */
     abstract void requireUpcasts();
 
     abstract Codec codec();
 
-    /** Text that differs if events have other versions than in another program. */
+    /** Returns a text that changes whenever an event class gets a new version. */
     abstract String versions();
 
     abstract String nameOf(E event);
 
-    /**
-     * The payload to store.
-     *
-     * @throws IllegalArgumentException if it could not be read, or not wholly
-     */
+    /** Serializes an event; throws {@link IllegalArgumentException} if a round trip loses data. */
     abstract byte[] payloadOf(E event);
 
-    /** The metadata to store with an event. */
+    /** Returns {@code given} plus the event's schema version, where that is needed. */
     abstract Metadata metadataOf(E event, Metadata given);
 
-    /** All present and former names of a class and its subclasses. */
+    /** Returns the current and former event names of a class and its subclasses. */
     abstract List<String> namesOf(Class<? extends E> type);
 
-    /** All names; empty if every name is accepted. */
+    /** Returns all event names, or an empty list if every name is accepted. */
     abstract List<String> names();
 
-    /** Newest version of each of these names. */
+    /** Returns the current schema version for each event name. */
     abstract Map<String, Integer> versionsByName();
 
-    /** Whether the event has a version that only a newer program knows. */
+    /** Returns true if only a newer release of the application knows the event's version. */
     abstract boolean isNewer(StoredEvent stored);
 
     abstract E eventOf(StoredEvent stored, Metadata metadata);
 
-    /** Whether programs see this event; only raw ones see those that are erased. */
+    /** Returns false for an erased event, unless these are raw types. */
     boolean shows(StoredEvent stored) {
         return !stored.isErased() || names().isEmpty();
     }

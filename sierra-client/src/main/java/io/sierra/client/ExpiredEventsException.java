@@ -1,6 +1,6 @@
 package io.sierra.client;
 
-/** A state cannot be made: events of its stream have expired, and no snapshot covers them. */
+/** Thrown if a state cannot be rebuilt because events have expired that no snapshot covers. */
 public final class ExpiredEventsException extends SierraException {
     private static final long serialVersionUID = 1L;
 

@@ -9,13 +9,17 @@ import java.util.Set;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
-/** Builder of a subscription. Each method returns another one and leaves this one unchanged. */
+/**
+ * A builder for a catch-up subscription, which delivers stored events and then live events. Created
+ * by {@link TypedEvents#follow}. The application stores its own checkpoints; use a {@link
+ * Processor} to have them stored automatically. Immutable: each option returns a new builder.
+ */
 public final class Following<E> {
     private final SierraClient client;
     private final EventTypes<E> types;
     private final Scope scope;
 
-    /** The partition or the tag that is followed; null: all. */
+    /** The partition or tag to subscribe to; null for all partitions. */
     private final @Nullable Range range;
 
     private final Positions start;
@@ -46,7 +50,7 @@ public final class Following<E> {
         this.onCaughtUp = onCaughtUp;
     }
 
-    /** Selects the events of one stream, from a version on. */
+    /** Selects one stream, starting at {@code fromVersion} (inclusive). */
     public Following<E> stream(String stream, long fromVersion) {
         return new Following<>(
                 client,
@@ -57,7 +61,7 @@ public final class Following<E> {
                 onCaughtUp);
     }
 
-    /** Selects streams by the beginning of their names. */
+    /** Selects the streams whose ids start with {@code prefix}. */
     public Following<E> streamsWithPrefix(String prefix) {
         return new Following<>(
                 client, types, new Scope(null, 0, prefix, Set.of()), range, start, onCaughtUp);
@@ -69,9 +73,9 @@ public final class Following<E> {
     }
 
     /**
-     * Selects the streams with a tag, whose events have one order.
+     * Selects the streams with a tag. Their events share a partition, so they are totally ordered.
      *
-     * @param tag the text in braces
+     * @param tag the tag without its braces, such as {@code shop} for <code>{shop}:order-17</code>
      */
     public Following<E> tag(String tag) {
         return within(Range.ofTag(tag));
@@ -87,20 +91,23 @@ public final class Following<E> {
                 onCaughtUp);
     }
 
-    /** Sets where to begin; {@link Positions#START} by default. */
+    /** Sets the checkpoint to start from. The default is {@link Positions#START}. */
     public Following<E> from(Positions positions) {
         return new Following<>(client, types, scope, range, positions, onCaughtUp);
     }
 
-    /** Sets a listener for when all events are handled; then called about once a second. */
+    /**
+     * Sets a listener that receives the current positions whenever the subscription has caught up,
+     * and about once a second while it stays caught up.
+     */
     public Following<E> onCaughtUp(Consumer<Positions> listener) {
         return new Following<>(client, types, scope, range, start, listener);
     }
 
     /**
-     * Starts the subscription. It handles one event at a time, in the order of its partition.
-     * Further events wait while the handler runs, in the server if need be. An exception of the
-     * handler ends the subscription.
+     * Starts the subscription on its own thread. The handler receives one event at a time, in order
+     * within each partition. A slow handler applies back-pressure to the server. If the handler
+     * throws, the subscription ends and {@link Subscription#join} rethrows the exception.
      */
     public Subscription start(Consumer<Recorded<E>> handler) {
         if (scope.stream() != null && !start.equals(Positions.START)) {

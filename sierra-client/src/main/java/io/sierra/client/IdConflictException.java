@@ -1,6 +1,6 @@
 package io.sierra.client;
 
-/** The {@link CommandId} was used for other events before; nothing was stored. */
+/** Thrown if a {@link CommandId} was already used for different events. Nothing was stored. */
 public final class IdConflictException extends SierraException {
     private static final long serialVersionUID = 1L;
 

@@ -28,25 +28,25 @@ import tools.jackson.databind.json.JsonMapper;
 import tools.jackson.databind.module.SimpleModule;
 import tools.jackson.databind.ser.std.ToStringSerializer;
 
-/** JSON by Jackson 3, whose packages are {@code tools.jackson}. {@link JacksonCodec} is for 2. */
+/** A JSON codec for Jackson 3 ({@code tools.jackson}). For Jackson 2, see {@link JacksonCodec}. */
 public final class Jackson3Codec implements Codec {
     private final ObjectWriter writer;
     private final ObjectReader reader;
 
-    /** Reads what has fields that the class lacks. */
+    /** Ignores unknown fields. */
     private final ObjectReader passing;
 
-    /** The same, if no field of the class is missing. */
+    /** Ignores unknown fields, but fails on missing fields. */
     private final ObjectReader whole;
 
-    /** Uses the {@link #usualMapper}. */
+    /** Creates a codec with the {@link #usualMapper}. */
     public Jackson3Codec() {
         this(usualMapper().build());
     }
 
     /**
-     * Uses {@code mapper}, with the exceptions that {@link JacksonCodec} makes. Besides, a number
-     * that an older event lacks is always 0.
+     * Creates a codec that uses {@code mapper} with the same overrides as {@link JacksonCodec}. In
+     * addition, a primitive field that is missing in an older event is always read as 0.
      */
     public Jackson3Codec(ObjectMapper mapper) {
         writer = mapper.writer();
@@ -59,8 +59,9 @@ public final class Jackson3Codec implements Codec {
     }
 
     /**
-     * Begins a mapper that writes the bytes of Jackson 2's {@code new ObjectMapper()}. Values of
-     * {@code java.time}, which that one refuses, become ISO 8601 and keep their offsets.
+     * Returns a builder for a mapper whose output matches Jackson 2's {@code new ObjectMapper()}.
+     * Values of {@code java.time}, which that mapper rejects, are written as ISO 8601 and keep
+     * their offsets.
      */
     public static JsonMapper.Builder usualMapper() {
         JsonMapper.Builder mapper =
@@ -130,7 +131,7 @@ public final class Jackson3Codec implements Codec {
         }
     }
 
-    /** Maps and lists without values. The mapper's own may depend on its settings. */
+    /** Returns the structure of a JSON value as maps and lists, independent of mapper settings. */
     private static Object shapeOf(JsonNode node) {
         if (node.isArray()) {
             return StreamSupport.stream(node.spliterator(), false)

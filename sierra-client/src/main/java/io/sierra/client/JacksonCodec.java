@@ -21,23 +21,24 @@ import java.util.stream.Collectors;
 import java.util.stream.StreamSupport;
 
 /**
- * JSON by the application's own mapper of Jackson 2, or CBOR by a mapper for it. {@link
- * Jackson3Codec} is for 3.
+ * A codec for Jackson 2, which writes JSON or the mapper's other format, such as CBOR. For Jackson
+ * 3, see {@link Jackson3Codec}.
  */
 public final class JacksonCodec implements Codec {
     private final ObjectWriter writer;
     private final ObjectReader reader;
 
-    /** Reads what has fields that the class lacks. */
+    /** Ignores unknown fields. */
     private final ObjectReader passing;
 
-    /** The same, if no field of the class is missing. */
+    /** Ignores unknown fields, but fails on missing fields. */
     private final ObjectReader whole;
 
     /**
-     * Uses {@code mapper}, except that decimals in maps always keep their exact value, and fields
-     * that a class lacks are always passed over. If a field of the class is missing as well, it may
-     * have been renamed: a mapper that refuses unknown fields then refuses the object.
+     * Creates a codec that uses {@code mapper} with two overrides: decimals in maps keep their
+     * exact value, and unknown fields are ignored. If a payload has both an unknown and a missing
+     * field, a field was probably renamed, so a mapper that fails on unknown fields still rejects
+     * it.
      */
     public JacksonCodec(ObjectMapper mapper) {
         writer = mapper.writer();
@@ -99,7 +100,7 @@ public final class JacksonCodec implements Codec {
         }
     }
 
-    /** Maps and lists without values. The mapper's own may depend on its settings. */
+    /** Returns the structure of a JSON value as maps and lists, independent of mapper settings. */
     private static Object shapeOf(JsonNode node) {
         if (node.isArray()) {
             return StreamSupport.stream(node.spliterator(), false)

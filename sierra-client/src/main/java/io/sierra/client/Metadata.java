@@ -9,8 +9,8 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Data about an event beside its payload, stored as a flat JSON object. Metadata of other programs
- * in other forms appear empty here.
+ * String keys and values that are stored with an event as a flat JSON object. Metadata that another
+ * application wrote in a different format is read as empty. Immutable.
  */
 public final class Metadata {
     /** Empty metadata. */
@@ -22,8 +22,8 @@ public final class Metadata {
     private final Supplier<Map<String, String>> source;
 
     /**
-     * Null until the first use. Several threads may ask the source at once, and get equal maps.
-     * These are safe to share without a lock: an unmodifiable map has a final field.
+     * Lazily initialized. The race is benign: all threads compute equal maps, and the final field
+     * of an unmodifiable map publishes it safely.
      */
     private @Nullable Map<String, String> entries;
 
@@ -35,31 +35,33 @@ public final class Metadata {
         this.source = () -> Collections.unmodifiableMap(FlatJson.read(Text.of(stored)));
     }
 
-    /** Metadata of a stored event, which are parsed at the first use, as that is rare. */
+    /** Wraps stored metadata, which is parsed lazily because few handlers read it. */
     static Metadata ofStored(byte[] stored) {
         return stored.length == 0 ? NONE : new Metadata(stored);
     }
 
-    /** Creates metadata with an id for what belongs together: a request, a basket, a process. */
+    /** Creates metadata with a correlation id, which links the events of one request or process. */
     public static Metadata correlation(String id) {
         return NONE.with(CORRELATION_ID, id);
     }
 
-    /** Takes the correlation id from an event, and the event's id as causation id. */
+    /**
+     * Creates metadata with the id of {@code event} as causation id, and with its correlation id.
+     */
     public static Metadata causedBy(Recorded<?> event) {
         String correlation = event.metadata().correlationId();
         Metadata caused = NONE.with(CAUSATION_ID, event.id().toString());
         return correlation == null ? caused : caused.with(CORRELATION_ID, correlation);
     }
 
-    /** Returns these metadata with one more entry. */
+    /** Returns a copy with the entry added or replaced. */
     public Metadata with(String key, String value) {
         Map<String, String> more = new LinkedHashMap<>(entries());
         more.put(key, value);
         return new Metadata(Collections.unmodifiableMap(more));
     }
 
-    /** All entries. Values that are not strings appear as JSON. */
+    /** Returns all entries. Stored values that are not strings are returned as JSON text. */
     public Map<String, String> entries() {
         Map<String, String> known = entries;
         if (known == null) {
@@ -69,12 +71,12 @@ public final class Metadata {
         return known;
     }
 
-    /** Id of the request or process that the event belongs to; null if there is none. */
+    /** Returns the id of the request or process that the event belongs to, or null. */
     public @Nullable String correlationId() {
         return entries().get(CORRELATION_ID);
     }
 
-    /** Id of the event that caused this one; null if there is none. */
+    /** Returns the id of the event that caused this event, or null. */
     public @Nullable String causationId() {
         return entries().get(CAUSATION_ID);
     }

@@ -1,19 +1,21 @@
 package io.sierra.client;
 
 /**
- * What a processor does with missed events: those that it selects, and that an earlier release has
- * passed over because it had no class for them or a longer prefix.
+ * What a {@link Processor} does with missed events. An event is missed if the processor selects it
+ * now, but an earlier release of the application skipped it, because that release had no class for
+ * the event or a longer stream prefix.
  */
 public enum MissedEvents {
-    /** It ends with a {@link MissedEventsException} and handles nothing. */
+    /** Stop with a {@link MissedEventsException} before handling any event. */
     FAIL,
 
     /**
-     * It handles them now, in their order, though later events of their streams may be handled
-     * already. With more than 1,000 it fails: another version of the processor reads all anew.
+     * Handle the missed events now, in order, although later events of their streams may already
+     * have been handled. Fails if more than 1,000 were missed; in that case, increase the
+     * processor's version to replay all events.
      */
     HANDLE,
 
-    /** It leaves them out for good. */
+    /** Skip the missed events permanently. */
     SKIP
 }

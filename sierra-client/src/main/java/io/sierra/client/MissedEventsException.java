@@ -1,6 +1,8 @@
 package io.sierra.client;
 
-/** A processor has ended because of {@link MissedEvents}; the message names the first one. */
+/**
+ * Thrown if a processor stops because of {@link MissedEvents}. The message names the first event.
+ */
 public final class MissedEventsException extends SierraException {
     private static final long serialVersionUID = 1L;
 

@@ -1,8 +1,8 @@
 package io.sierra.client;
 
 /**
- * No answer came in time, so the events may or may not be stored. Repeating the call with the same
- * {@link CommandId} gives the answer, and stores nothing twice.
+ * Thrown if a write got no definite reply, so the events may or may not be stored. Retrying with
+ * the same {@link CommandId} is safe: the retry returns the result and stores no duplicates.
  */
 public final class OutcomeUnknownException extends SierraException {
     private static final long serialVersionUID = 1L;

@@ -6,8 +6,8 @@ import java.util.UUID;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Events that a processor could not handle, and the later events of their streams. Their contents
- * stay in the event store.
+ * The dead-letter queue of a {@link Processor}: events whose handler kept failing, and all later
+ * events of their streams. Only references are parked; the contents stay in the event store.
  */
 public final class ParkedEvents {
 
@@ -18,28 +18,29 @@ public final class ParkedEvents {
     }
 
     /**
-     * A parked event.
+     * A reference to a parked event.
      *
-     * @param reason the exception and its root cause. If positions are in the event store, only
-     *     their classes: the log has the rest. Null: the event is about to be tried again
+     * @param reason the exception and its root cause, or null if a retry is pending. If checkpoints
+     *     are kept in the event store, only the exceptions' class names are given, and the log has
+     *     the rest
      */
     public record Entry(
             String stream, int partition, long sequence, UUID id, @Nullable String reason) {}
 
-    /** All parked events; those of one stream are in their order. */
+    /** Returns all parked events, ordered by partition and sequence. */
     public List<Entry> list() {
         return transact(ProcessorStore.Changes::parked);
     }
 
     /**
-     * Lets the running processor try the events of a stream again, within a second or two. It reads
-     * them anew from the event store. If one fails, it stays parked with those after it.
+     * Asks the running processor to retry the parked events of a stream, which happens within about
+     * two seconds. If an event fails again, it stays parked together with the later events.
      */
     public void retry(String stream) {
         retry(stream, /* skipFirst= */ false);
     }
 
-    /** Gives up the first parked event of a stream, and tries the others again. */
+    /** Discards the first parked event of a stream, and retries the remaining events. */
     public void skipFirst(String stream) {
         retry(stream, /* skipFirst= */ true);
     }

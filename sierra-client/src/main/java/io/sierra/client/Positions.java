@@ -6,21 +6,23 @@ import java.util.TreeMap;
 import java.util.stream.Collectors;
 
 /**
- * Positions from which to continue reading: the next sequence by partition. Partitions without a
- * position are read from their beginning.
+ * A checkpoint from which a subscription resumes. Store it with {@link #toString} and restore it
+ * with {@link #parse}.
+ *
+ * @param next the next sequence to read, by partition; other partitions are read from the start
  */
 public record Positions(Map<Integer, Long> next) {
-    /** Begins with the first event of every partition. */
+    /** Starts at the first event of every partition. */
     public static final Positions START = new Positions(Map.of());
 
     private static final Positions LATEST = new Positions(Map.of(-1, 0L));
 
-    /** Sorts the positions. */
+    /** Copies the map and sorts it by partition. */
     public Positions {
         next = java.util.Collections.unmodifiableMap(new TreeMap<>(next));
     }
 
-    /** Begins after the events that exist now. */
+    /** Returns a marker that starts a subscription after all existing events. */
     public static Positions latest() {
         return LATEST;
     }
@@ -30,9 +32,9 @@ public record Positions(Map<Integer, Long> next) {
     }
 
     /**
-     * Reads the text that {@link #toString} returns.
+     * Parses the format of {@link #toString}.
      *
-     * @throws IllegalArgumentException if the text has another form
+     * @throws IllegalArgumentException if the text is malformed
      */
     public static Positions parse(String text) {
         try {
@@ -50,7 +52,7 @@ public record Positions(Map<Integer, Long> next) {
         }
     }
 
-    /** Returns a text to store, for {@link #parse}. */
+    /** Returns the positions in the format {@code 0=17 5=3}, which {@link #parse} reads. */
     @Override
     public String toString() {
         return next.entrySet().stream()

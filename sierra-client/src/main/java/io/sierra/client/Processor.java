@@ -28,16 +28,16 @@ import javax.sql.DataSource;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Builder of a processor: a named subscription that remembers its positions. Another version of the
- * same name begins anew, beside the old one. Each method returns another builder and leaves this
- * one unchanged.
+ * A builder for a processor: a named subscription that stores its checkpoints. Use {@code intoSql}
+ * for exactly-once projections and {@code forEach} for at-least-once reactions. Created by {@link
+ * TypedEvents#processor}. Immutable: each option returns a new builder.
  *
- * <p>An event whose handler fails is tried again and then parked, with all later events of its
- * stream. Those of other streams go on. {@link #parked} gives access to them.
+ * <p>If the handler fails, the event is retried and then {@linkplain #parked() parked}, together
+ * with all later events of its stream. Other streams continue.
  *
- * <p>Positions belong to a selection: the names and versions of the events, and the prefix. A
- * release leaves to another one the events that only this selects. What it finds passed over by an
- * earlier one are {@link MissedEvents}.
+ * <p>Checkpoints apply to a selection of events: their names, their versions and the stream prefix.
+ * During a rolling deployment, each release of the application waits at events that only the other
+ * release can handle. Events that an earlier release skipped are {@link MissedEvents}.
  */
 public final class Processor<E> {
     private static final int MAX_NAME = 180;
@@ -58,21 +58,21 @@ public final class Processor<E> {
     private MissedEvents missed = MissedEvents.FAIL;
     private Retries retries = new Retries(5, Duration.ofSeconds(1));
 
-    /** Handles events within a transaction. */
+    /** Updates a read model inside a database transaction. */
     @FunctionalInterface
     public interface SqlHandler<E> {
         /**
-         * Writes the result of events to the database. The caller commits the transaction.
+         * Applies a batch of events to the database. The processor commits the transaction.
          *
-         * @param events of one partition, in their order
+         * @param events events of one partition, in order
          */
         void handle(Connection transaction, List<Recorded<E>> events) throws Exception;
     }
 
-    /** Handles single events. */
+    /** Handles one event at a time, with at-least-once delivery. */
     @FunctionalInterface
     public interface EventHandler<E> {
-        /** Handles an event, which may come again after a crash. */
+        /** Handles an event. Should be idempotent, because a crash can cause redelivery. */
         void handle(Recorded<E> event) throws Exception;
     }
 
@@ -112,12 +112,12 @@ public final class Processor<E> {
         return copy;
     }
 
-    /** Selects streams by the beginning of their names. */
+    /** Selects the streams whose ids start with the prefix. */
     public Processor<E> streamsWithPrefix(String newPrefix) {
         return with(copy -> copy.prefix = newPrefix);
     }
 
-    /** Selects the events of one class, or of one sealed interface among the others. */
+    /** Selects the events of one class or nested sealed interface. */
     public Processor<E> only(Class<? extends E> type) {
         Map<String, Integer> selected = new HashMap<>(types.versionsByName());
         if (selected.keySet().retainAll(types.namesOf(type)) && selected.isEmpty()) {
@@ -127,15 +127,16 @@ public final class Processor<E> {
         return with(copy -> copy.versions = selected);
     }
 
-    /** Sets what becomes of events that an earlier release has passed over; an error by default. */
+    /** Sets how to treat events that an earlier release skipped. The default is to fail. */
     public Processor<E> missedEvents(MissedEvents choice) {
         return with(copy -> copy.missed = choice);
     }
 
     /**
-     * Sets how many streams {@code forEach} handles at a time, 4 by default, or how many
-     * transactions {@code intoSql} runs at a time in each instance. By default that is one in all
-     * instances together, so that a handler may read what it changes. Others fill a table faster.
+     * Sets the concurrency of this instance. For {@code forEach}, this is the number of streams
+     * handled at once, 4 by default. For {@code intoSql}, it is the number of concurrent
+     * transactions. By default only one runs across all instances, so a handler can safely read the
+     * rows it updates; a higher count fills tables faster.
      */
     public Processor<E> parallel(int count) {
         if (count < 1) {
@@ -145,10 +146,10 @@ public final class Processor<E> {
     }
 
     /**
-     * Handles only a fixed share of the partitions, for instances that are numbered.
+     * Assigns this instance a fixed share of the partitions, for statically numbered instances.
      *
-     * @param index of this instance; the first is 0
-     * @param of number of instances
+     * @param index the number of this instance, starting at 0
+     * @param of the total number of instances
      */
     public Processor<E> share(int index, int of) {
         if (index < 0 || index >= of) {
@@ -160,16 +161,19 @@ public final class Processor<E> {
     }
 
     /**
-     * Divides the partitions among the instances that run, through a table of this database. If one
-     * dies, the others take over after about 8 seconds.
+     * Balances the partitions among the running instances, using a lease table in this database. If
+     * an instance dies, the others take over its partitions after about 8 seconds.
      */
     public Processor<E> shareBy(DataSource database) {
         return with(copy -> copy.leases = database);
     }
 
     /**
-     * Sets how long a statement, or a pause between two, may take before the connection counts as
-     * lost; 30 seconds by default. The time doubles for a transaction that needs more.
+     * Sets the timeout for a SQL statement or an idle period within a transaction, after which the
+     * connection is considered lost. The default is 30 seconds. A transaction that times out is
+     * retried with twice the timeout.
+     *
+     * @param limit from 1 second to 1 hour
      */
     public Processor<E> timeLimit(Duration limit) {
         if (limit.compareTo(Duration.ofSeconds(1)) < 0 || limit.compareTo(TimeLimit.MAX) > 0) {
@@ -180,10 +184,10 @@ public final class Processor<E> {
     }
 
     /**
-     * Sets the isolation level of the transactions that {@code intoSql} hands to its handler; by
-     * default connections keep theirs. Transactions that fail by it are repeated.
+     * Sets the isolation level of {@code intoSql} transactions. The default is the level of the
+     * connection. Serialization failures are retried.
      *
-     * @param level of {@link Connection}, {@code TRANSACTION_READ_COMMITTED} or a higher one
+     * @param level {@link Connection#TRANSACTION_READ_COMMITTED} or a stricter level
      */
     public Processor<E> isolation(int level) {
         if (level != Transactions.USUAL_ISOLATION
@@ -198,7 +202,10 @@ public final class Processor<E> {
         return with(copy -> copy.isolation = level);
     }
 
-    /** Sets how often an event is tried again; 5 times after 1, 2, 4, … seconds by default. */
+    /**
+     * Sets how often a failed event is retried before it is parked. The pause doubles after each
+     * retry. The default is 5 retries with a first pause of 1 second.
+     */
     public Processor<E> retry(int times, Duration firstPause) {
         if (times < 0 || firstPause.isNegative()) {
             throw new IllegalArgumentException(
@@ -209,15 +216,18 @@ public final class Processor<E> {
     }
 
     /**
-     * Starts to write the result of events to a database, exactly once: each batch is committed
-     * together with the position after it, whatever fails. The database gets the tables {@code
-     * sierra_positions}, {@code sierra_selections} and {@code sierra_parked}.
+     * Starts a projection that applies each event to a database exactly once: every batch is
+     * committed in the same transaction as its checkpoint. Creates the tables {@code
+     * sierra_positions}, {@code sierra_selections} and {@code sierra_parked} if they are missing.
      */
     public Subscription intoSql(DataSource database, SqlHandler<E> handler) {
         return intoSql(new SqlStore(database, timeLimit, name).prepared(), handler);
     }
 
-    /** The same in the transactions of a framework. It may end one after the {@link #timeLimit}. */
+    /**
+     * Like {@link #intoSql(DataSource, SqlHandler)}, but with transactions managed by a framework,
+     * which may abort a transaction after the {@link #timeLimit}.
+     */
     public Subscription intoSql(Transactions transactions, SqlHandler<E> handler) {
         return intoSql(new SqlStore(transactions, timeLimit, name).prepared(), handler);
     }
@@ -238,19 +248,20 @@ public final class Processor<E> {
     }
 
     /**
-     * Starts to handle single events, each at least once: after a crash those of the last second or
-     * so come again. Streams are handled side by side, and the events of each in their order.
+     * Starts handling each event at least once. After a crash, the events of about the last second
+     * are redelivered. Streams are handled concurrently, and the events of each stream in order.
      *
-     * @param positions database for the same tables as {@link #intoSql} has
+     * @param positions the database for checkpoints, with the same tables as for {@code intoSql}
      */
     public Subscription forEach(DataSource positions, EventHandler<E> handler) {
         return forEach(new SqlStore(positions, timeLimit, name).prepared(), handler);
     }
 
     /**
-     * The same without a database, for a single instance.
+     * Like {@link #forEach(DataSource, EventHandler)}, but for a single instance without a
+     * database.
      *
-     * @param positions folder for a file with positions and parked events
+     * @param positions the directory for the file with checkpoints and parked events
      */
     public Subscription forEach(Path positions, EventHandler<E> handler) {
         if (leases != null) {
@@ -263,9 +274,9 @@ public final class Processor<E> {
     }
 
     /**
-     * The same with positions in the event store, in the stream {@code
-     * $processor-<name>-<version>}. After a crash the events of the last ten seconds come again.
-     * Several instances share the work by {@link #share}.
+     * Like {@link #forEach(DataSource, EventHandler)}, but stores checkpoints in the stream {@code
+     * $processor-<name>-<version>}. After a crash, the events of the last ten seconds are
+     * redelivered. Use {@link #share} to run several instances.
      */
     public Subscription forEach(EventHandler<E> handler) {
         return forEach(inStream(), handler);
@@ -310,17 +321,17 @@ public final class Processor<E> {
         return new SubscriptionHandle(processor.begin(canRegister));
     }
 
-    /** The events that could not be handled, if positions are in this database. */
+    /** Returns the parked events of a processor that keeps its checkpoints in this database. */
     public ParkedEvents parked(DataSource positions) {
         return new ParkedEvents(new SqlStore(positions, timeLimit, name));
     }
 
-    /** The events that could not be handled, if positions are in the event store. */
+    /** Returns the parked events of a processor that keeps its checkpoints in the event store. */
     public ParkedEvents parked() {
         return new ParkedEvents(inStream());
     }
 
-    /** The events that could not be handled, if positions are in this folder. */
+    /** Returns the parked events of a processor that keeps its checkpoints in this directory. */
     public ParkedEvents parked(Path positions) {
         return new ParkedEvents(new FileStore(positions, name));
     }

@@ -11,8 +11,8 @@ import java.util.List;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Metrics of a running {@link Processor} for Micrometer, which the application has to bring along.
- * Lags are those of the partitions that this instance handles.
+ * Micrometer metrics for a running {@link Processor}. The application must provide the Micrometer
+ * dependency. The lag metrics cover only the partitions assigned to this instance.
  */
 public final class ProcessorMetrics implements MeterBinder {
     private static final List<String> NAMES =
@@ -26,9 +26,10 @@ public final class ProcessorMetrics implements MeterBinder {
     private final RunningProcessor processor;
 
     /**
-     * Metrics of a processor.
+     * Creates the metrics of a processor.
      *
-     * @param processor returned by one of the methods that start a {@link Processor}
+     * @param processor the result of a {@link Processor}'s {@code intoSql} or {@code forEach}
+     * @throws IllegalArgumentException if the subscription is not a processor
      */
     public ProcessorMetrics(Subscription processor) {
         if (!(processor instanceof SubscriptionHandle handle
@@ -38,7 +39,7 @@ public final class ProcessorMetrics implements MeterBinder {
         this.processor = running;
     }
 
-    /** Binds the metrics in place of those that an earlier run of the processor has left. */
+    /** Registers the meters, replacing any left by an earlier run of the same processor. */
     @Override
     public void bindTo(MeterRegistry registry) {
         Tags tags = Tags.of("processor", processor.name());

@@ -1,8 +1,8 @@
 package io.sierra.client;
 
 /**
- * An event as bytes, for programs that read or copy events of all kinds.
+ * An event with an undecoded payload, for applications that read or copy events of any type.
  *
- * @param name {@code $erased} if the event is erased; the payload is empty then
+ * @param name the event name; {@code $erased} for an erased event, whose payload is empty
  */
 public record RawEvent(String name, byte[] payload) {}

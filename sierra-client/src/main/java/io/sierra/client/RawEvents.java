@@ -5,7 +5,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.function.Consumer;
 
-/** Types for events that stay bytes. */
+/** The implementation of {@link EventTypes#raw}, which leaves payloads as bytes. */
 final class RawEvents extends EventTypes<RawEvent> {
     @Override
     public EventTypes<RawEvent> upcast(

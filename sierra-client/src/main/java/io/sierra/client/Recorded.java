@@ -4,10 +4,10 @@ import java.time.Instant;
 import java.util.UUID;
 
 /**
- * A stored event.
+ * An event read from the store, together with its position, id, timestamp and metadata.
  *
- * @param version 0-based position in its stream
- * @param sequence 0-based position in its partition
+ * @param version the position in the stream, counted from 0
+ * @param sequence the position in the partition, counted from 0
  */
 public record Recorded<E>(
         E event,

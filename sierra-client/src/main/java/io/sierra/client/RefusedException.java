@@ -1,6 +1,6 @@
 package io.sierra.client;
 
-/** The server refuses the call permanently; nothing was stored. */
+/** Thrown if the server rejects a call and a retry would not help. Nothing was stored. */
 public final class RefusedException extends SierraException {
     private static final long serialVersionUID = 1L;
 
@@ -8,7 +8,7 @@ public final class RefusedException extends SierraException {
         super(message);
     }
 
-    /** The first word of the server's error, such as {@code NOPERM}. */
+    /** Returns the error code, the first word of the server's error, such as {@code NOPERM}. */
     public String code() {
         String message = String.valueOf(getMessage());
         int space = message.indexOf(' ');

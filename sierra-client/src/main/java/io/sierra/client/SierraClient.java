@@ -33,7 +33,21 @@ import java.util.function.UnaryOperator;
 import javax.net.ssl.SSLContext;
 import org.jspecify.annotations.Nullable;
 
-/** Connections to a server or cluster. Thread-safe; a program needs only one. */
+/**
+ * A client for a SierraDB server or cluster, with automatic retries and failover. Thread-safe:
+ * create one client and share it across the application.
+ *
+ * <pre>{@code
+ * try (SierraClient client = SierraClient.builder().nodes("localhost:9090").connect()) {
+ *     TypedEvents<OrderEvent> orders = client.store(EventTypes.of(OrderEvent.class, codec));
+ *     orders.append("order-17", ExpectedVersion.empty(), new OrderPlaced("c-9"));
+ *     orders.read("order-17").forEach(System.out::println);
+ * }
+ * }</pre>
+ *
+ * <p>A call that exceeds its {@linkplain Builder#patience timeout} throws {@link
+ * UnavailableException} if nothing was stored, and {@link OutcomeUnknownException} otherwise.
+ */
 public final class SierraClient implements AutoCloseable {
     private static final Set<String> OF_A_CONNECTION =
             Set.of(
@@ -51,7 +65,7 @@ public final class SierraClient implements AutoCloseable {
                     "EREAD",
                     "EPREAD");
 
-    /** Commands that have another effect when they are repeated, unless they have an id. */
+    /** Commands that are idempotent only if they carry an event id. */
     private static final Set<String> WITH_ID =
             Set.of("EAPPEND", "EMAPPEND", "EERASE", "ETRIM", "XTRIM");
 
@@ -72,27 +86,27 @@ public final class SierraClient implements AutoCloseable {
         this.home = new Home(nodes, connector, calls, ConcurrentHashMap.newKeySet());
     }
 
-    /** Begins the description of a client. */
+    /** Returns a builder for a new client. */
     public static Builder builder() {
         return new Builder();
     }
 
     /**
-     * Gives access to events of these types.
+     * Returns the API for appending, reading and subscribing to events of these types.
      *
-     * @throws IllegalArgumentException if a class has a version above 1, and the types do not say
-     *     how older events are read
+     * @throws IllegalArgumentException if an earlier version of an event class has no upcaster
      */
     public <E> TypedEvents<E> store(EventTypes<E> types) {
         return new TypedEvents<>(this, calls, types, UnaryOperator.identity());
     }
 
     /**
-     * Sends any command of the protocol, such as {@code command("ESVER", "order-17")}. Like all
-     * calls it is repeated if a node is lost: an {@code EAPPEND} needs an {@code EVENT_ID}.
+     * Sends a raw command, such as {@code command("ESVER", "order-17")}. Like every call, the
+     * command is resent after a lost connection, so give an {@code EAPPEND} an {@code EVENT_ID}.
      *
-     * @param arguments strings, byte arrays or objects whose text is sent
-     * @throws IllegalArgumentException if it would change the connection, which other calls share
+     * @param arguments byte arrays, or objects that are sent as their {@code toString()}
+     * @throws IllegalArgumentException if the command would change the state of the connection,
+     *     which all calls share
      */
     public CompletableFuture<RespValue> command(String name, Object... arguments) {
         if (OF_A_CONNECTION.contains(name.toUpperCase(Locale.ROOT))) {
@@ -111,25 +125,24 @@ public final class SierraClient implements AutoCloseable {
     }
 
     /**
-     * Erases the contents of all events that a stream has now, for good. The events stay in their
-     * places, without payload and metadata, and typed reads pass over them. The stream's snapshots
-     * are erased, too.
+     * Permanently erases the payload and metadata of all current events of a stream, and of its
+     * snapshots. The events keep their positions, and typed reads skip them.
      *
-     * @param id of the request: if it is repeated, later events stay
-     * @throws RefusedException if a right is missing
+     * @param id makes the call idempotent, so that a retry does not erase events appended since
+     * @throws RefusedException if the user lacks permission
      */
     public Erased erase(String stream, CommandId id) {
         return erase(stream, 0, Long.MAX_VALUE, id);
     }
 
     /**
-     * Erases the contents of some events of a stream, and all of its snapshots. The newest event of
-     * a processor's stream has its positions and stays, without personal data.
+     * Permanently erases a range of a stream's events, and all snapshots of the stream. In the
+     * stream of a processor, the newest checkpoint is kept; it contains no personal data.
      *
-     * @param firstVersion inclusive
-     * @param lastVersion inclusive
-     * @param id of the request: if it is repeated, it gets its first answer
-     * @throws RefusedException if a right is missing
+     * @param firstVersion the first version to erase, inclusive
+     * @param lastVersion the last version to erase, inclusive
+     * @param id makes the call idempotent: a retry returns the original result
+     * @throws RefusedException if the user lacks permission
      */
     public Erased erase(String stream, long firstVersion, long lastVersion, CommandId id) {
         Erasing erasing = new Erasing(calls, Append.keyOf(stream), id);
@@ -145,8 +158,8 @@ public final class SierraClient implements AutoCloseable {
     }
 
     /**
-     * Whether the contents of a stream's erased events are gone from the files of all nodes. That
-     * takes about an hour. {@code command("EERASED", stream)} tells what it waits for.
+     * Returns true once compaction has removed a stream's erased contents from the files of all
+     * nodes, which takes about an hour. {@code command("EERASED", stream)} reports the progress.
      */
     public boolean isErasedFromFiles(String stream) {
         return Erasing.isDone(calls, stream)
@@ -155,31 +168,31 @@ public final class SierraClient implements AutoCloseable {
     }
 
     /**
-     * Takes all but the newest events out of a stream, for good. Its versions go on. A command
-     * handler needs a snapshot that covers the events that go.
+     * Permanently removes all but the newest events of a stream. Versions are not reused. A command
+     * handler can load the stream afterwards only if a snapshot covers the removed events.
      *
-     * @param keep number of events that stay
-     * @throws RefusedException if a right is missing
+     * @param keep the number of events to keep
+     * @throws RefusedException if the user lacks permission
      */
     public Trimmed trim(String stream, long keep) {
         return trim(stream, Trimming.newId(), "KEEP", notNegative("keep", keep));
     }
 
     /**
-     * The same for the events before a version.
+     * Like {@link #trim}, but removes the events before a version.
      *
-     * @param version first one that stays
+     * @param version the first version to keep
      */
     public Trimmed trimBefore(String stream, long version) {
         return trim(stream, Trimming.newId(), "BEFORE", notNegative("version", version));
     }
 
     /**
-     * Takes all events out of a stream, and its snapshots, for good. The name can be used again:
-     * command handlers begin with an empty state, and versions go on.
+     * Deletes a stream: permanently removes all its events and snapshots. The stream id can be
+     * reused. Command handlers then start from the initial state, and version numbers continue.
      *
-     * @param id of the request: if it is repeated, later events stay
-     * @throws RefusedException if a right is missing
+     * @param id makes the call idempotent, so that a retry does not remove events appended since
+     * @throws RefusedException if the user lacks permission
      */
     public Trimmed trimAll(String stream, CommandId id) {
         return trim(stream, id, "ALL");
@@ -197,9 +210,9 @@ public final class SierraClient implements AutoCloseable {
     }
 
     /**
-     * Number of partitions of the store.
+     * Returns the number of partitions in the store.
      *
-     * @throws UnavailableException if no node has ever answered, and none does in time
+     * @throws UnavailableException if the client has never connected and cannot do so in time
      */
     public int partitions() {
         if (!calls.hasConnected()) {
@@ -208,7 +221,7 @@ public final class SierraClient implements AutoCloseable {
         return calls.partitions();
     }
 
-    /** The partition of a stream, or of all streams with a tag such as <code>{shop}</code>. */
+    /** Returns the partition of a stream, or of all streams with a tag like <code>{shop}</code>. */
     public int partitionOf(String stream) {
         return partitionOf(Append.keyOf(stream));
     }
@@ -225,7 +238,7 @@ public final class SierraClient implements AutoCloseable {
         return home;
     }
 
-    /** Ends all calls and subscriptions. */
+    /** Closes all subscriptions and connections. Calls in flight fail. */
     @Override
     public void close() {
         home.subscriptions().forEach(SubscriptionTask::close);
@@ -233,7 +246,7 @@ public final class SierraClient implements AutoCloseable {
         onClose.run();
     }
 
-    /** Settings of a client. */
+    /** Configures and connects a {@link SierraClient}. */
     public static final class Builder {
         private static final Duration PATIENCE = Duration.ofSeconds(15);
         private static final long PAUSE_MILLIS = 100;
@@ -249,7 +262,10 @@ public final class SierraClient implements AutoCloseable {
 
         private Builder() {}
 
-        /** Sets some or all nodes as {@code host:port}; any node answers everything. */
+        /**
+         * Sets the node addresses, as {@code host:port}. The default is {@code 127.0.0.1:9090}. Any
+         * node serves any call, but listing all nodes enables failover.
+         */
         public Builder nodes(String... addresses) {
             if (addresses.length == 0) {
                 throw new IllegalArgumentException(
@@ -259,7 +275,7 @@ public final class SierraClient implements AutoCloseable {
             return this;
         }
 
-        /** Sets user and password. */
+        /** Sets the credentials. By default, the client does not authenticate. */
         public Builder login(String newUser, String newPassword) {
             user = newUser;
             password = newPassword;
@@ -267,27 +283,30 @@ public final class SierraClient implements AutoCloseable {
         }
 
         /**
-         * Uses TLS with these certificate authorities, or with those that Java knows.
+         * Enables TLS and trusts the given certificate authorities.
          *
-         * @param authorities files in PEM
+         * @param authorities PEM files; if there are none, the JVM's default trust store is used
          */
         public Builder tls(Path... authorities) {
             return tls(Trust.in(authorities));
         }
 
-        /** Uses TLS with the application's own context, for example with a client certificate. */
+        /** Enables TLS with a custom context, for example one with a client certificate. */
         public Builder tls(SSLContext context) {
             tls = context;
             return this;
         }
 
-        /** Sets the name that operators see in {@code CLIENT LIST} and {@code ESUBS}. */
+        /** Sets the client name that appears in {@code CLIENT LIST} and {@code ESUBS}. */
         public Builder name(String newName) {
             name = newName;
             return this;
         }
 
-        /** Sets how long a call tries, including new connections; 15 seconds by default. */
+        /**
+         * Sets the timeout of {@link #connect} and of each call, including retries and
+         * reconnection. The default is 15 seconds.
+         */
         public Builder patience(Duration newPatience) {
             if (newPatience.isNegative() || newPatience.isZero()) {
                 throw new IllegalArgumentException(
@@ -304,8 +323,9 @@ public final class SierraClient implements AutoCloseable {
         }
 
         /**
-         * Lets {@link #connect} return at once, so that a program starts while the store is away.
-         * Calls then wait for the store as long as their patience, and subscriptions without end.
+         * Makes {@link #connect} return immediately, so that the application can start while the
+         * store is unavailable. Calls then wait until their timeout, and subscriptions
+         * indefinitely.
          */
         public Builder lazy() {
             isLazy = true;
@@ -313,10 +333,10 @@ public final class SierraClient implements AutoCloseable {
         }
 
         /**
-         * Connects to one of the nodes.
+         * Creates the client and, unless it is {@link #lazy}, connects to one of the nodes.
          *
-         * @throws UnavailableException if none answers in time
-         * @throws RefusedException if all nodes refuse the login
+         * @throws UnavailableException if no node responds within the timeout
+         * @throws RefusedException if all nodes reject the login
          */
         public SierraClient connect() {
             Connector connector = new Connector(tls, user, password, name, nodes);
@@ -325,7 +345,7 @@ public final class SierraClient implements AutoCloseable {
             if (isLazy) {
                 SierraClient client =
                         new SierraClient(order, connector, /* partitions= */ 0, patience, onClose);
-                var unused = client.calls.ping(); // connects while the program goes on starting
+                var unused = client.calls.ping(); // connects in the background
                 return client;
             }
             long startNanos = System.nanoTime();

@@ -1,6 +1,6 @@
 package io.sierra.client;
 
-/** A call has failed. The subclasses tell whether anything may be stored. */
+/** The base class of the client's exceptions. Each subclass states whether events were stored. */
 public class SierraException extends RuntimeException {
     private static final long serialVersionUID = 1L;
 

@@ -2,45 +2,48 @@ package io.sierra.client;
 
 import java.time.Duration;
 
-/** Follows events until it is closed, even if connections are lost. Thread-safe. */
+/**
+ * A handle to a running subscription, {@link Processor} or group of {@link Workers}. It reconnects
+ * automatically, and runs until it is closed or fails. Thread-safe.
+ */
 public abstract class Subscription implements AutoCloseable {
     Subscription() {}
 
-    /** What a subscription does. */
+    /** The lifecycle status of a subscription. */
     public enum Status {
-        /** It handles events, or waits for new ones. */
+        /** Handling events, or waiting for new events. */
         RUNNING,
-        /** Something keeps it from handling events; it goes on by itself. */
+        /** Temporarily blocked, for example by a lost connection. Resumes automatically. */
         WAITING,
-        /** It handles no more events. */
+        /** Closed or failed. No more events are handled. */
         ENDED
     }
 
     /**
-     * What a subscription does, and why.
+     * The status of a subscription and its cause.
      *
-     * @param reason what it waits for, or why it has ended; empty if it runs
+     * @param reason what the subscription waits for, or why it ended; empty while it is running
      */
     public record State(Status status, String reason) {}
 
-    /** What it does now, for health checks. */
+    /** Returns the current state, for example for a health check. */
     public abstract State state();
 
-    /** Positions from which to continue later: all events before them have been handled. */
+    /** Returns a checkpoint to resume from. All events before it have been handled. */
     public abstract Positions positions();
 
     /**
-     * Waits until an event has been handled, or skipped because it was not selected. For a {@link
-     * Processor} any of its instances may do that; an event that it has parked counts as handled.
+     * Waits until the last event of an append has been handled or filtered out. For a {@link
+     * Processor}, any instance may handle the event, and a parked event counts as handled.
      *
-     * @return false if this took too long
+     * @return false if the wait timed out or was interrupted, or if the subscription ended first
      */
     public abstract boolean awaitPast(Appended appended, Duration patience);
 
-    /** Waits for the end; throws the exception with which the handler failed. */
+    /** Waits until the subscription ends, and rethrows the failure that ended it, if any. */
     public abstract void join();
 
-    /** Ends the subscription after the current events; {@link #join} waits for that. */
+    /** Stops the subscription once the running handlers return. Use {@link #join} to wait. */
     @Override
     public abstract void close();
 }

@@ -18,8 +18,9 @@ import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Events that are stored together or not at all. Their streams have a common tag, such as <code>
- * {order-17}</code> and <code>{order-17}:payment</code>. One thread at a time.
+ * An atomic append to one or more streams. The streams must share a tag, as <code>{order-17}</code>
+ * and <code>{order-17}:payment</code> do. Nothing is sent before {@link #commit}. Created by {@link
+ * TypedEvents#transaction()}. Not thread-safe.
  */
 public final class Transaction<E> {
     private final Calls calls;
@@ -27,7 +28,7 @@ public final class Transaction<E> {
     private final @Nullable CommandId command;
     private final UnaryOperator<Metadata> completion;
 
-    /** Whether the caller determines ids, so that the events may be stored already. */
+    /** True if the caller chose the event ids, so an earlier call may have stored the events. */
     private boolean mayBeRepeated;
 
     private @Nullable Append append;
@@ -46,15 +47,16 @@ public final class Transaction<E> {
         this.mayBeRepeated = command != null;
     }
 
-    /** Adds an event. */
+    /** Adds an event without metadata to the transaction. */
     public Transaction<E> append(String stream, ExpectedVersion expected, E event) {
         return append(stream, expected, List.of(event), Metadata.NONE);
     }
 
     /**
-     * Adds events.
+     * Adds events to the transaction. {@code expected} applies to the stream before the first
+     * event.
      *
-     * @throws IllegalArgumentException if the stream cannot be written together with the others
+     * @throws IllegalArgumentException if the stream shares no tag with the other streams
      */
     public Transaction<E> append(
             String stream, ExpectedVersion expected, List<? extends E> events, Metadata metadata) {
@@ -83,10 +85,10 @@ public final class Transaction<E> {
     }
 
     /**
-     * Adds an event that has its id and its time already, as one of another framework or store.
-     * Events with the same ids are stored once.
+     * Adds an event with a given id and timestamp, for example one from another framework or store.
+     * The server deduplicates events by id.
      *
-     * @param time from 1970 to 2262; kept to the millisecond
+     * @param time between the years 1970 and 2262; truncated to milliseconds
      */
     public Transaction<E> append(
             String stream,
@@ -111,10 +113,10 @@ public final class Transaction<E> {
     }
 
     /**
-     * Makes everything depend on a stream that need not be written: nothing is stored if it does
-     * not have this version. The server has to be of a version that knows {@code ECHECK}.
+     * Adds a precondition on a stream that need not be written: nothing is stored unless the stream
+     * has the expected version. Requires a server that supports {@code ECHECK}.
      *
-     * @throws IllegalArgumentException if the stream has no tag in common with the others
+     * @throws IllegalArgumentException if the stream shares no tag with the other streams
      */
     public Transaction<E> check(String stream, ExpectedVersion expected) {
         if (expected instanceof ExpectedVersion.Any) {
@@ -125,13 +127,13 @@ public final class Transaction<E> {
         return this;
     }
 
-    /** See {@link Append#setIfExists}; the events keep their ids. */
+    /** Sets whether the stream must already have events. Event ids are not affected. */
     Transaction<E> ifExists(boolean isNeeded) {
         complete().setIfExists(isNeeded);
         return this;
     }
 
-    /** The append, which from now on takes only streams with the tag of this one. */
+    /** Returns the request. The first call fixes the partition key that all streams must share. */
     Append appendTo(String stream) {
         StreamId id = StreamId.of(stream);
         PartitionKey ofStream = KeyRule.TAG.keyOf(id);
@@ -149,13 +151,17 @@ public final class Transaction<E> {
         return begun;
     }
 
-    /** Stores the events; the answer describes the last one. */
+    /**
+     * Stores the events atomically, and returns the position of the last event.
+     *
+     * @throws ConflictException if a stream does not have the expected version
+     */
     public Appended commit() {
         Append complete = complete();
         return complete.last(store(complete));
     }
 
-    /** Stores the events; the answer describes the last one of each stream. */
+    /** Like {@link #commit}, but returns the position of the last event of each stream. */
     public Map<String, Appended> commitByStream() {
         Append complete = complete();
         return complete.byStream(store(complete));
@@ -175,7 +181,7 @@ public final class Transaction<E> {
         }
     }
 
-    /** Stores the events; the answer describes the last one. */
+    /** Like {@link #commit}, but does not wait for the reply. */
     public CompletableFuture<Appended> commitAsync() {
         return storeAsync(complete());
     }

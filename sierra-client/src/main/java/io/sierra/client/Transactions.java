@@ -5,34 +5,35 @@ import java.time.Duration;
 import java.util.concurrent.Executor;
 
 /**
- * Transactions that a framework opens and commits, so that JPA and other libraries take part in
- * those of a {@link Processor}. The processor decides when to begin one, and when to repeat it.
+ * Lets a framework manage the database transactions of a {@link Processor}, so that JPA and other
+ * libraries can take part in them. The processor decides when to start and retry a transaction.
  */
 @FunctionalInterface
 public interface Transactions {
-    /** In place of an isolation level: the one that connections have anyway. */
+    /** Stands for the connection's default isolation level. */
     int USUAL_ISOLATION = -1;
 
     /**
-     * Runs work in a new transaction on this thread and commits it, or rolls it back if the work
-     * throws. Returns only after a commit.
+     * Runs {@code work} in a new transaction on the calling thread and commits, or rolls back if
+     * {@code work} throws. Must return normally only after a commit.
      *
-     * @param isolation a level of {@link Connection}, or {@link #USUAL_ISOLATION}
-     * @param timeLimit after which the transaction may be given up, and not before
-     * @throws IllegalStateException if no transaction can ever begin, such as by a wrong setting.
-     *     After other failures the processor tries again
+     * @param isolation an isolation level of {@link Connection}, or {@link #USUAL_ISOLATION}
+     * @param timeLimit the earliest time at which the framework may abort the transaction
+     * @throws IllegalStateException if no transaction can ever start, for example because of a
+     *     misconfiguration. The processor retries after any other failure
      */
     void run(int isolation, Duration timeLimit, Work work) throws Exception;
 
-    /** Statements of one transaction. */
+    /** The statements of one transaction. */
     @FunctionalInterface
     interface Work {
         /**
          * Executes the statements.
          *
-         * @param connection of the transaction
-         * @param afterEnd runs a task after commit or rollback, before the connection goes back to
-         *     its pool. With {@code Runnable::run} instead, the commit has no time limit
+         * @param connection the connection of the open transaction
+         * @param afterEnd runs a task after commit or rollback, before the connection returns to
+         *     its pool. Passing {@code Runnable::run} works too, but leaves the commit without a
+         *     timeout
          */
         void run(Connection connection, Executor afterEnd);
     }

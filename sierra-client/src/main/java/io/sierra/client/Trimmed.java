@@ -1,10 +1,10 @@
 package io.sierra.client;
 
 /**
- * Events that were taken out of a stream.
+ * The result of trimming a stream.
  *
- * @param events 0 if the stream has no such events
- * @param firstVersion of the first one; -1 if there is none
- * @param lastVersion of the last one; -1 if there is none
+ * @param events the number of removed events; 0 if there was nothing to remove
+ * @param firstVersion the version of the first removed event, or -1
+ * @param lastVersion the version of the last removed event, or -1
  */
 public record Trimmed(String stream, long events, long firstVersion, long lastVersion) {}

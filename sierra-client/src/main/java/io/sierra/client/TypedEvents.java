@@ -10,7 +10,10 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 
-/** Typed events: appending, reading, following, deciding. Thread-safe. */
+/**
+ * The main API for events of one type: appends, reads, subscriptions and command handlers. Created
+ * by {@link SierraClient#store}. Thread-safe.
+ */
 public final class TypedEvents<E> {
     private final SierraClient client;
     private final Calls calls;
@@ -30,9 +33,9 @@ public final class TypedEvents<E> {
     }
 
     /**
-     * Returns the same events with metadata that every append gets, such as the user or the trace.
+     * Returns a view that adds metadata, such as the user or a trace id, to every append.
      *
-     * @param more adds to the metadata of an append; runs on the thread that appends
+     * @param more transforms the metadata of each append; runs on the appending thread
      */
     public TypedEvents<E> withMetadata(UnaryOperator<Metadata> more) {
         return new TypedEvents<>(
@@ -48,18 +51,22 @@ public final class TypedEvents<E> {
         return append(stream, expected, List.of(event), /* id= */ null, Metadata.NONE);
     }
 
-    /** Appends events to a stream, all or none. */
+    /**
+     * Appends events to a stream atomically.
+     *
+     * @throws ConflictException if the stream does not have the expected version
+     */
     public Appended append(String stream, ExpectedVersion expected, List<? extends E> events) {
         return append(stream, expected, events, /* id= */ null, Metadata.NONE);
     }
 
     /**
-     * Appends events to a stream, all or none, and only once: if the command is repeated, it gets
-     * its first answer, whatever version the stream has by then.
+     * Appends events to a stream atomically and idempotently. A retry with the same id stores
+     * nothing and returns the original result, even if the stream has advanced since.
      *
-     * @param id null: the caller never repeats this
+     * @param id the idempotency key; null if the caller never retries the append
      * @throws ConflictException if the stream does not have the expected version
-     * @throws IdConflictException if the command is stored with other events
+     * @throws IdConflictException if the id was already used for different events
      */
     public Appended append(
             String stream,
@@ -71,75 +78,77 @@ public final class TypedEvents<E> {
     }
 
     /**
-     * Appends events to a stream, all or none. Appends to one stream keep their order unless one
-     * has to be repeated.
+     * Appends events to a stream atomically, without waiting for the reply. Appends to the same
+     * stream are applied in call order, unless one of them has to be retried.
      */
     public CompletableFuture<Appended> appendAsync(
             String stream, ExpectedVersion expected, List<? extends E> events) {
         return transaction().append(stream, expected, events, Metadata.NONE).commitAsync();
     }
 
-    /** Begins an append to several streams with a common tag: all events are stored, or none. */
+    /** Starts an atomic append to several streams that share a tag. */
     public Transaction<E> transaction() {
         return transaction(null);
     }
 
-    /** The same, but only once: if the command is repeated, it gets its first answer. */
+    /** Starts an idempotent transaction: a retry with the same id returns the original result. */
     public Transaction<E> transaction(@Nullable CommandId id) {
         return new Transaction<>(calls, types, id, completion);
     }
 
     /**
-     * Begins decisions that rest on several streams with this tag, such as <code>{shop-1}:order-17
-     * </code> and <code>{shop-1}:customer-9</code>.
+     * Returns a consistency boundary for decisions that depend on several streams with this tag.
      *
-     * @param tag the text in braces
+     * @param tag the tag without its braces, such as {@code shop} for <code>{shop}:order-17</code>
      */
     public Boundary<E> within(String tag) {
         return new Boundary<>(this, calls, tag);
     }
 
-    /** Reads the events of a stream. */
+    /** Returns a query for the events of a stream, in version order. */
     public EventQuery<E> read(String stream) {
         return new EventQuery<>(calls, types, Range.ofStream(stream, Append.keyOf(stream)));
     }
 
-    /** Reads the events of these types that a partition has, by their sequences. */
+    /** Returns a query for the events of these types in a partition, in sequence order. */
     public EventQuery<E> readPartition(int partition) {
         return new EventQuery<>(calls, types, Range.ofPartition(partition));
     }
 
     /**
-     * Reads the events of these types in all streams with a tag, by their sequences. It looks
-     * through the tag's partition, so it takes as long as reading that.
+     * Returns a query for the events of these types in all streams with a tag, in sequence order.
+     * The query scans the tag's whole partition.
      *
-     * @param tag the text in braces
+     * @param tag the tag without its braces, such as {@code shop} for <code>{shop}:order-17</code>
      */
     public EventQuery<E> readTag(String tag) {
         return new EventQuery<>(calls, types, Range.ofTag(tag));
     }
 
-    /** Follows stored and new events, by default those of all streams. */
+    /**
+     * Returns a builder for a subscription to stored and live events, by default of all streams.
+     */
     public Following<E> follow() {
         return new Following<>(client, types);
     }
 
     /**
-     * Follows events and remembers how far it is. Another version of the same name begins anew,
-     * beside the old one.
+     * Returns a builder for a processor, a subscription that stores its checkpoints.
      *
-     * @param version 1 or more
+     * @param name identifies the checkpoints; 1 to 180 characters
+     * @param version at least 1. A new version has its own checkpoints, so it replays all events
+     *     and can run alongside the old version
      */
     public Processor<E> processor(String name, int version) {
         return new Processor<>(client, calls, types, name, version);
     }
 
-    /** Shares the events of a stream among workers, in all programs that name this group. */
+    /** Returns a builder for workers that share a stream's events as this consumer group. */
     public Workers<E> workers(String group) {
         return new Workers<>(client.home(), types, this::transaction, new WorkerSettings(group));
     }
 
-    /** Creates a handler of commands with these rules. */
+    /** Creates a command handler for the aggregates that {@code decider} defines. */
     public <C, S> CommandHandler<C, S, E> handler(Decider<C, S, E> decider) {
         return new CommandHandler<>(this, calls, decider);
     }

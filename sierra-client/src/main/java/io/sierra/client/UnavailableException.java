@@ -1,6 +1,6 @@
 package io.sierra.client;
 
-/** No node has accepted the call in time; nothing was stored. */
+/** Thrown if no node accepted a call within the timeout. Nothing was stored. */
 public final class UnavailableException extends SierraException {
     private static final long serialVersionUID = 1L;
 

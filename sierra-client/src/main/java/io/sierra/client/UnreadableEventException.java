@@ -1,6 +1,6 @@
 package io.sierra.client;
 
-/** A stored event cannot be converted to an object by the present {@link EventTypes}. */
+/** Thrown if the application's {@link EventTypes} cannot deserialize a stored event. */
 public final class UnreadableEventException extends SierraException {
     private static final long serialVersionUID = 1L;
 

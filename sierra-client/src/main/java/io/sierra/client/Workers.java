@@ -12,9 +12,9 @@ import java.util.function.Consumer;
 import java.util.function.Function;
 
 /**
- * Builder of workers that share the events of a stream with all others of their group, in any
- * program. Each event goes to one of them, at least once, and in no fixed order. Each method
- * returns another builder and leaves this one unchanged.
+ * A builder for the members of a consumer group, which share the events of one stream across all
+ * application instances. Each event is delivered to one worker, at least once and in no guaranteed
+ * order. Created by {@link TypedEvents#workers}. Immutable: each option returns a new builder.
  */
 public final class Workers<E> {
     private final Home home;
@@ -22,20 +22,22 @@ public final class Workers<E> {
     private final Function<CommandId, Transaction<E>> transactions;
     private final WorkerSettings settings;
 
-    /** Work for an event. */
+    /** Handles the events delivered to a worker. */
     @FunctionalInterface
     public interface Handler<E> {
-        /** Handles an event, which comes again if this throws, and may after a crash. */
+        /**
+         * Handles an event. The event is redelivered if this throws, and possibly after a crash.
+         */
         void handle(Recorded<E> event) throws Exception;
     }
 
-    /** Work whose result is events. */
+    /** Handles an event by producing new events. */
     @FunctionalInterface
     public interface ResultHandler<E> {
         /**
-         * Handles an event, which comes again if this throws, and may after a crash.
+         * Handles an event. The event is redelivered if this throws, and possibly after a crash.
          *
-         * @param result takes the events to append, if there are any; the worker commits it
+         * @param result collects the events to append, if any; the worker commits it
          */
         void handle(Recorded<E> event, Transaction<E> result) throws Exception;
     }
@@ -57,18 +59,18 @@ public final class Workers<E> {
         return new Workers<>(home, types, transactions, copy);
     }
 
-    /** Sets the stream whose events are shared. It need not exist yet. */
+    /** Sets the stream to consume, which need not exist yet. Required. */
     public Workers<E> stream(String stream) {
         var unused = StreamId.of(stream);
         return with(copy -> copy.stream = stream);
     }
 
-    /** Lets a new group begin with the next event, and not with the stream's first. */
+    /** Makes a newly created group skip the existing events. Has no effect on an existing group. */
     public Workers<E> fromLatest() {
         return with(copy -> copy.isFromLatest = true);
     }
 
-    /** Sets the number of workers, each with a thread and a connection; 1 by default. */
+    /** Sets the number of workers, each with its own thread and connection. The default is 1. */
     public Workers<E> parallel(int count) {
         if (count < 1) {
             throw new IllegalArgumentException("parallel must be at least 1, but got " + count);
@@ -77,8 +79,8 @@ public final class Workers<E> {
     }
 
     /**
-     * Sets how often an event is given out before it is set aside; 5 by default. Deliveries to
-     * workers that have died count, too.
+     * Sets how often an event is delivered before it is parked. The default is 5. Deliveries to
+     * workers that crashed also count.
      */
     public Workers<E> maxDeliveries(int count) {
         if (count < 1) {
@@ -89,8 +91,8 @@ public final class Workers<E> {
     }
 
     /**
-     * Sets the pause before an event comes again whose handler has thrown; a second by default. It
-     * doubles each time, up to {@link #claimAfter}. Other events are handled meanwhile.
+     * Sets the pause before a failed event is redelivered. The default is 1 second. The pause
+     * doubles after each failure, up to {@link #claimAfter}. Other events are handled meanwhile.
      */
     public Workers<E> retryAfter(Duration firstPause) {
         if (firstPause.isNegative()) {
@@ -101,9 +103,8 @@ public final class Workers<E> {
     }
 
     /**
-     * Sets the time after which a worker that has an event counts as dead, and another one takes
-     * it; 30 seconds by default. It has to be longer than a handler takes, and the same in all
-     * programs of the group.
+     * Sets how long a worker may hold an event before another worker claims it. The default is 30
+     * seconds. The time must exceed the handler's running time and be the same in all instances.
      */
     public Workers<E> claimAfter(Duration time) {
         if (time.toMillis() < 1) {
@@ -119,9 +120,9 @@ public final class Workers<E> {
     }
 
     /**
-     * Starts workers whose results are stored exactly once: in one transaction with the
-     * acknowledgement. Their streams have the tag of the one that is read, as <code>{shop}:paid
-     * </code> and <code>{shop}:orders</code> have.
+     * Starts workers whose results are stored exactly once, in the same transaction as the
+     * acknowledgement. The result streams must share the tag of the consumed stream, as <code>
+     * {shop}:paid</code> and <code>{shop}:orders</code> do.
      */
     public Subscription intoStreams(ResultHandler<E> handler) {
         if (settings.stream.isEmpty()) {

@@ -14,7 +14,7 @@ import org.springframework.core.ResolvableType;
 import org.springframework.util.ClassUtils;
 import org.springframework.util.ReflectionUtils;
 
-/** Tells native images of the events that beans name in their types, fields and parameters. */
+/** Registers native-image reflection hints for the event classes that beans refer to. */
 final class EventHints implements BeanFactoryInitializationAotProcessor {
     @Override
     public BeanFactoryInitializationAotContribution processAheadOfTime(
@@ -46,13 +46,14 @@ final class EventHints implements BeanFactoryInitializationAotProcessor {
     private static void collect(ResolvableType type, Set<Class<?>> named) {
         named.add(type.toClass());
         for (ResolvableType argument : type.getGenerics()) {
-            if (argument.toClass() != type.toClass()) { // E extends Enum<E> would not end
+            if (argument.toClass()
+                    != type.toClass()) { // avoids endless recursion on E extends Enum<E>
                 collect(argument, named);
             }
         }
     }
 
-    /** Returns whether the type is an event, or has events below it. */
+    /** Registers the type and returns true if it is an event class or a sealed parent of one. */
     private static boolean register(Class<?> type, ReflectionHints hints) {
         boolean isEvent = type.isAnnotationPresent(EventName.class);
         for (Class<?> below :

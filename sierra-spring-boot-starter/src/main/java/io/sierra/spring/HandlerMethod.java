@@ -27,9 +27,9 @@ import org.springframework.transaction.interceptor.TransactionAttribute;
 import org.springframework.util.ReflectionUtils;
 import org.springframework.util.StringUtils;
 
-/** A method with {@link Projection} or {@link Reaction}, and the way in which it takes events. */
+/** A validated {@link Projection} or {@link Reaction} method, and how events are passed to it. */
 final class HandlerMethod {
-    /** Most beans, which have no handlers and many methods to look through. */
+    /** Packages of library beans, which have no handlers and would be slow to scan. */
     private static final Pattern LIBRARY =
             Pattern.compile(
                     "(org.springframework|io.micrometer|com.zaxxer|tools.jackson|jakarta|io.sierra.client)\\.");
@@ -40,7 +40,7 @@ final class HandlerMethod {
                     Propagation.NOT_SUPPORTED.value(),
                     Propagation.NEVER.value());
 
-    /** Attributes of either annotation; both declare the same ones. */
+    /** The attributes of the annotation. Both annotations declare the same attributes. */
     final AnnotationAttributes attributes;
 
     final boolean isProjection;
@@ -83,7 +83,7 @@ final class HandlerMethod {
         ReflectionUtils.makeAccessible(invocable);
     }
 
-    /** Finds those of all beans, by the names of their processors. */
+    /** Finds the handler methods of all beans, by processor name. */
     static Map<String, HandlerMethod> findAll(ConfigurableListableBeanFactory beans) {
         Map<String, HandlerMethod> found = new TreeMap<>();
         for (String name : beans.getBeanNamesForType(Object.class, true, false)) {
@@ -161,7 +161,7 @@ final class HandlerMethod {
                         + " interface");
     }
 
-    /** Goes by the simple name, since several libraries have such annotations. */
+    /** Matches by simple name, because several libraries define such annotations. */
     private boolean isAnnotated(String name) {
         return Stream.of(method, beanClass)
                 .flatMap(place ->

@@ -12,15 +12,15 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * Writes W3C's {@code traceparent} into events, and links the spans of handlers to it. They are not
- * its children: a new projection handles events years after their requests.
+ * Stores the W3C {@code traceparent} in event metadata, and links handler spans to it. They are not
+ * child spans, because a new projection may handle an event years after its request.
  */
 final class LinkedTraces extends DefaultTracingObservationHandler implements TypedBeans.Traces {
     private static final String KEY = "traceparent";
     private static final Pattern PARENT =
             Pattern.compile("00-([0-9a-f]{32})-([0-9a-f]{16})-([0-9a-f]{2})");
 
-    /** As many as OpenTelemetry keeps. */
+    /** OpenTelemetry's default limit of links per span. */
     private static final int MAX_LINKS = 128;
 
     LinkedTraces(Tracer tracer) {

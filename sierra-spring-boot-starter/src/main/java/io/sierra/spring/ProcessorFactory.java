@@ -14,7 +14,7 @@ import javax.sql.DataSource;
 import org.springframework.beans.factory.BeanFactory;
 import org.springframework.transaction.PlatformTransactionManager;
 
-/** Makes processors of the client that call annotated methods. */
+/** Starts a client {@link Processor} for each annotated handler method. */
 final class ProcessorFactory {
     private final BeanFactory beans;
     private final TypedBeans typed;
@@ -22,10 +22,10 @@ final class ProcessorFactory {
 
     record Started(Subscription subscription, ParkedEvents parked) {}
 
-    /** Hears of each processor that has started. */
+    /** Is notified of each started processor. */
     interface Listener extends Consumer<Subscription> {}
 
-    /** The observation of one call of a method. */
+    /** The Micrometer observation context of one handler call. */
     static final class Call extends Observation.Context {
         final List<Recorded<Object>> events;
 

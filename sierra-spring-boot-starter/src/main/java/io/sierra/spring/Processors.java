@@ -16,11 +16,11 @@ import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
 import org.springframework.context.SmartLifecycle;
 
 /**
- * The {@link Projection}s and {@link Reaction}s of the application, by their names. They run as
- * long as its context. Methods throw an {@link IllegalArgumentException} for an unknown name.
+ * Runs the application's {@link Projection}s and {@link Reaction}s for the lifetime of its context,
+ * and gives access to them by name. An unknown name causes an {@link IllegalArgumentException}.
  */
 public final class Processors implements SmartInitializingSingleton, SmartLifecycle {
-    /** Starts before the web server takes requests, and stops after it has answered the last. */
+    /** Starts before the web server accepts requests, and stops after its last response. */
     private static final int PHASE = DEFAULT_PHASE - 4096;
 
     private final ConfigurableListableBeanFactory beans;
@@ -57,13 +57,13 @@ public final class Processors implements SmartInitializingSingleton, SmartLifecy
             try {
                 processor.subscription().join();
             } catch (RuntimeException e) {
-                // It has ended earlier, and the log tells why.
+                // The processor failed earlier, and the failure is already logged.
             }
         }
         isRunning = false;
     }
 
-    /** Stops on another thread, so that Spring gives up on a handler that hangs. */
+    /** Stops on another thread, so that Spring's shutdown timeout applies to a hanging handler. */
     @Override
     public void stop(Runnable onStopped) {
         Thread thread = new Thread(() -> SmartLifecycle.super.stop(onStopped), "sierra-stop");
@@ -81,24 +81,24 @@ public final class Processors implements SmartInitializingSingleton, SmartLifecy
         return PHASE;
     }
 
-    /** State of each processor, by name. */
+    /** Returns the state of each processor, by name. */
     public Map<String, Subscription.State> states() {
         Map<String, Subscription.State> states = new TreeMap<>();
         started.forEach((name, processor) -> states.put(name, processor.subscription().state()));
         return states;
     }
 
-    /** Events that a processor has parked. */
+    /** Returns the parked events of a processor. */
     public ParkedEvents parked(String name) {
         return find(name).parked();
     }
 
-    /** Waits until any instance has handled or parked an event; false if that takes too long. */
+    /** Waits until any instance has handled or parked the appended events; false on timeout. */
     public boolean awaitPast(String name, Appended appended, Duration patience) {
         return find(name).subscription().awaitPast(appended, patience);
     }
 
-    /** Waits for the last event that a stream has now; false if it has none. */
+    /** Waits until a stream's current last event is handled; false on timeout or if it is empty. */
     public boolean awaitPast(String name, String stream, Duration patience) {
         Subscription subscription = find(name).subscription();
         return beans

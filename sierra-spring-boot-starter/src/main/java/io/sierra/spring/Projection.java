@@ -9,26 +9,26 @@ import java.lang.annotation.Target;
 import org.springframework.aot.hint.annotation.Reflective;
 
 /**
- * Writes a read model, in which each event counts once: the method runs in the transaction that
- * moves the position. It takes {@code Recorded<E>} or {@code E}, or a {@code List} of either.
+ * Marks a method that updates a read model exactly once per event: it runs in the transaction that
+ * stores the checkpoint. The parameter is {@code Recorded<E>}, {@code E}, or a list of either.
  */
 @Target(ElementType.METHOD)
 @Retention(RetentionPolicy.RUNTIME)
 @Documented
 @Reflective
 public @interface Projection {
-    /** Name under which the positions are stored. */
+    /** The unique name under which the checkpoints are stored. */
     String name();
 
-    /** A new version has positions of its own, and begins with the first event. */
+    /** Increase the version to replay all events with new checkpoints. */
     int version() default 1;
 
-    /** Prefix of the stream names; empty selects all. */
+    /** The prefix of the stream ids to handle. Empty selects all streams. */
     String streams() default "";
 
-    /** Transactions at a time in each instance; 1 means one in all instances together. */
+    /** The number of concurrent transactions per instance; 1 means one across all instances. */
     int parallel() default 1;
 
-    /** Fate of events that an earlier release has passed over. */
+    /** How to treat events that an earlier release of the application skipped. */
     MissedEvents missedEvents() default MissedEvents.FAIL;
 }

@@ -9,26 +9,26 @@ import java.lang.annotation.Target;
 import org.springframework.aot.hint.annotation.Reflective;
 
 /**
- * Does something for each event, at least once: after a crash the last ones come again. The method
- * takes {@code Recorded<E>} or {@code E}.
+ * Marks a method that performs a side effect at least once per event. After a crash, the latest
+ * events are redelivered. The parameter is {@code Recorded<E>} or {@code E}.
  */
 @Target(ElementType.METHOD)
 @Retention(RetentionPolicy.RUNTIME)
 @Documented
 @Reflective
 public @interface Reaction {
-    /** Name under which the positions are stored. */
+    /** The unique name under which the checkpoints are stored. */
     String name();
 
-    /** A new version has positions of its own, and begins with the first event. */
+    /** Increase the version to replay all events with new checkpoints. */
     int version() default 1;
 
-    /** Prefix of the stream names; empty selects all. */
+    /** The prefix of the stream ids to handle. Empty selects all streams. */
     String streams() default "";
 
-    /** Streams that each instance handles at a time. */
+    /** The number of streams that each instance handles concurrently. */
     int parallel() default 4;
 
-    /** Fate of events that an earlier release has passed over. */
+    /** How to treat events that an earlier release of the application skipped. */
     MissedEvents missedEvents() default MissedEvents.FAIL;
 }

@@ -38,7 +38,9 @@ import org.springframework.util.StringUtils;
 import tools.jackson.databind.json.JsonMapper;
 import tools.jackson.module.kotlin.KotlinModule;
 
-/** The beans of the starter. Client, codec, events and handlers give way to the application's. */
+/**
+ * Defines the starter's beans. Applications can override the client, codec, events and handlers.
+ */
 @AutoConfiguration(
         afterName = {
             "org.springframework.boot.micrometer.tracing.brave.autoconfigure.BraveAutoConfiguration",
@@ -96,7 +98,7 @@ public final class SierraAutoConfiguration {
         }
     }
 
-    /** A mapper of its own: stored events must not change with {@code spring.jackson}. */
+    /** Uses a separate mapper, so that {@code spring.jackson} cannot change the stored format. */
     @Bean
     @ConditionalOnMissingBean
     Codec sierraCodec() {
@@ -107,7 +109,7 @@ public final class SierraAutoConfiguration {
         return new Jackson3Codec(mapper.build());
     }
 
-    /** Loaded only if the application has Jackson's module. */
+    /** A separate class, so that it is loaded only if Jackson's Kotlin module is present. */
     private static final class Kotlin {
         private static void addTo(JsonMapper.Builder mapper) {
             mapper.addModule(new KotlinModule.Builder().build());
@@ -119,7 +121,7 @@ public final class SierraAutoConfiguration {
         return new TypedBeans(beans);
     }
 
-    /** Fits every {@code TypedEvents<E>} that has no bean of its own. */
+    /** Satisfies every {@code TypedEvents<E>} injection point that has no specific bean. */
     @Bean(TypedBeans.ANY_EVENTS)
     @Fallback
     @Scope(BeanDefinition.SCOPE_PROTOTYPE)
@@ -130,7 +132,9 @@ public final class SierraAutoConfiguration {
                         ((DependencyDescriptor) place).getResolvableType().getGeneric(0).toClass());
     }
 
-    /** Fits every {@code CommandHandler<C, S, E>} that has no bean of its own. */
+    /**
+     * Satisfies every {@code CommandHandler<C, S, E>} injection point that has no specific bean.
+     */
     @Bean
     @Fallback
     @Scope(BeanDefinition.SCOPE_PROTOTYPE)

@@ -5,22 +5,22 @@ import org.jspecify.annotations.Nullable;
 import org.springframework.boot.autoconfigure.service.connection.ConnectionDetails;
 import org.springframework.boot.ssl.SslBundle;
 
-/** Addresses, login and TLS. A bean of this type replaces those properties. */
+/** How to connect to SierraDB. A bean of this type overrides the connection properties. */
 public interface SierraConnectionDetails extends ConnectionDetails {
-    /** Addresses as {@code host:port}. */
+    /** Returns the node addresses, as {@code host:port}. */
     List<String> getNodes();
 
-    /** The user, if there is a password. */
+    /** Returns the user name, which is used only if there is a password. */
     default String getUsername() {
         return "default";
     }
 
-    /** The password; null: no login. */
+    /** Returns the password, or null to skip authentication. */
     default @Nullable String getPassword() {
         return null;
     }
 
-    /** Certificates for TLS; null: plain text. */
+    /** Returns the certificates for TLS, or null for plain text. */
     default @Nullable SslBundle getSslBundle() {
         return null;
     }

@@ -13,7 +13,7 @@ import org.springframework.boot.actuate.endpoint.annotation.ReadOperation;
 import org.springframework.boot.actuate.endpoint.annotation.Selector;
 import org.springframework.boot.actuate.endpoint.annotation.WriteOperation;
 
-/** Tells what processors do and have parked, and lets them try it again. */
+/** An Actuator endpoint that reports processor states and parked events, and triggers retries. */
 @Endpoint(id = "sierra")
 final class SierraEndpoint {
     private static final int MAX_LISTED = 1_000;

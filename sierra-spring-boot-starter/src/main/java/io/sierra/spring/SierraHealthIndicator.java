@@ -8,7 +8,7 @@ import java.util.concurrent.TimeoutException;
 import org.springframework.boot.health.contributor.Health;
 import org.springframework.boot.health.contributor.HealthIndicator;
 
-/** Down if no node answers or a processor has ended. One that waits goes on by itself. */
+/** Reports down if no node responds or a processor has ended. A waiting processor counts as up. */
 record SierraHealthIndicator(SierraClient client, Processors processors)
         implements HealthIndicator {
     private static final int PATIENCE_SECONDS = 2;

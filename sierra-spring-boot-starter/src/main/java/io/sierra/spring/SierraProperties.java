@@ -47,7 +47,7 @@ public record SierraProperties(
             @DefaultValue("30s") @DurationUnit(ChronoUnit.SECONDS) Duration timeLimit,
             @DefaultValue("false") boolean reactionsWithoutDatabase) {}
 
-    /** Leaves the password out. */
+    /** Omits the password. */
     @Override
     public String toString() {
         return "sierra.nodes=" + nodes;

@@ -3,7 +3,7 @@ package io.sierra.spring;
 import org.springframework.boot.diagnostics.AbstractFailureAnalyzer;
 import org.springframework.boot.diagnostics.FailureAnalysis;
 
-/** A mistake in the application that keeps it from starting. */
+/** Thrown for a configuration error that prevents the application from starting. */
 final class SierraSetupException extends RuntimeException {
     private static final long serialVersionUID = 1L;
 
@@ -16,7 +16,7 @@ final class SierraSetupException extends RuntimeException {
         this.action = action;
     }
 
-    /** Prints problem and action in place of a stack trace. */
+    /** Prints the problem and the suggested action instead of a stack trace. */
     static final class Analyzer extends AbstractFailureAnalyzer<SierraSetupException> {
         @Override
         protected FailureAnalysis analyze(Throwable root, SierraSetupException cause) {

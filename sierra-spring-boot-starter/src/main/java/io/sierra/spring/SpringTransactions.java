@@ -12,15 +12,15 @@ import org.springframework.transaction.support.TransactionSynchronization;
 import org.springframework.transaction.support.TransactionSynchronizationManager;
 import org.springframework.transaction.support.TransactionTemplate;
 
-/** Transactions of Spring for a processor: JPA, {@code JdbcClient} and jOOQ take part in them. */
+/** Runs a processor in Spring transactions, in which JPA, {@code JdbcClient} and jOOQ take part. */
 public final class SpringTransactions implements Transactions {
-    /** Covers two roundings down to whole seconds: ours and Hibernate's. */
+    /** Makes up for rounding down to whole seconds twice: here and in Hibernate. */
     private static final int MARGIN_SECONDS = 2;
 
     private final DataSource database;
     private final PlatformTransactionManager manager;
 
-    /** Uses a database and the manager of its transactions. */
+    /** Creates transactions on a database, using that database's transaction manager. */
     public SpringTransactions(DataSource database, PlatformTransactionManager manager) {
         this.database = database;
         this.manager = manager;
@@ -46,8 +46,9 @@ public final class SpringTransactions implements Transactions {
     }
 
     /**
-     * Whether the manager would end a transaction before its limit. Others get no time-out, which
-     * costs a timer for each statement: the work sets the same limit on its connection.
+     * Returns true if the manager's default timeout could abort a transaction too early. Otherwise
+     * no timeout is set, as it costs a timer per statement and the connection already has the
+     * limit.
      */
     private boolean hasOwnTimeout() {
         return !(manager instanceof ResourceTransactionManager

@@ -17,23 +17,27 @@ import org.springframework.beans.factory.BeanFactoryUtils;
 import org.springframework.beans.factory.ListableBeanFactory;
 import org.springframework.core.ResolvableType;
 
-/** Makes the {@link TypedEvents} and {@link CommandHandler}s that beans ask for by their types. */
+/**
+ * Creates the {@link TypedEvents} and {@link CommandHandler}s that beans inject by generic type.
+ */
 @SuppressWarnings("unchecked") // types are matched by Spring
 final class TypedBeans {
-    /** Name of the bean that stands for every {@link TypedEvents}. */
+    /** The name of the fallback bean for every {@link TypedEvents}. */
     static final String ANY_EVENTS = "sierraEvents";
 
     private final ListableBeanFactory beans;
     private final Map<String, CommandHandler<?, ?, ?>> handlers = new ConcurrentHashMap<>();
 
-    /** Notes traces in metadata. Loadable without Micrometer Tracing. */
+    /** Adds trace ids to metadata. An interface, so that Micrometer Tracing stays optional. */
     interface Traces extends UnaryOperator<Metadata> {}
 
     TypedBeans(ListableBeanFactory beans) {
         this.beans = beans;
     }
 
-    /** The starter's own, with the application's {@link EventTypes} if it has them. */
+    /**
+     * Creates the events for a type, using the application's {@link EventTypes} bean if it exists.
+     */
     TypedEvents<Object> open(Class<?> type) {
         SierraClient client = beans.getBean(SierraClient.class);
         EventTypes<Object> types = applicationBean(EventTypes.class, type);
@@ -55,7 +59,7 @@ final class TypedBeans {
         }
     }
 
-    /** Events that include a type: by the application's bean for it or for a type above it. */
+    /** Returns the events for a type, preferring an application bean for it or a sealed parent. */
     TypedEvents<Object> including(Class<?> type) {
         for (Class<?> candidate : withSealedParents(type).toList()) {
             TypedEvents<Object> events = applicationBean(TypedEvents.class, candidate);

@@ -1,7 +1,6 @@
 /**
- * The client as beans of Spring Boot; docs/java/spring.md is the manual. {@link
- * io.sierra.spring.SierraAutoConfiguration} has the beans, {@link io.sierra.spring.Processors} runs
- * the annotated methods.
+ * The Spring Boot starter. {@link io.sierra.spring.SierraAutoConfiguration} defines the beans, and
+ * {@link io.sierra.spring.Processors} runs the annotated methods. See docs/java/spring.md.
  */
 @NullMarked
 package io.sierra.spring;

@@ -6,16 +6,15 @@ import org.testcontainers.containers.wait.strategy.Wait;
 import org.testcontainers.utility.DockerImageName;
 
 /**
- * A server in a container, with an empty store and its own port. {@link #start} returns when the
- * server accepts connections; {@link #close} stops it and deletes its events.
+ * A SierraDB server in a container, with an empty store and a random host port. {@link #start}
+ * returns when the server accepts connections; {@link #close} stops it and deletes its events.
  *
- * <p>Any setting can be given as an environment variable: {@code withEnv("SIERRA_PARTITION_COUNT",
- * "4")}.
+ * <p>Pass settings as environment variables: {@code withEnv("SIERRA_PARTITION_COUNT", "4")}.
  */
 public final class SierraContainer extends GenericContainer<SierraContainer> {
     private static final int PORT = 9090;
 
-    /** Uses an image built with {@code docker/Dockerfile}, by its name: {@code sierradb}. */
+    /** Uses the named image, such as {@code sierradb}, built from {@code docker/Dockerfile}. */
     public SierraContainer(String image) {
         this(DockerImageName.parse(image));
     }
@@ -27,12 +26,12 @@ public final class SierraContainer extends GenericContainer<SierraContainer> {
         setWaitStrategy(Wait.forLogMessage(".*ready to receive connections.*\\n", 1));
     }
 
-    /** Port for clients on {@link #getHost}. */
+    /** Returns the client port on {@link #getHost}. */
     public int getPort() {
         return getMappedPort(PORT);
     }
 
-    /** Address for clients, as libraries for Redis take it: {@code redis://localhost:32768}. */
+    /** Returns the address for Redis libraries, such as {@code redis://localhost:32768}. */
     public URI getUri() {
         return URI.create("redis://" + getHost() + ":" + getPort());
     }

@@ -1,4 +1,4 @@
-/** Support for tests of programs that use SierraDB. */
+/** Runs SierraDB in Testcontainers. See {@link io.sierra.testcontainers.SierraContainer}. */
 @NullMarked
 package io.sierra.testcontainers;
 

@@ -24,9 +24,7 @@ import org.axonframework.eventsourcing.eventstore.TaggedEventMessage;
 import org.axonframework.messaging.core.unitofwork.ProcessingContext;
 import org.axonframework.messaging.eventstreaming.Tag;
 
-/**
- * What a unit of work has published. Nothing is sent before the commit, which stores all or none.
- */
+/** Buffers the events of an Axon unit of work, and stores them atomically on commit. */
 final class Commit implements AppendTransaction<Appended> {
     private final Transaction<RawEvent> transaction;
     private final AppendCondition condition;
@@ -51,7 +49,7 @@ final class Commit implements AppendTransaction<Appended> {
                 mapping.add(
                         transaction, mapping.untagged(), ExpectedVersion.any(), message.event());
             }
-            for (Tag aggregate : message.tags()) { // one at most
+            for (Tag aggregate : message.tags()) { // at most one
                 aggregates.add(aggregate);
                 mapping.add(
                         transaction,
@@ -60,7 +58,7 @@ final class Commit implements AppendTransaction<Appended> {
                         message.event());
             }
         }
-        // The decision also rests on the aggregates that it has only read.
+        // The decision also depends on aggregates that were read but not written.
         for (var criterion : condition.criteria().flatten()) {
             for (Tag aggregate : criterion.tags()) {
                 if (aggregates.add(aggregate)) {
@@ -77,7 +75,7 @@ final class Commit implements AppendTransaction<Appended> {
         return version == 0 ? ExpectedVersion.empty() : ExpectedVersion.at(version - 1);
     }
 
-    /** Axon's marker has one version for each identifier: two types would conflict for ever. */
+    /** Rejects two types with one identifier: Axon's marker would make them conflict forever. */
     static void requireOwnIdentifiers(Collection<Tag> aggregates) {
         Map<String, String> types = new HashMap<>();
         for (Tag aggregate : aggregates) {

@@ -19,8 +19,8 @@ import java.util.function.Predicate;
 import org.axonframework.common.Registration;
 
 /**
- * The events of a context in their order. Readers fetch pages, which show a commit whole or not at
- * all; one subscription only tells them to look again.
+ * The ordered events of a context. Readers fetch pages, which never contain a partial commit. A
+ * single subscription only notifies the readers of new events.
  */
 final class Feed implements AutoCloseable {
     private static final int PAGE_EVENTS = 500;
@@ -32,7 +32,7 @@ final class Feed implements AutoCloseable {
     private final AtomicBoolean willWake = new AtomicBoolean();
     private final Subscription news;
 
-    /** Sequence after the last event that is known to be stored. */
+    /** The sequence after the last event that is known to be stored. */
     private final AtomicLong end = new AtomicLong();
 
     Feed(TypedEvents<RawEvent> events, String context, int partition) {
@@ -55,14 +55,14 @@ final class Feed implements AutoCloseable {
         return () -> readers.remove(reader);
     }
 
-    /** Sequence of the next event. */
+    /** Returns the sequence that the next event will get. */
     long end() {
         return Math.max(
                 end.get(),
                 all.backwards().limit(1).stream().mapToLong(last -> last.sequence() + 1).sum());
     }
 
-    /** Sequence of the first event of this time or later, or of the next event. */
+    /** Returns the sequence of the first event at or after {@code time}, or {@link #end()}. */
     long firstSince(Instant time) {
         long next = end();
         return all.since(time).limit(1).stream()
@@ -71,7 +71,7 @@ final class Feed implements AutoCloseable {
                 .orElse(next);
     }
 
-    /** One reader. */
+    /** The position of one reader. */
     final class Cursor {
         private final Predicate<Recorded<RawEvent>> isWanted;
         private long next;
@@ -81,7 +81,7 @@ final class Feed implements AutoCloseable {
             this.isWanted = isWanted;
         }
 
-        /** The next events; none if there are none yet. */
+        /** Returns the next matching events, or an empty list if there are none yet. */
         List<Recorded<RawEvent>> read() {
             if (news.state().status() == Subscription.Status.ENDED) {
                 throw new IllegalStateException(
@@ -90,7 +90,7 @@ final class Feed implements AutoCloseable {
             while (next < end.get()) {
                 List<Recorded<RawEvent>> page = all.from(next).limit(PAGE_EVENTS).stream().toList();
                 if (page.isEmpty()) {
-                    // Polls: this node lags behind the subscription's, so no notice will come.
+                    // Poll, because this node lags and the notification has already arrived.
                     wakeSoon();
                     break;
                 }

@@ -38,15 +38,16 @@ import org.axonframework.messaging.eventstreaming.StreamingCondition;
 import org.axonframework.messaging.eventstreaming.Tag;
 
 /**
- * Events of Axon Framework 5.0.1 in SierraDB, with a stream for each aggregate. All streams of a
- * context are in one partition: a command may write any of them, and all events have one order.
+ * Stores the events of Axon Framework 5.0.1 in SierraDB, in one stream per aggregate. All streams
+ * of a context share a partition, so a command may write to any of them and events are totally
+ * ordered.
  */
 public final class SierraEventStorageEngine implements EventStorageEngine, AutoCloseable {
     private final TypedEvents<RawEvent> events;
     private final StoredEvents mapping;
     private final Feed feed;
 
-    /** Uses a client, which stays open when this engine is closed. */
+    /** Creates an engine. Closing the engine does not close the client. */
     public SierraEventStorageEngine(SierraClient client, EventConverter converter, String context) {
         events = client.store(EventTypes.raw());
         mapping = new StoredEvents(context, converter);

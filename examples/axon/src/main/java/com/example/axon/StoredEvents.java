@@ -20,8 +20,8 @@ import org.axonframework.messaging.eventhandling.conversion.EventConverter;
 import org.axonframework.messaging.eventstreaming.Tag;
 
 /**
- * Turns Axon's events into stored ones and back. The aggregate Order 17 of the context shop is the
- * stream <code>{shop}Order:17</code>; events without an aggregate are in <code>{shop}events</code>.
+ * Converts between Axon events and stored events. The aggregate Order 17 of the context shop is the
+ * stream <code>{shop}Order:17</code>. Events without an aggregate go to <code>{shop}events</code>.
  */
 record StoredEvents(String context, EventConverter converter) {
     private static final String ID = "axon_id";
@@ -52,14 +52,12 @@ record StoredEvents(String context, EventConverter converter) {
         return parts.length < 2 ? Optional.empty() : Optional.of(new Tag(parts[0], parts[1]));
     }
 
-    /** Whether Axon gets an event. One that is erased still counts for its aggregate's version. */
+    /** Returns true if Axon should see the event. Hidden erased events still count as versions. */
     boolean shows(Recorded<RawEvent> stored) {
         return stored.stream().startsWith(prefix()) && !stored.event().name().equals("$erased");
     }
 
-    /**
-     * Adds an event with Axon's identifier, so that {@code EGET} finds it and it is stored once.
-     */
+    /** Adds an event under Axon's identifier, which enables {@code EGET} and deduplication. */
     void add(
             Transaction<RawEvent> transaction,
             String stream,

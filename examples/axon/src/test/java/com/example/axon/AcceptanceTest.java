@@ -16,7 +16,7 @@ import org.junit.jupiter.api.extension.ConditionEvaluationResult;
 import org.junit.jupiter.api.extension.ExecutionCondition;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
-/** Axon's own tests for engines. On a server each needs an empty partition. */
+/** Runs Axon's test suite for storage engines. On a server, each test needs an empty partition. */
 class AcceptanceTest extends AggregateBasedStorageEngineTestSuite<SierraEventStorageEngine> {
     private static final String EXCLUDED_TEST =
             "sourcingAnEmptyEventStoreReturnsAnExpectedConsistencyMarker()";

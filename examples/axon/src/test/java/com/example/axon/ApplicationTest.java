@@ -26,7 +26,7 @@ import org.axonframework.modelling.annotation.TargetEntityId;
 import org.axonframework.update.UpdateCheckerConfigurationEnhancer;
 import org.junit.jupiter.api.Test;
 
-/** A whole application of Axon, with an entity and a projection, that is started twice. */
+/** Starts a complete Axon application with an entity and a projection, and then restarts it. */
 class ApplicationTest {
     record Open(@TargetEntityId String account) {}
 

@@ -30,7 +30,7 @@ import org.axonframework.messaging.eventstreaming.Tag;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
-/** What Axon's tests do not ask. */
+/** Tests the behavior that Axon's test suite does not cover. */
 class EngineTest {
     private static final Tag CUSTOMER = new Tag("Customer", "客户");
     private static final Tag ORDER = new Tag("Order", "17");
@@ -116,7 +116,7 @@ class EngineTest {
         try (Feed feed =
                 new Feed(client.store(EventTypes.raw()), context, client.partitionOf(context))) {
             long next = feed.end();
-            feed.onStored(next); // as a node that is ahead would tell
+            feed.onStored(next); // simulates a notification from a node that is ahead
             AtomicInteger wakings = new AtomicInteger();
             feed.listen(wakings::incrementAndGet);
             assertThat(feed.new Cursor(next, event -> true).read()).isEqualTo(List.of());

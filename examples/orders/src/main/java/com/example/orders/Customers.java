@@ -11,7 +11,7 @@ import java.sql.SQLException;
 import java.util.List;
 import javax.sql.DataSource;
 
-/** A table of all orders, to ask what a customer has bought. Each order is in it once. */
+/** A SQL read model with one row per order, for querying a customer's purchases. */
 final class Customers {
     private final DataSource database;
 
@@ -43,7 +43,6 @@ final class Customers {
         }
     }
 
-    /** Purchases of one customer. */
     Purchases purchasesOf(String customer) throws SQLException {
         try (Connection connection = database.getConnection();
                 PreparedStatement query =

@@ -7,12 +7,12 @@ import java.math.BigDecimal;
 import java.util.LinkedHashMap;
 import java.util.Map;
 
-/** Amounts left to pay for each order, for the live page. Made anew at each start. */
+/** An in-memory read model of each order's unpaid amount for the live page, rebuilt at startup. */
 final class OpenOrders {
     private final Map<String, BigDecimal> open = new LinkedHashMap<>();
     private long changes;
 
-    /** Events come one after the other, in their order for each order number. */
+    /** Applies an event. Events arrive one at a time, in order for each order number. */
     synchronized void on(Recorded<ShopEvent> stored) {
         String stream = stored.stream();
         String number = stream.substring(1, stream.indexOf('}'));
@@ -25,7 +25,7 @@ final class OpenOrders {
         notifyAll();
     }
 
-    /** The orders, as soon as there were more changes than this. */
+    /** Waits until the change count exceeds {@code seen}, and returns the open amounts. */
     synchronized Snapshot after(long seen) throws InterruptedException {
         while (changes <= seen) {
             wait();

@@ -10,7 +10,7 @@ import io.sierra.client.SierraClient;
 import io.sierra.client.TypedEvents;
 import io.sierra.protocol.version.ExpectedVersion;
 
-/** Takes orders and payments. The streams of one order have its number as their tag. */
+/** Accepts orders and payments. The streams of an order share its number as their tag. */
 final class Orders {
     private final TypedEvents<ShopEvent> events;
     private final CommandHandler<Pay, Payment, ShopEvent> payments;
@@ -20,7 +20,7 @@ final class Orders {
         payments = events.handler(Payment.RULES);
     }
 
-    /** Stores the order and what is to be paid for it, both or neither; once for each request. */
+    /** Stores the order and its payment request atomically, and only once per request id. */
     void place(String number, OrderPlaced order, CommandId request) {
         events.transaction(request)
                 .append("{" + number + "}", ExpectedVersion.empty(), order)
@@ -31,7 +31,7 @@ final class Orders {
                 .commit();
     }
 
-    /** Takes a payment, and says what is left; once for each request. */
+    /** Records a payment once per request id, and returns the remaining amount. */
     Payment pay(String number, Pay pay, CommandId request) {
         return payments.handle("{" + number + "}:payment", pay, request, Metadata.NONE).state();
     }

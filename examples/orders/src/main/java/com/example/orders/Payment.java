@@ -6,10 +6,10 @@ import io.sierra.client.Decider;
 import java.math.BigDecimal;
 import java.util.List;
 
-/** Payment of an order: the amount due, and the rules for paying it. */
+/** The payment aggregate of an order: the amount due, and the rules for paying it. */
 record Payment(BigDecimal open) {
 
-    /** A customer pays. */
+    /** The command to pay an amount. */
     record Pay(String reference, BigDecimal amount) {}
 
     static final Decider<Pay, Payment, ShopEvent> RULES =

@@ -26,9 +26,9 @@ import javax.sql.DataSource;
 import org.h2.jdbcx.JdbcConnectionPool;
 
 /**
- * The shop on port 8080: {@code POST /orders/17} and {@code POST /orders/17/payments} take JSON,
- * {@code GET /customers/c-9} tells what a customer has bought, {@code /} is the live page. Who
- * repeats a request sends the same {@code Idempotency-Key}.
+ * The shop's HTTP API on port 8080. {@code POST /orders/17} and {@code POST /orders/17/payments}
+ * accept JSON, {@code GET /customers/c-9} returns a customer's purchases, and {@code /} is the live
+ * page. A retried request must carry the same {@code Idempotency-Key}.
  */
 final class Shop {
     private static final ObjectMapper JSON = new ObjectMapper();
@@ -43,7 +43,7 @@ final class Shop {
         this.customers = customers;
     }
 
-    /** Takes the addresses of nodes; one on this machine without any. */
+    /** Starts the shop. The arguments are node addresses; the default is localhost. */
     public static void main(String[] nodes) throws IOException, SQLException {
         SierraClient client =
                 SierraClient.builder()
@@ -68,7 +68,7 @@ final class Shop {
         System.out.println("http://localhost:8080/");
     }
 
-    /** Stands for a mail service. It may be asked twice, and sends what has the same id once. */
+    /** Stands in for a mail service, which would use the id to ignore duplicate requests. */
     private static void sendReceipt(Recorded<ShopEvent> stored) {
         if (stored.event() instanceof PaymentReceived payment) {
             CommandId id = CommandId.causedBy("receipts", stored);
@@ -86,7 +86,7 @@ final class Shop {
     }
 
     private void command(HttpExchange request) throws IOException {
-        // Parts such as "", orders, 17, payments.
+        // For example: "", "orders", "17", "payments".
         String[] path = request.getRequestURI().getPath().split("/", -1);
         if (path.length < 3) {
             answer(request, 404, Map.of("error", "which order? /orders/17"));
@@ -105,7 +105,7 @@ final class Shop {
             }
         } catch (ConflictException | IdConflictException e) {
             answer(request, 409, Map.of("error", "there is another order " + path[2]));
-        } catch (SierraException e) { // the same request again is safe
+        } catch (SierraException e) { // the caller can safely retry
             answer(request, 503, Map.of("error", "try again: " + e.getMessage()));
         } catch (IllegalStateException | IllegalArgumentException | IOException e) {
             answer(request, 400, Map.of("error", String.valueOf(e.getMessage())));
@@ -129,7 +129,7 @@ final class Shop {
         }
     }
 
-    /** Sends what is open whenever that changes, for as long as the page is open. */
+    /** Streams the open amounts as server-sent events, until the browser disconnects. */
     private void live(HttpExchange request) throws IOException {
         request.getResponseHeaders().set("Content-Type", "text/event-stream; charset=utf-8");
         request.sendResponseHeaders(200, 0);

@@ -6,7 +6,7 @@ import io.sierra.client.EventTypes;
 import io.sierra.client.JacksonCodec;
 import java.math.BigDecimal;
 
-/** All that happens in the shop. */
+/** The events of the shop. */
 sealed interface ShopEvent {
 
     EventTypes<ShopEvent> TYPES =

@@ -31,7 +31,7 @@ class PaymentTest {
 
     @Test
     void sameRequestTwice_paysOnce() {
-        try (SierraClient client = TestStore.open()) { // in memory
+        try (SierraClient client = TestStore.open()) { // an in-memory store
             Orders orders = new Orders(client);
             orders.place("größe-17", new OrderPlaced("c-9", TEN), CommandId.of("place"));
             for (int i = 0; i < 2; i++) {

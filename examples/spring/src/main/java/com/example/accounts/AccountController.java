@@ -16,7 +16,7 @@ import org.springframework.web.bind.annotation.RequestBody;
 import org.springframework.web.bind.annotation.RequestMapping;
 import org.springframework.web.bind.annotation.RestController;
 
-/** Callers name each payment, so they may repeat a request until it has an answer. */
+/** The HTTP API. Callers choose an id for each payment, so they can safely retry requests. */
 @RestController
 @RequestMapping("/accounts/{account}")
 class AccountController {

@@ -15,7 +15,7 @@ class AccountRules implements Decider<AccountCommand, Account, AccountEvent> {
     private static final long BONUS_CENTS = 500;
     private static final long MAX_CENTS = 100_000_000;
 
-    /** A command that the rules do not allow. */
+    /** Thrown for a command that the business rules do not allow. */
     static class Refusal extends RuntimeException {
         Refusal(String reason) {
             super(reason);

@@ -10,7 +10,7 @@ import io.sierra.client.Jackson3Codec;
 import io.sierra.client.test.Scenario;
 import org.junit.jupiter.api.Test;
 
-/** The rules alone, without Spring and without a store. */
+/** Tests the decider alone, without Spring or a store. */
 class AccountRulesTest {
     private final Scenario<AccountCommand, Account, AccountEvent> account =
             Scenario.of(new AccountRules(), EventTypes.of(AccountEvent.class, new Jackson3Codec()));

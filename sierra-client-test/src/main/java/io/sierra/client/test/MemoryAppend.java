@@ -17,7 +17,7 @@ import java.util.UUID;
 import java.util.concurrent.ThreadLocalRandom;
 import org.jspecify.annotations.Nullable;
 
-/** An {@code EAPPEND} or {@code EMAPPEND}. */
+/** A parsed {@code EAPPEND} or {@code EMAPPEND} command. */
 record MemoryAppend(
         PartitionKey key, List<NewEvent> events, boolean isSingle, List<MemoryStore.Check> checks) {
     private static final Set<String> OPTIONS =
@@ -66,7 +66,7 @@ record MemoryAppend(
                 : ExpectedVersion.at(words.unsigned("number, any, exists or empty"));
     }
 
-    /** An event while its words are being read. */
+    /** Collects the arguments of one event during parsing. */
     private static final class Draft {
         private final String stream;
         private final String name;
@@ -124,7 +124,7 @@ record MemoryAppend(
             return new NewEvent(stream, name, chosen, expected, timestampMillis, payload, metadata);
         }
 
-        /** Refuses what only the server writes. */
+        /** Rejects events that only the server may write. */
         private void requireAllowed(PartitionKey streamKey) throws Refusal {
             String problem =
                     OwnEvents.problemWith(
@@ -140,7 +140,6 @@ record MemoryAppend(
         }
     }
 
-    /** Writes the reply. */
     void answer(List<MemoryEvent> stored, RespWriter out) {
         MemoryEvent first = stored.get(0);
         if (isSingle) {

@@ -18,7 +18,7 @@ import java.util.UUID;
 import java.util.concurrent.ConcurrentHashMap;
 import org.jspecify.annotations.Nullable;
 
-/** Answers the commands of one client. */
+/** Executes the commands of one client connection against the in-memory store. */
 final class MemoryConnection {
     private final MemoryStore store;
     private final MemoryReads reads;
@@ -26,10 +26,10 @@ final class MemoryConnection {
     private final OutputStream out;
     private final Map<String, MemoryFeed> feeds = new ConcurrentHashMap<>();
 
-    /** The transaction since MULTI; null outside of one. */
+    /** The transaction opened by {@code MULTI}, or null. */
     private @Nullable Transaction open;
 
-    /** Commands between MULTI and EXEC. Whatever they append is stored together. */
+    /** The commands queued between {@code MULTI} and {@code EXEC}, which are applied atomically. */
     private static final class Transaction {
         private final List<Check> checks = new ArrayList<>();
         private final List<MemoryAppend> appends = new ArrayList<>();
@@ -43,7 +43,7 @@ final class MemoryConnection {
         this.out = client.getOutputStream();
     }
 
-    /** Serves the client until it is gone. */
+    /** Serves the client until it disconnects. */
     void serve() throws IOException {
         try {
             while (in.read() instanceof RespValue.Array command) {
@@ -60,7 +60,7 @@ final class MemoryConnection {
         }
     }
 
-    /** Writes a reply or a push. Any thread. */
+    /** Writes a reply or a push. Thread-safe. */
     void send(RespWriter reply) throws IOException {
         byte[] bytes = reply.toBytes();
         synchronized (out) {
@@ -145,7 +145,7 @@ final class MemoryConnection {
         }
     }
 
-    /** Stores the events of all commands, if the conditions are met. */
+    /** Stores the events of all queued commands, if the preconditions hold. */
     private void execute(Transaction transaction, RespWriter out) throws Refusal {
         List<NewEvent> events = new ArrayList<>();
         transaction.appends.forEach(append -> events.addAll(append.events()));
@@ -178,7 +178,7 @@ final class MemoryConnection {
         feed.start();
     }
 
-    /** {@code EERASE stream start end [PARTITION_KEY uuid] [EVENT_ID uuid]}. */
+    /** Executes {@code EERASE stream start end [PARTITION_KEY uuid] [EVENT_ID uuid]}. */
     private void erase(Words words, RespWriter out) throws Refusal {
         String stream = words.next("stream id");
         long first = words.skipIf("-") ? 0 : words.number("first version (- or number)");
@@ -186,7 +186,9 @@ final class MemoryConnection {
         order(stream, words, out, (key, id) -> store.erase(stream, key, first, last, id));
     }
 
-    /** {@code ETRIM stream KEEP n|BEFORE version|ALL [PARTITION_KEY uuid] [EVENT_ID uuid]}. */
+    /**
+     * Executes {@code ETRIM stream KEEP n|BEFORE version|ALL [PARTITION_KEY ...] [EVENT_ID ...]}.
+     */
     private void trim(Words words, RespWriter out) throws Refusal {
         String stream = words.next("stream id");
         if (words.skipIf("ALL")) {
@@ -220,12 +222,12 @@ final class MemoryConnection {
         }
     }
 
-    /** Carries out an order on the store's thread; null if there is nothing to do. */
+    /** Erases or trims on the store's thread. Returns null if there is nothing to delete. */
     private interface Order {
         @Nullable MemoryErasure give(PartitionKey key, UUID id) throws Refusal;
     }
 
-    /** Takes the options of an order, gives it, and writes the reply. */
+    /** Parses the options shared by erase and trim, runs the deletion, and writes the reply. */
     private void order(String stream, Words words, RespWriter out, Order order) throws Refusal {
         PartitionKey named = words.skipIf("PARTITION_KEY") ? words.key() : null;
         UUID id = words.skipIf("EVENT_ID") ? words.uuid("event id") : UUID.randomUUID();

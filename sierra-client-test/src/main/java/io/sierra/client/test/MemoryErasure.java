@@ -6,25 +6,19 @@ import io.sierra.protocol.id.PartitionKey;
 import java.util.List;
 import java.util.Set;
 
-/**
- * An order to erase or to trim events, which is an event itself.
- *
- * @param stream whose events are concerned
- * @param firstVersion inclusive
- * @param lastVersion inclusive
- */
+/** A tombstone event, and the inclusive range of versions that it erases or trims in a stream. */
 record MemoryErasure(String stream, long firstVersion, long lastVersion, MemoryEvent order) {
     static final String STREAM = "$erased";
     static final String EVENT_NAME = "StreamErased";
     static final String TRIM_NAME = "StreamTrimmed";
 
-    /** Streams that nobody can erase. */
+    /** System streams, which cannot be erased. */
     static final Set<String> OWN_STREAMS = Set.of(STREAM, "$users");
 
-    /** Name that readers see in the place of an erased event's own one. */
+    /** The name that readers see for an erased event. */
     static final String ERASED_NAME = "$erased";
 
-    /** Text of the order to erase the events between two of a stream. */
+    /** Returns the payload of a tombstone that erases {@code first} through {@code last}. */
     static byte[] payload(MemoryEvent first, MemoryEvent last) {
         return text(
                 first.stream(),
@@ -37,12 +31,11 @@ record MemoryErasure(String stream, long firstVersion, long lastVersion, MemoryE
     }
 
     /**
-     * Text of the order to trim a stream.
+     * Returns the payload of a tombstone that trims a stream.
      *
-     * @param events that go, maybe none
-     * @param endVersion behind them
-     * @param watermark of the partition
-     * @param fields result of {@link #trimFields}
+     * @param events the removed events; may be empty
+     * @param endVersion the version after the removed events
+     * @param fields the result of {@link #trimFields}
      */
     static byte[] trimPayload(
             String stream,

@@ -5,11 +5,7 @@ import java.util.Arrays;
 import java.util.UUID;
 import org.jspecify.annotations.Nullable;
 
-/**
- * An event of a store in memory.
- *
- * @param formerName null unless the event is erased
- */
+/** An event in the in-memory store. {@code formerName} is null unless the event is erased. */
 record MemoryEvent(
         UUID id,
         PartitionKey key,
@@ -25,7 +21,7 @@ record MemoryEvent(
         @Nullable String formerName) {
     private static final byte[] NOTHING = {};
 
-    /** The event without its contents. */
+    /** Returns a copy without payload and metadata. */
     MemoryEvent erased() {
         return new MemoryEvent(
                 id,
@@ -42,12 +38,12 @@ record MemoryEvent(
                 formerName == null ? name : formerName);
     }
 
-    /** Whether it has the positions of a processor. */
+    /** Returns true if this event holds the checkpoints of a processor. */
     boolean hasPositions() {
         return stream.startsWith("$processor-") && name.equals("ProcessorChanged");
     }
 
-    /** Compares all that is still there. */
+    /** Returns true if the events match. For an erased event, only stream and name are compared. */
     boolean isSameAs(MemoryStore.NewEvent event) {
         if (formerName != null) {
             return stream.equals(event.stream()) && formerName.equals(event.name());
@@ -63,9 +59,7 @@ record MemoryEvent(
     }
 
     /**
-     * Writes the event.
-     *
-     * @param previewBytes most bytes of metadata and payload, whose lengths are told then; -1: all
+     * Writes the event, truncating payload and metadata to {@code previewBytes} unless it is -1.
      */
     void writeTo(RespWriter out, int previewBytes) {
         boolean isWhole = previewBytes < 0;

@@ -16,25 +16,25 @@ import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Sends the events of one subscription. The store's thread owns how far it has come; a thread of
- * its own asks for what is to be sent, and waits for the client to take it.
+ * Pushes the events of one subscription. The store's thread owns the subscription's positions. A
+ * separate thread fetches batches from it and writes them to the client, which may block.
  */
 final class MemoryFeed {
     private static final long SUBSCRIBED_WINDOW = 1000;
 
-    /** Most pushes of a step. Each is a copy of an event, and appends wait while it is made. */
+    /** The most pushes per batch, because encoding a batch blocks appends. */
     private static final int STEP_PUSHES = 64;
 
     private final String id = UUID.randomUUID().toString();
     private final MemoryStore store;
     private final MemoryConnection client;
 
-    /** The stream to follow; null for partitions. */
+    /** The subscribed stream; null for a partition subscription. */
     private final @Nullable String stream;
 
     private final @Nullable PartitionKey key;
 
-    /** The partitions to follow; a single one stands for a stream. */
+    /** The subscribed partitions. A stream subscription has one placeholder element. */
     private final int[] partitions;
 
     /** Next positions, in the order of {@link #partitions}. */
@@ -50,10 +50,10 @@ final class MemoryFeed {
     private long cursor;
 
     /**
-     * A step of the subscription.
+     * One batch of the subscription.
      *
-     * @param pushes of the events that are selected
-     * @param hasMoved whether there were events, selected or not
+     * @param pushes the encoded events that passed the filter
+     * @param hasMoved true if any events were read, even if all were filtered out
      * @param news completes when the next event is stored
      */
     private record Step(List<RespWriter> pushes, boolean hasMoved, Future<Void> news) {}
@@ -73,8 +73,8 @@ final class MemoryFeed {
     }
 
     /**
-     * {@code EPSUB *|n,n,… FROM …} or {@code ESUB stream [PARTITION_KEY uuid] FROM n}, then {@code
-     * WINDOW n WITH …}, in the client's order.
+     * Parses {@code EPSUB *|n,n,… FROM …} or {@code ESUB stream [PARTITION_KEY uuid] FROM n},
+     * followed by {@code WINDOW n WITH …}, in the order that the Java client sends.
      */
     static MemoryFeed of(String command, Words words, MemoryStore store, MemoryConnection client)
             throws Refusal {
@@ -173,7 +173,7 @@ final class MemoryFeed {
                 }
             }
         } catch (IOException | InterruptedException | Refusal e) {
-            // The client is gone.
+            // The client has disconnected.
         }
     }
 
@@ -181,11 +181,11 @@ final class MemoryFeed {
         try {
             news.get(10, TimeUnit.MILLISECONDS);
         } catch (TimeoutException | ExecutionException e) {
-            // A heartbeat may be due, or the window has room again.
+            // A heartbeat may be due, or an acknowledgement may have opened the window.
         }
     }
 
-    /** Null after the end. */
+    /** Returns the next batch, or null once the subscription has ended. */
     private @Nullable Step nextStep() throws Refusal {
         return store.ask(() -> hasEnded ? Optional.<Step>empty() : Optional.of(step()))
                 .orElse(null);
@@ -211,7 +211,7 @@ final class MemoryFeed {
         return new Step(pushes, hasMoved, store.news());
     }
 
-    /** Moves a position past what has expired; returns the event there, if there is one yet. */
+    /** Skips expired events and returns the event at the position, or null if there is none yet. */
     private @Nullable MemoryEvent at(int index) {
         MemoryLog log =
                 stream == null || key == null

@@ -5,7 +5,7 @@ import java.util.NavigableMap;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
-/** The events of a stream or a partition, by their versions or sequences. Some may have expired. */
+/** The events of a stream by version, or of a partition by sequence. Expired events leave gaps. */
 final class MemoryLog {
     private final NavigableMap<Long, MemoryEvent> events = new TreeMap<>();
     private long end;
@@ -13,12 +13,12 @@ final class MemoryLog {
     private long latestRemovedMillis = -1;
     private long lastTrim = -1;
 
-    /** Number of the next event. */
+    /** Returns the version or sequence that the next event will get. */
     long end() {
         return end;
     }
 
-    /** Version at which the present life of a stream begins. */
+    /** Returns the first version of the stream's current generation. */
     long lifeStart() {
         return lifeStart;
     }
@@ -27,12 +27,12 @@ final class MemoryLog {
         lifeStart = end;
     }
 
-    /** Latest timestamp among the events that trims of this stream have removed, or -1. */
+    /** Returns the latest timestamp of all events trimmed from this stream, or -1. */
     long latestRemovedMillis() {
         return latestRemovedMillis;
     }
 
-    /** Version in {@code $erased} of the stream's newest trim, or -1. */
+    /** Returns the version in {@code $erased} of the stream's latest trim, or -1. */
     long lastTrim() {
         return lastTrim;
     }
@@ -60,18 +60,20 @@ final class MemoryLog {
         return List.copyOf(events.values());
     }
 
-    /** The event with this number; null if there is none. */
+    /** Returns the event at this position, or null. */
     @Nullable MemoryEvent at(long number) {
         return events.get(number);
     }
 
-    /** The first number from this one on that has not expired; it may have no event yet. */
+    /**
+     * Returns the first unexpired position at or after {@code number}; it may have no event yet.
+     */
     long firstFrom(long number) {
         Long found = events.ceilingKey(number);
         return found == null ? Math.max(number, end) : found;
     }
 
-    /** The last number up to this one that has an event, or -1. */
+    /** Returns the last position at or before {@code number} that has an event, or -1. */
     long lastUpTo(long number) {
         Long found = events.floorKey(number);
         return found == null ? -1 : found;

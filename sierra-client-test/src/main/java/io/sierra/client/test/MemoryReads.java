@@ -14,11 +14,11 @@ import java.util.Map;
 import java.util.TreeMap;
 import java.util.function.Function;
 
-/** Answers the commands that read. */
+/** Executes the read commands against the in-memory store. */
 final class MemoryReads {
     private static final long DEFAULT_COUNT = 100;
 
-    /** Order of streams in lists. */
+    /** The order of {@code ESTREAMS}: by the UTF-8 bytes of the stream id. */
     private static final Comparator<List<MemoryEvent>> BY_ID =
             Comparator.comparing(MemoryReads::utf8, Arrays::compareUnsigned);
 
@@ -73,7 +73,7 @@ final class MemoryReads {
         }
     }
 
-    /** {@code ESLIFE stream [PARTITION_KEY uuid]}. */
+    /** Executes {@code ESLIFE stream [PARTITION_KEY uuid]}. */
     private void life(Words words, RespWriter out) throws Refusal {
         String stream = words.next("stream id");
         PartitionKey named = words.skipIf("PARTITION_KEY") ? words.key() : null;
@@ -93,7 +93,7 @@ final class MemoryReads {
         }
     }
 
-    /** {@code ECOUNT [PREFIX text] [BY NAME|DAY]}. */
+    /** Executes {@code ECOUNT [PREFIX text] [BY NAME|DAY]}. */
     private void count(Words words, RespWriter out) throws Refusal {
         String prefix = "";
         String by = "";
@@ -135,7 +135,7 @@ final class MemoryReads {
                 .toString();
     }
 
-    /** {@code ESTREAMS [PREFIX text] [AFTER stream] [COUNT n] [WITH VERSION TIME EVENTS]}. */
+    /** Executes {@code ESTREAMS [PREFIX text] [AFTER stream] [COUNT n] [WITH ...]}. */
     private void list(Words words, RespWriter out) throws Refusal {
         String prefix = "";
         byte[] after = {};
@@ -173,7 +173,7 @@ final class MemoryReads {
         while (end > 0
                 && end < rest.size()
                 && idOf(rest.get(end)).equals(idOf(rest.get(end - 1)))) {
-            end++; // streams of one id come together
+            end++; // streams with the same id stay on one page
         }
         out.map(2).simple("has_more").bool(end < rest.size()).simple("streams").array(end);
         for (List<MemoryEvent> stream : rest.subList(0, end)) {
@@ -194,7 +194,7 @@ final class MemoryReads {
         }
     }
 
-    /** The stream with its own key, else the first one with another key. */
+    /** Returns the stream's events under its default partition key, or else under any other key. */
     private List<MemoryEvent> entriesOf(String stream) throws Refusal {
         List<MemoryEvent> events = store.stream(stream, MemoryStore.keyOf(stream, null));
         return events.isEmpty()
@@ -205,7 +205,7 @@ final class MemoryReads {
                 : events;
     }
 
-    /** {@code XRANGE stream start end [COUNT n]}, or {@code XREVRANGE stream end start …}. */
+    /** Executes {@code XRANGE stream start end [COUNT n]} or {@code XREVRANGE}. */
     private void entries(Words words, boolean isBackwards, RespWriter out) throws Refusal {
         List<MemoryEvent> events = new ArrayList<>(entriesOf(words.next("stream id")));
         Bound from = Bound.of(words);
@@ -234,7 +234,7 @@ final class MemoryReads {
         }
     }
 
-    /** An end of a range of entries: a version, or a time without one. */
+    /** A bound of an {@code XRANGE}: a stream version, or a timestamp if the id has no version. */
     private record Bound(long value, boolean isTime, boolean isExclusive) {
         private static final String EXPECTED =
                 "id of an entry (-, +, milliseconds or milliseconds-version)";
@@ -254,11 +254,7 @@ final class MemoryReads {
                     word.startsWith("("));
         }
 
-        /**
-         * Whether an event is on the right side.
-         *
-         * @param direction 1 for later events, -1 for earlier ones
-         */
+        /** Returns true if the event is within this lower (direction 1) or upper (-1) bound. */
         boolean admits(MemoryEvent event, int direction) {
             long position = isTime ? event.timestampMillis() : event.version();
             int order = Long.compare(position, value) * direction;

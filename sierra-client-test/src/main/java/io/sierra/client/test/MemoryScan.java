@@ -6,12 +6,12 @@ import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** Range and options of an {@code ESCAN} or {@code EPSCAN}, which may go backwards. */
+/** Parses and executes an {@code ESCAN} or {@code EPSCAN}, in either direction. */
 final class MemoryScan {
     private static final long DEFAULT_COUNT = 100;
     private static final long NO_MORE = -1;
 
-    /** Most events that a scan with a selection looks at. */
+    /** The most events that a filtered scan examines per page. */
     private static final long MAX_LOOKED_AT = 10_000;
 
     private final boolean ofStream;
@@ -89,16 +89,12 @@ final class MemoryScan {
         }
     }
 
-    /** The partition key that was named. */
+    /** Returns the value of the {@code PARTITION_KEY} option, or null. */
     @Nullable PartitionKey key() {
         return key;
     }
 
-    /**
-     * Writes the page.
-     *
-     * @param events all of the stream or partition
-     */
+    /** Scans the log of a stream or partition, and writes one page as the reply. */
     void answer(MemoryLog events, RespWriter out) {
         List<MemoryEvent> page = new ArrayList<>();
         long next = read(events, page);
@@ -115,7 +111,7 @@ final class MemoryScan {
         }
     }
 
-    /** Fills the page; returns the number at which the range goes on, or {@link #NO_MORE}. */
+    /** Fills the page, and returns the start of the next page or {@link #NO_MORE}. */
     private long read(MemoryLog events, List<MemoryEvent> page) {
         boolean looksAhead = ofStream && !isSelective;
         long newest = ofStream && !isBackwards ? last : Math.min(last, events.end() - 1);

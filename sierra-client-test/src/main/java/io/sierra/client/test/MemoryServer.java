@@ -7,10 +7,7 @@ import java.net.Socket;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 
-/**
- * A server on a local port with a store in memory. Tests can run the whole client, including its
- * connections, without an installation.
- */
+/** Serves an in-memory store on a loopback port, so that tests can run the real client. */
 final class MemoryServer implements AutoCloseable {
     private final MemoryStore store;
     private final Set<Socket> clients = ConcurrentHashMap.newKeySet();
@@ -53,7 +50,7 @@ final class MemoryServer implements AutoCloseable {
             client.setTcpNoDelay(true);
             new MemoryConnection(store, client).serve();
         } catch (IOException e) {
-            // The client is gone.
+            // The client has disconnected.
         } finally {
             clients.remove(client);
         }
@@ -69,7 +66,7 @@ final class MemoryServer implements AutoCloseable {
         try {
             socket.close();
         } catch (Exception e) {
-            // No data can be lost.
+            // Nothing is lost if closing fails.
         }
     }
 }

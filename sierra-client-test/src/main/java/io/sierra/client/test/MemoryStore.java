@@ -22,35 +22,34 @@ import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Events in memory, by the rules of the server. One thread owns them: others {@link #append}, and
- * reach all other methods by {@link #ask} or {@link #tell}.
+ * An in-memory event store with the server's semantics. A single thread owns the state. Other
+ * threads may call {@link #append}, and must go through {@link #ask} or {@link #tell} for the rest.
  */
 class MemoryStore {
     static final int PARTITIONS = 32;
 
-    /** Time until erased contents count as gone from files. A server takes an hour. */
+    /** How long erased contents are reported as still in files. A real server takes an hour. */
     private static final long ERASE_MILLIS = 1_000;
 
     private final List<MemoryLog> partitions = new ArrayList<>();
     private final Map<StreamKey, MemoryLog> streams = new HashMap<>();
 
-    /** Keys of streams. Within a partition a stream has that of its first event. */
+    /** Partition keys by stream. Within a partition, a stream's first event fixes its key. */
     private final Map<Place<String>, PartitionKey> keys = new HashMap<>();
 
     private final Map<Place<UUID>, MemoryEvent> byId = new HashMap<>();
     private final Map<UUID, MemoryErasure> erasures = new HashMap<>();
 
-    /** The owner. Its thread ends when it is idle, so a store needs no closing. */
+    /** The owner thread, which exits when idle, so that the store needs no closing. */
     private final Executor owner =
             new ThreadPoolExecutor(
                     0, 1, 1, TimeUnit.SECONDS, new LinkedBlockingQueue<>(), MemoryStore::newThread);
 
     private CompletableFuture<Void> news = new CompletableFuture<>();
 
-    /** Whether a stream was ever trimmed. */
+    /** True once any stream has been trimmed. */
     private boolean canExpire;
 
-    /** Work for the owner. */
     @FunctionalInterface
     interface Question<T> {
         T answer() throws Refusal;
@@ -58,14 +57,10 @@ class MemoryStore {
 
     private record StreamKey(String stream, PartitionKey key) {}
 
-    /** A stream or an event's id in a partition. Other partitions may have the same one. */
+    /** A stream id or event id, which is unique only within its partition. */
     private record Place<T>(int partition, T id) {}
 
-    /**
-     * An event to be stored.
-     *
-     * @param timestampMillis {@link #NOW}: the time of the append
-     */
+    /** An event to store. A timestamp of {@link #NOW} stands for the time of the append. */
     record NewEvent(
             String stream,
             String name,
@@ -77,10 +72,10 @@ class MemoryStore {
         static final long NOW = -1;
     }
 
-    /** A condition on a stream that is not written. */
+    /** An expected version for a stream that is not written. */
     record Check(String stream, ExpectedVersion expected) {}
 
-    /** A refusal; its message is the reply. */
+    /** Rejects a command. The message is sent as the error reply. */
     static final class Refusal extends Exception {
         private static final long serialVersionUID = 1L;
 
@@ -101,18 +96,18 @@ class MemoryStore {
         return thread;
     }
 
-    /** Has the owner do something, after all that it was told before. */
+    /** Queues a task for the owner thread. */
     void tell(Runnable message) {
         owner.execute(message);
     }
 
-    /** Waits for an answer of the owner. */
+    /** Runs a task on the owner thread and waits for its result. */
     <T> T ask(Question<T> question) throws Refusal {
         CompletableFuture<T> answer = new CompletableFuture<>();
         tell(() -> {
             try {
                 answer.complete(question.answer());
-            } catch (Throwable e) { // the caller's to handle
+            } catch (Throwable e) { // rethrown in the calling thread
                 answer.completeExceptionally(e);
             }
         });
@@ -126,7 +121,7 @@ class MemoryStore {
         }
     }
 
-    /** The key of a stream. If the stream has a tag, {@code named} must agree with it. */
+    /** Returns a stream's partition key. If the stream has a tag, {@code named} must match it. */
     static PartitionKey keyOf(String stream, @Nullable PartitionKey named) throws Refusal {
         try {
             StreamId id = StreamId.of(stream);
@@ -144,7 +139,9 @@ class MemoryStore {
         return key.hash() % PARTITIONS;
     }
 
-    /** Stores all events or none. Events with the same ids and content get the first answer. */
+    /**
+     * Stores events atomically. A retry with the same ids and contents returns the stored events.
+     */
     List<MemoryEvent> append(PartitionKey key, List<Check> checks, List<NewEvent> events)
             throws Refusal {
         return ask(() -> appendAlone(key, checks, events));
@@ -218,7 +215,7 @@ class MemoryStore {
             long version,
             boolean isEmpty)
             throws Refusal {
-        // The last number that was given stays right for a stream whose events have expired.
+        // The last assigned version still matches after all of a stream's events have expired.
         CurrentVersion current =
                 isEmpty && !expected.equals(ExpectedVersion.at(version))
                         ? CurrentVersion.EMPTY
@@ -255,11 +252,7 @@ class MemoryStore {
         return stored;
     }
 
-    /**
-     * Erases events of a stream, both ends included. The same id gets the first answer.
-     *
-     * @return null if there are none
-     */
+    /** Erases an inclusive range of versions, idempotently by id. Returns null if it is empty. */
     @Nullable MemoryErasure erase(
             String stream, PartitionKey key, long firstVersion, long lastVersion, UUID id)
             throws Refusal {
@@ -294,10 +287,9 @@ class MemoryStore {
     }
 
     /**
-     * Takes the events before a version out of a stream. The same id gets the first answer.
+     * Removes the events before a version, idempotently by id. Returns null if there are none.
      *
-     * @param isAll whether its life ends, and its snapshots go too
-     * @return null if there is nothing to do
+     * @param isAll true to delete the stream, which ends its generation and removes its snapshots
      */
     @Nullable MemoryErasure trim(
             String stream, PartitionKey key, long beforeVersion, boolean isAll, UUID id)
@@ -348,7 +340,7 @@ class MemoryStore {
         return !stream.isEmpty() && stream.get(stream.size() - 1).hasPositions();
     }
 
-    /** The order with this id; null if the id is new. */
+    /** Returns the existing tombstone with this id, or null if the id is unused. */
     private @Nullable MemoryErasure earlier(UUID id, String stream, String eventName)
             throws Refusal {
         MemoryErasure earlier = erasures.get(id);
@@ -389,19 +381,13 @@ class MemoryStore {
         byId.put(new Place<>(event.partition(), event.id()), event);
     }
 
-    /**
-     * Takes an event away. A repetition of its append is still known, as for an hour by a server.
-     */
+    /** Removes an event but keeps its id for deduplication, as a server does for an hour. */
     private void remove(MemoryEvent event) {
         partitions.get(event.partition()).remove(event.sequence());
         log(event.stream(), event.key()).remove(event.version());
     }
 
-    /**
-     * Number of orders to erase that are not carried out in files yet.
-     *
-     * @param stream null: all
-     */
+    /** Counts the tombstones not yet reported as compacted, for one stream or (null) for all. */
     long waitingErasures(@Nullable String stream) {
         long end = System.currentTimeMillis() - ERASE_MILLIS;
         return erasures.values().stream()
@@ -410,12 +396,12 @@ class MemoryStore {
                 .count();
     }
 
-    /** The last version that a stream was given, or -1. */
+    /** Returns the last version assigned in a stream, or -1. */
     long lastVersion(String stream, PartitionKey key) {
         return log(stream, key).end() - 1;
     }
 
-    /** Sequence of a partition's last event, or -1. */
+    /** Returns the sequence of a partition's last event, or -1. */
     long lastSequence(int partition) {
         return partitions.get(partition).end() - 1;
     }
@@ -424,7 +410,7 @@ class MemoryStore {
         return partitions.get(partition);
     }
 
-    /** Streams by the beginning of their names, each with its events. */
+    /** Returns the events of each non-empty stream whose id starts with {@code prefix}. */
     List<List<MemoryEvent>> streams(String prefix) {
         return streams.values().stream()
                 .map(MemoryLog::events)
@@ -432,7 +418,7 @@ class MemoryStore {
                 .toList();
     }
 
-    /** Finds an event, first in the partition that its id names. */
+    /** Finds an event by id, looking first in the partition that the id's hash points to. */
     @Nullable MemoryEvent find(UUID id) {
         int named = EventId.of(id).hash() % PARTITIONS;
         return IntStream.range(0, PARTITIONS)

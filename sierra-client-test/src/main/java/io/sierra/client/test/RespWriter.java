@@ -3,7 +3,7 @@ package io.sierra.client.test;
 import java.io.ByteArrayOutputStream;
 import java.nio.charset.StandardCharsets;
 
-/** Builder of a reply in RESP3. */
+/** Builds a RESP3 reply. */
 final class RespWriter {
     private final ByteArrayOutputStream bytes = new ByteArrayOutputStream();
 

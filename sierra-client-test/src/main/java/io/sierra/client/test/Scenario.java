@@ -8,8 +8,8 @@ import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Test in three steps: given events, when a command, then events or a refusal. Throws an {@link
- * AssertionError}, so any test framework will do.
+ * A given-when-then test for a {@link Decider}: given past events, when a command is executed, then
+ * expect events or a rejection. Throws {@link AssertionError}, so it works with any test framework.
  */
 @SuppressWarnings("varargs") // arrays are only read
 public final class Scenario<C, S, E> {
@@ -23,23 +23,23 @@ public final class Scenario<C, S, E> {
         this.given = given;
     }
 
-    /** Creates scenarios for these rules. */
+    /** Creates a scenario for a decider. */
     public static <C, S, E> Scenario<C, S, E> of(Decider<C, S, E> decider) {
         return new Scenario<>(decider, UnaryOperator.identity(), List.of());
     }
 
-    /** The same, but encodes and decodes each event, which reveals what JSON cannot represent. */
+    /** Creates a scenario that also serializes and deserializes each event, to test the codec. */
     public static <C, S, E> Scenario<C, S, E> of(Decider<C, S, E> decider, EventTypes<E> types) {
         return new Scenario<>(decider, types::storedAndRead, List.of());
     }
 
-    /** Sets the events before the command. */
+    /** Returns a scenario with these past events. */
     @SafeVarargs
     public final Scenario<C, S, E> given(E... events) {
         return new Scenario<>(decider, storage, List.of(events));
     }
 
-    /** Runs the command. */
+    /** Executes the command against the state built from the past events. */
     public When<E> when(C command) {
         S state = decider.initial();
         for (E event : given) {
@@ -53,7 +53,7 @@ public final class Scenario<C, S, E> {
         }
     }
 
-    /** The result of the command. */
+    /** Assertions on the result of the command. */
     public static final class When<E> {
         private final Object command;
         private final List<E> events;
@@ -65,7 +65,7 @@ public final class Scenario<C, S, E> {
             this.refusal = refusal;
         }
 
-        /** Expects exactly these events. */
+        /** Asserts that the command produced exactly these events. */
         @SafeVarargs
         public final void then(E... expected) {
             if (refusal != null) {
@@ -81,12 +81,15 @@ public final class Scenario<C, S, E> {
             }
         }
 
-        /** Expects no events and no refusal. */
+        /** Asserts that the command was accepted and produced no events. */
         public void thenNothing() {
             then();
         }
 
-        /** Expects a refusal with this exception, whose message contains this text. */
+        /**
+         * Asserts that the command was rejected with this exception and a message containing the
+         * text.
+         */
         public void thenRefused(Class<? extends RuntimeException> type, String text) {
             if (refusal == null) {
                 throw new AssertionError(

@@ -6,24 +6,20 @@ import java.io.UncheckedIOException;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A client for tests. It uses a store in memory, which disappears when the client closes, or the
- * server named by the environment variable {@code SIERRA_TEST_NODES}.
+ * Creates clients for tests. Each client gets its own in-memory store, which is discarded on close,
+ * unless the environment variable {@code SIERRA_TEST_NODES} names real servers.
  */
 public final class TestStore {
     private static final String VARIABLE = "SIERRA_TEST_NODES";
 
     private TestStore() {}
 
-    /** Connects to either of them. */
+    /** Returns a connected client, which the caller must close. */
     public static SierraClient open() {
         return open(System.getenv(VARIABLE));
     }
 
-    /**
-     * Connects.
-     *
-     * @param nodes addresses with commas between them; null: a store in memory
-     */
+    /** Connects to comma-separated addresses, or to a new in-memory store if they are null. */
     static SierraClient open(@Nullable String nodes) {
         if (nodes != null) {
             return SierraClient.builder().nodes(nodes.split(",", -1)).connect();

@@ -16,7 +16,7 @@ import java.util.Locale;
 import java.util.UUID;
 import java.util.regex.Pattern;
 
-/** The words of a command in turn. Refuses what the server refuses by default. */
+/** Parses the arguments of a command one by one, with the server's default limits. */
 final class Words {
     private static final int MAX_WORDS = 1 << 20;
     private static final int MAX_WORD_BYTES = 32 << 20;
@@ -60,7 +60,7 @@ final class Words {
         return next < words.size();
     }
 
-    /** A refusal of the next word. */
+    /** Returns the error for an unexpected or missing argument. */
     Refusal unexpected(String expected) {
         return new Refusal(
                 "INVALIDARG unexpected %s: expected %s"
@@ -89,7 +89,7 @@ final class Words {
         return words.get(next++);
     }
 
-    /** Whether the next word is this option, in any case. */
+    /** Returns true if the next argument is this option, ignoring case. */
     boolean isNext(String option) {
         return hasNext()
                 && new String(words.get(next), StandardCharsets.UTF_8)
@@ -97,19 +97,19 @@ final class Words {
                         .equals(option);
     }
 
-    /** Whether this option is all that is left. */
+    /** Returns true if this option is the only remaining argument. */
     boolean isLast(String option) {
         return next == words.size() - 1 && isNext(option);
     }
 
-    /** Consumes the next word if it is this option; returns whether it was. */
+    /** Consumes the next argument and returns true if it is this option. */
     boolean skipIf(String option) {
         boolean isOption = isNext(option);
         next += isOption ? 1 : 0;
         return isOption;
     }
 
-    /** A number of 64 unsigned bits. */
+    /** Reads an unsigned 64-bit number. */
     long unsigned(String expected) throws Refusal {
         String word = next(expected);
         if (isNumber(word)) {
@@ -125,13 +125,13 @@ final class Words {
         return !word.isEmpty() && word.chars().allMatch(digit -> digit >= '0' && digit <= '9');
     }
 
-    /** The same, cut to 2^63 - 1: no version or count goes beyond. */
+    /** Reads an unsigned number, capped at 2^63 - 1, which no version or count exceeds. */
     long number(String expected) throws Refusal {
         long number = unsigned(expected);
         return number < 0 ? Long.MAX_VALUE : number;
     }
 
-    /** Milliseconds since 1970, a date, or a time with an offset. */
+    /** Reads epoch milliseconds, a date, or a time with an offset. */
     long millis(String option) throws Refusal {
         String word = next("time after " + option);
         try {
@@ -148,7 +148,7 @@ final class Words {
         }
     }
 
-    /** The same for an event, which cannot have every time. */
+    /** Reads a time and validates that it is in the range of event timestamps. */
     long eventMillis(String option) throws Refusal {
         long millis = millis(option);
         if (millis < 0 || millis > LAST_EVENT_MILLIS) {
@@ -179,7 +179,9 @@ final class Words {
         String word = next("partition key");
         if (TAG.matcher(word).matches()) {
             String tag = word.substring(1, word.length() - 1);
-            if (UUID_FORM.matcher(tag).matches()) { // as in the server, this is no tag
+            if (UUID_FORM
+                    .matcher(tag)
+                    .matches()) { // as in the server, a UUID is not hashed as a tag
                 return PartitionKey.of(UUID.fromString(tag));
             }
             return MemoryStore.keyOf(word, /* named= */ null);
@@ -188,7 +190,7 @@ final class Words {
         return PartitionKey.of(uuid("partition key"));
     }
 
-    /** The partition with this number, or that of a key. */
+    /** Reads a partition number, or a partition key and returns its partition. */
     int partition() throws Refusal {
         String word = next("partition id or key");
         if (!isNumber(word)) {
@@ -214,7 +216,7 @@ final class Words {
         return name;
     }
 
-    /** Reads a number, and then as many names of events. */
+    /** Reads a count, followed by that many event names. */
     List<String> eventNames() throws Refusal {
         long count = number("number of names after NAMES");
         if (count < 1 || count > MAX_NAMES) {

@@ -1,17 +1,16 @@
 package io.sierra.client.internal;
 
-import io.sierra.client.Subscription;
 import java.util.ArrayList;
 import java.util.List;
 
-/** Looks into failures, which frameworks wrap in their own. */
+/** Walks the cause chain of exceptions, which frameworks often wrap. */
 public final class Causes {
-    /** End of a chain whose causes form a circle. */
+    /** Bounds the walk in case the causes form a cycle. */
     private static final int MAX = 100;
 
     private Causes() {}
 
-    /** A failure and its causes; the root cause is the last. */
+    /** Returns the failure and its causes, with the root cause last. */
     public static List<Throwable> of(Throwable failure) {
         List<Throwable> causes = new ArrayList<>();
         for (Throwable cause = failure;
@@ -22,7 +21,9 @@ public final class Causes {
         return causes;
     }
 
-    /** A failure as {@link Subscription#join} throws it. */
+    /**
+     * Returns the failure, wrapped in an {@link IllegalStateException} unless it is a runtime one.
+     */
     public static RuntimeException unchecked(Throwable failure) {
         return failure instanceof RuntimeException known
                 ? known

@@ -6,7 +6,7 @@ import java.lang.annotation.Retention;
 import java.lang.annotation.RetentionPolicy;
 import java.lang.annotation.Target;
 
-/** A volatile field that any thread may read. Its comment, or its type's, says who writes it. */
+/** Marks a volatile field that any thread may read. A nearby comment names the writer. */
 @Documented
 @Retention(RetentionPolicy.CLASS)
 @Target(ElementType.FIELD)

@@ -2,7 +2,7 @@ package io.sierra.client.internal;
 
 import java.nio.charset.StandardCharsets;
 
-/** Converts text to and from UTF-8. */
+/** Converts strings to and from UTF-8. */
 public final class Text {
     private Text() {}
 

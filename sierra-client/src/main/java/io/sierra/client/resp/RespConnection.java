@@ -9,14 +9,14 @@ import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
 import java.util.List;
 
-/** A blocking connection to a server. For one thread at a time, except {@link #close}. */
+/** A blocking RESP connection to a server. Not thread-safe, except for {@link #close}. */
 public final class RespConnection implements Closeable {
     private static final int BUFFER_BYTES = 1 << 16;
 
-    /** Longest head: type, length and two line ends. */
+    /** The maximum framing per argument: a type byte, a length and two line endings. */
     private static final int HEAD_BYTES = 15;
 
-    /** The socket beneath TLS, if there is any: closing it never blocks. */
+    /** The plain socket, even with TLS, because closing it never blocks. */
     private final Socket socket;
 
     private final OutputStream out;
@@ -25,8 +25,8 @@ public final class RespConnection implements Closeable {
     /**
      * Wraps a connection on which nothing has been sent yet.
      *
-     * @param socket a connected one
-     * @param secured TLS over {@code socket}, or the same socket
+     * @param socket a connected socket
+     * @param secured the TLS socket over {@code socket}, or {@code socket} itself without TLS
      */
     public RespConnection(Socket socket, Socket secured) throws IOException {
         this.socket = socket;
@@ -34,50 +34,42 @@ public final class RespConnection implements Closeable {
         this.reader = new RespReader(secured.getInputStream());
     }
 
-    /**
-     * Sends one command and waits for its reply.
-     *
-     * @param words strings, byte arrays or objects whose text is sent
-     */
+    /** Sends one command and waits for its reply. See {@link #encode} for the argument types. */
     public RespValue call(Object... words) throws IOException {
         write(List.of(words));
         flush();
         return reader.read();
     }
 
-    /**
-     * Adds a command to the output.
-     *
-     * @param words strings, byte arrays or objects whose text is sent
-     */
+    /** Buffers a command until {@link #flush}. See {@link #encode} for the argument types. */
     public void write(List<?> words) throws IOException {
         out.write(encode(words));
     }
 
-    /** Adds commands to the output that {@link #encode} has encoded. */
+    /** Buffers the first {@code length} bytes of commands produced by {@link #encode}. */
     public void write(byte[] commands, int length) throws IOException {
         write(commands, /* start= */ 0, length);
     }
 
-    /** Adds a part of such commands to the output. */
+    /** Buffers a slice of commands produced by {@link #encode}. */
     public void write(byte[] commands, int start, int length) throws IOException {
         out.write(commands, start, length);
     }
 
-    /** Sends the output. */
+    /** Sends the buffered commands. */
     public void flush() throws IOException {
         out.flush();
     }
 
-    /** Reader of the server's replies. */
+    /** Returns the reader for the server's replies. */
     public RespReader reader() {
         return reader;
     }
 
     /**
-     * Encodes a command.
+     * Encodes a command as a RESP array.
      *
-     * @param words strings, byte arrays or objects whose text is sent
+     * @param words byte arrays, or objects that are sent as their {@code toString()} in UTF-8
      */
     public static byte[] encode(List<?> words) {
         byte[][] contents = new byte[words.size()][];
@@ -126,7 +118,7 @@ public final class RespConnection implements Closeable {
         try {
             socket.close();
         } catch (IOException e) {
-            // No data depends on this connection beyond its replies.
+            // Nothing can be lost: every write is confirmed by its reply.
         }
     }
 }

@@ -4,11 +4,13 @@ import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.util.stream.Stream;
 
-/** The keys of a map that servers often send, in their usual order. */
+/** Matches the keys of a RESP map against a known list, without allocating strings. */
 public final class RespKeys {
     private final byte[][] names;
 
-    /** Takes the keys, which are simple strings. */
+    /**
+     * Creates a matcher for simple-string keys, given in the order in which they usually arrive.
+     */
     public RespKeys(String... names) {
         this.names =
                 Stream.of(names)
@@ -17,10 +19,10 @@ public final class RespKeys {
     }
 
     /**
-     * Reads the next key.
+     * Consumes the next key.
      *
-     * @param expected its most probable number
-     * @return its number; -1 if it is none of these
+     * @param expected the index to try first
+     * @return the index of the key, or -1 if the key is unknown
      */
     public int next(RespReader in, int expected) throws IOException {
         if (expected < names.length && in.skipIf(names[expected])) {

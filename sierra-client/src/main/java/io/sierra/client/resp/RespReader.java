@@ -14,15 +14,15 @@ import java.util.UUID;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Reads RESP values from a stream: whole ones with {@link #read}, or piece by piece where the form
- * is known and objects would cost too much. All methods block until enough bytes have arrived.
+ * Reads RESP values from a stream, either whole with {@link #read}, or element by element to avoid
+ * allocation when the structure is known. Methods block until enough bytes have arrived.
  */
 public final class RespReader {
     private static final int BUFFER_BYTES = 1 << 16;
     private static final int VERBATIM_HEAD_BYTES = 4;
     private static final int UUID_CHARS = 36;
 
-    /** Values of hexadecimal digits by character; -1 for others. */
+    /** The values of hexadecimal digits by character; -1 for other characters. */
     private static final byte[] HEX_VALUES = new byte[256];
 
     static {
@@ -36,7 +36,7 @@ public final class RespReader {
     private int position;
     private int end;
 
-    /** Reads from a stream that needs no buffer of its own. */
+    /** Creates a reader that buffers {@code in} itself. */
     public RespReader(InputStream in) {
         this.in = in;
     }
@@ -94,7 +94,7 @@ public final class RespReader {
         return new RespValue.Dictionary(entries);
     }
 
-    /** The first byte of the next value, which tells its type. It is not consumed. */
+    /** Returns the type byte of the next value without consuming it. */
     public int peek() throws IOException {
         if (position == end) {
             fill();
@@ -102,7 +102,7 @@ public final class RespReader {
         return buffer[position];
     }
 
-    /** Whether bytes of the next value are buffered. */
+    /** Returns true if unread bytes are buffered. */
     public boolean hasMore() {
         return position < end;
     }
@@ -125,7 +125,7 @@ public final class RespReader {
         return isNegative ? -value : value;
     }
 
-    /** Does the same as {@link #endOfLine}, but faster for short lines that are buffered. */
+    /** A faster {@link #endOfLine} for short lines that are already buffered. */
     private int endOfShortLine() throws IOException {
         for (int i = position + 1; i < end - 1; i++) {
             if (buffer[i] == '\r') {
@@ -135,7 +135,7 @@ public final class RespReader {
         return endOfLine();
     }
 
-    /** Reads a simple or bulk string; null if it is the null of RESP2. */
+    /** Reads a simple or bulk string. Returns null for a RESP2 null. */
     public byte @Nullable [] bytes() throws IOException {
         int type = peek();
         if (type != '$' && type != '=') {
@@ -192,11 +192,11 @@ public final class RespReader {
         return value;
     }
 
-    /** Skips the next value if it is this simple string. */
+    /** Skips the next value and returns true if it is this simple string. */
     public boolean skipIf(byte[] text) throws IOException {
         int last = position + 1 + text.length;
         if (last + 1 >= end) {
-            last = endOfLine(); // the string may be incomplete, or another one
+            last = endOfLine(); // the value may be incomplete, or shorter than text
         }
         boolean isEqual =
                 buffer[position] == '+'
@@ -246,7 +246,7 @@ public final class RespReader {
         position = endOfLine() + 2;
     }
 
-    /** Offset of the carriage return that ends the current line, which is buffered then. */
+    /** Buffers the current line completely, and returns the offset of its carriage return. */
     private int endOfLine() throws IOException {
         int looked = 0;
         while (true) {

@@ -6,7 +6,7 @@ import java.nio.charset.StandardCharsets;
 import java.util.List;
 import java.util.Map;
 
-/** A value in the server's replies. */
+/** A RESP3 value received from the server. */
 public sealed interface RespValue {
 
     /** A simple or bulk string. */
@@ -30,12 +30,12 @@ public sealed interface RespValue {
     /** An array or a set. */
     record Array(List<RespValue> elements) implements RespValue {}
 
-    /** A message without a request; its first element is the kind. */
+    /** An out-of-band message, such as a subscription event. The first element is its kind. */
     record Push(List<RespValue> elements) implements RespValue {}
 
     /** A map. */
     record Dictionary(Map<String, RespValue> entries) implements RespValue {
-        /** The value of a key, which must exist. */
+        /** Returns the value of a key, or throws if the key is missing. */
         public RespValue get(String key) throws IOException {
             RespValue value = entries.get(key);
             if (value == null) {
@@ -44,12 +44,12 @@ public sealed interface RespValue {
             return value;
         }
 
-        /** The string of a key. */
+        /** Returns the string value of a key, decoded as UTF-8. */
         public String text(String key) throws IOException {
             return new String(bytes(key), StandardCharsets.UTF_8);
         }
 
-        /** The bytes of a key's string. */
+        /** Returns the string value of a key as bytes. */
         public byte[] bytes(String key) throws IOException {
             RespValue value = get(key);
             if (value instanceof Text text) {
@@ -58,22 +58,22 @@ public sealed interface RespValue {
             throw unexpected(value);
         }
 
-        /** The integer of a key. */
+        /** Returns the integer value of a key. */
         public long number(String key) throws IOException {
             return get(key).asNumber();
         }
     }
 
-    /** An error reply; begins with its code. */
+    /** An error reply, whose message starts with the error code. */
     record Failed(String message) implements RespValue {
-        /** The code, which is the first word. */
+        /** Returns the error code, the first word of the message. */
         public String code() {
             int space = message.indexOf(' ');
             return space < 0 ? message : message.substring(0, space);
         }
     }
 
-    /** Converts to an integer; throws if this is something else. */
+    /** Returns this value as an integer, or throws if it has another type. */
     default long asNumber() throws IOException {
         if (this instanceof Int number) {
             return number.value();
@@ -81,7 +81,7 @@ public sealed interface RespValue {
         throw unexpected(this);
     }
 
-    /** Converts to a map; throws if this is something else. */
+    /** Returns this value as a map, or throws if it has another type. */
     default Dictionary asDictionary() throws IOException {
         if (this instanceof Dictionary dictionary) {
             return dictionary;
@@ -89,14 +89,14 @@ public sealed interface RespValue {
         throw unexpected(this);
     }
 
-    /** Exception for an unexpected value. */
+    /** Returns the exception to throw for an error reply or a value of the wrong type. */
     static IOException unexpected(RespValue value) {
         return value instanceof Failed failed
                 ? new RefusedException(failed.message())
                 : new ProtocolException("unexpected reply: " + value);
     }
 
-    /** The server answered with an error; the connection can still be used. */
+    /** Thrown if the server replied with an error. The connection remains usable. */
     final class RefusedException extends IOException {
         private static final long serialVersionUID = 1L;
 

@@ -4,7 +4,7 @@ import java.io.IOException;
 import java.net.ProtocolException;
 import java.util.UUID;
 
-/** An event as a server sends it, without its partition key and transaction. */
+/** An undecoded event from the server, without its partition key and transaction id. */
 public record StoredEvent(
         UUID id,
         int partition,
@@ -31,13 +31,13 @@ public record StoredEvent(
                     "metadata",
                     "payload");
 
-    /** Name that the server shows in the place of an erased event's own one. */
+    /** The name that the server reports for an erased event. */
     public static final String ERASED_NAME = "$erased";
 
     private static final UUID NO_ID = new UUID(0, 0);
     private static final byte[] EMPTY = {};
 
-    /** Reads an event. Fields of later releases come last and are skipped. */
+    /** Reads an event, skipping any fields that newer servers add. */
     public static StoredEvent read(RespReader in) throws IOException {
         if (in.peek() != '%') {
             throw new ProtocolException("unexpected reply instead of an event: " + in.read());
@@ -70,7 +70,7 @@ public record StoredEvent(
                 id, partition, sequence, version, timestampMillis, stream, name, metadata, payload);
     }
 
-    /** Whether its contents are erased. */
+    /** Returns true if the event's payload and metadata are erased. */
     public boolean isErased() {
         return name.equals(ERASED_NAME);
     }

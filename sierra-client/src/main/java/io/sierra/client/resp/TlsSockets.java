@@ -12,16 +12,16 @@ import javax.net.ssl.SSLParameters;
 import javax.net.ssl.SSLPeerUnverifiedException;
 import javax.net.ssl.SSLSocket;
 
-/** Encrypts connections. */
+/** Performs the client side of a TLS handshake. */
 public final class TlsSockets {
     private TlsSockets() {}
 
     /**
      * Starts TLS on a connection that has sent nothing yet.
      *
-     * @param host name that the certificate must contain
-     * @param trustHint option by which the caller sets the authorities
-     * @throws IOException if the server cannot prove that it is this host; the message says why
+     * @param host the name that the server's certificate must contain
+     * @param trustHint the option that configures trusted authorities, for the error message
+     * @throws IOException if the handshake fails or the certificate is not valid for the host
      */
     public static Socket begin(SSLContext context, Socket connected, String host, String trustHint)
             throws IOException {
@@ -34,7 +34,7 @@ public final class TlsSockets {
                                         connected.getPort(),
                                         /* autoClose= */ true);
         SSLParameters parameters = socket.getSSLParameters();
-        parameters.setEndpointIdentificationAlgorithm("HTTPS"); // includes a check of the name
+        parameters.setEndpointIdentificationAlgorithm("HTTPS"); // enables host name verification
         socket.setSSLParameters(parameters);
         try {
             socket.startHandshake();
@@ -44,7 +44,7 @@ public final class TlsSockets {
         }
     }
 
-    /** An {@link SSLPeerUnverifiedException} if another attempt would end in the same way. */
+    /** Explains a failure. Returns an {@link SSLPeerUnverifiedException} if a retry cannot help. */
     private static IOException failureOf(SSLException failure, String trustHint) {
         List<Throwable> causes = new ArrayList<>();
         for (Throwable cause = failure; cause != null; cause = cause.getCause()) {

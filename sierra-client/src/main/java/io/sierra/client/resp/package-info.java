@@ -1,4 +1,7 @@
-/** The Redis protocol, version 3, for clients. */
+/**
+ * A minimal blocking client for RESP3, the Redis protocol. Start with {@link
+ * io.sierra.client.resp.RespConnection}.
+ */
 @NullMarked
 package io.sierra.client.resp;
 

@@ -1,10 +1,10 @@
 package io.sierra.client.internal.aggregate;
 
 /**
- * A state, and how far its stream had come.
+ * An aggregate's state at a stream version.
  *
- * @param version the last one that the stream was given; -1 before the first event
- * @param isEmpty whether the stream was just found to have no event
+ * @param version the last version assigned in the stream; -1 before the first event
+ * @param isEmpty true if the latest read found no events in the stream
  */
 public record Known<S>(S state, long version, boolean isEmpty) {
     public Known(S state, long version) {

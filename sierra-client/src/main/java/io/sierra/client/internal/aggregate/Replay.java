@@ -13,12 +13,12 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Makes a state of the events of a stream's present life. Events expire oldest first, so a read
- * that finds the last event of a state, and no gap behind it, has missed nothing. Only otherwise
- * the server is asked what became of the stream.
+ * Rebuilds a state from the events of a stream's current generation. Events expire oldest first, so
+ * a read is complete if it finds the state's last event and no gap after it. Only otherwise is the
+ * server asked for the stream's generation.
  *
- * @param initial gives the state before the first event
- * @param covering gives a snapshot of this version or a later one; null if there is none
+ * @param initial supplies the state before the first event
+ * @param covering returns a snapshot at or after the given version, or null
  */
 public record Replay<S, E>(
         LongFunction<EventCursor<E>> readFrom,
@@ -30,16 +30,15 @@ public record Replay<S, E>(
     private static final long LONGEST_PAUSE_MILLIS = 64;
 
     /**
-     * Applies the events after a state. A node may lag for a moment, so it is asked until it shows
-     * this version.
+     * Applies the events after {@code known}, polling until the node has reached {@code version}.
      *
-     * @throws ExpiredEventsException if events are missing
+     * @throws ExpiredEventsException if required events have expired
      */
     public Known<S> readOn(Known<S> known, long version) {
         return readOn(known, version, Long.MAX_VALUE);
     }
 
-    /** The same, without the events after {@code lastVersion}. */
+    /** Applies the events after {@code known}, but none after {@code lastVersion}. */
     public Known<S> readOn(Known<S> known, long version, long lastVersion) {
         long since = System.nanoTime();
         Attempt attempt = new Attempt(known, Life.WHOLE);
@@ -63,14 +62,14 @@ public record Replay<S, E>(
         }
     }
 
-    /** One read of the events behind a state that belongs to a life. */
+    /** One read of the events after a state, assuming a given stream generation. */
     private final class Attempt {
         private final Known<S> start;
         private final Life life;
         private final long firstVersion;
         private final EventCursor<E> pages;
 
-        /** The life according to the last answer. */
+        /** The generation that the server last reported. */
         private Life found;
 
         Attempt(Known<S> start, Life life) {
@@ -81,9 +80,9 @@ public record Replay<S, E>(
             this.pages = readFrom.apply(firstVersion);
         }
 
-        /** Null if events have expired that the life does not tell of. */
+        /** Returns the new state, or null if more events have expired than was assumed. */
         @Nullable Known<S> read(long lastVersion) {
-            // Travels with the first page, so that a new stream takes no second round trip.
+            // Pipelined with the first page, so that a new stream takes only one round trip.
             CompletableFuture<Long> given =
                     start.version() < 0 ? new Lookup(calls).askLastVersion(stream) : null;
             S state = start.state();
@@ -92,7 +91,7 @@ public record Replay<S, E>(
                 boolean hasNext = pages.hasNext();
                 long missing = pages.missingFrom(firstVersion);
                 if (missing > explained && hasExpired()) {
-                    return null; // before the rules see an event behind the gap
+                    return null; // before the decider sees an event after the gap
                 }
                 explained = missing;
                 Recorded<E> event = hasNext ? pages.next() : null;
@@ -114,13 +113,13 @@ public record Replay<S, E>(
             return found.begins() > life.begins() || found.firstLeft() > life.firstLeft();
         }
 
-        /** Version up to which the node has shown all that there is. */
+        /** Returns the version up to which the node has returned all existing events. */
         long shown() {
             return Math.max(pages.lastVersion(), life.firstLeft() - 1);
         }
     }
 
-    /** A state of this life that the events which are left go on from. */
+    /** Returns a state of this generation to which its remaining events can be applied. */
     private Known<S> within(Life life, Known<S> known) {
         Known<S> start =
                 known.version() < life.begins()

@@ -26,8 +26,8 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Snapshots of states, stored as events of the stream {@code order-17~} under the partition key of
- * {@code order-17}. The loss of one only costs a longer read, so no caller waits for them.
+ * Stores snapshots of {@code order-17} as events of the stream {@code order-17~}, under the same
+ * partition key. Writes are asynchronous, because a lost snapshot only costs a longer replay.
  */
 public final class Snapshots<S> {
     private static final System.Logger LOG = System.getLogger("io.sierra.client");
@@ -37,10 +37,10 @@ public final class Snapshots<S> {
     private static final String FIELDS = "fields";
     private static final int LANES = 16;
 
-    /** Old snapshots that are trimmed together. */
+    /** The number of old snapshots that are trimmed at once. */
     private static final int TRIMMED_TOGETHER = 8;
 
-    /** Snapshots that are looked through if nothing else can stand for expired events. */
+    /** How many snapshots are searched for one that covers expired events. */
     private static final int MAX_SEARCHED = 32;
 
     private final Calls calls;
@@ -51,10 +51,7 @@ public final class Snapshots<S> {
     private final String version;
     private final String fields;
 
-    /**
-     * The last snapshot of the streams with the same hash. The next one follows it, so that the
-     * newest of a stream is stored last.
-     */
+    /** The last pending write by stream hash. Writes are chained, so the newest is stored last. */
     private final Map<Integer, CompletableFuture<Void>> lanes = new ConcurrentHashMap<>();
 
     public Snapshots(
@@ -79,17 +76,19 @@ public final class Snapshots<S> {
                 UUID.nameUUIDFromBytes(Text.bytes(eventVersions + Fields.of(state))).toString();
     }
 
-    /** Whether the name of a stream leaves room for that of its snapshots. */
+    /** Returns true if the stream id is short enough to take the snapshot suffix. */
     public static boolean arePossible(String stream) {
         return Text.bytes(stream + SUFFIX).length <= StreamId.MAX_LENGTH_BYTES;
     }
 
-    /** The newest snapshot, if it is of such a state. */
+    /**
+     * Returns the newest snapshot, or null if it is missing or incompatible with the state class.
+     */
     public @Nullable Known<S> newest(String stream) {
         return find(stream, /* searched= */ 1, /* leastVersion= */ -1);
     }
 
-    /** A snapshot of this version or a later one; other programs may have stored newer ones. */
+    /** Returns a compatible snapshot at or after a version, skipping incompatible ones, or null. */
     public @Nullable Known<S> covering(String stream, long leastVersion) {
         return find(stream, MAX_SEARCHED, leastVersion);
     }
@@ -117,11 +116,7 @@ public final class Snapshots<S> {
         return null;
     }
 
-    /**
-     * Reads a snapshot.
-     *
-     * @param storedFields null: stored by an earlier release of the client
-     */
+    /** Decodes a snapshot; null if incompatible. Older clients stored no {@code storedFields}. */
     private @Nullable Known<S> read(byte[] payload, @Nullable String storedFields, long position) {
         if (storedFields != null && !storedFields.equals(fields)) {
             return null;
@@ -142,7 +137,9 @@ public final class Snapshots<S> {
         }
     }
 
-    /** Stores the state of a version if that is due since the version {@code before}. */
+    /**
+     * Stores a snapshot if an interval boundary lies between {@code before} and {@code version}.
+     */
     public void store(String stream, long before, long version, Supplier<Known<S>> state) {
         if ((version + 1) / everyEvents <= (before + 1) / everyEvents || !arePossible(stream)) {
             return;

@@ -12,8 +12,8 @@ import java.util.Comparator;
 import java.util.List;
 
 /**
- * Describes the fields of a class and of all classes in it, by names and types. The classes of an
- * application may be renamed without a difference.
+ * Describes a class by the names and types of its fields, recursively, to detect outdated
+ * snapshots. Renaming an application class does not change the description.
  */
 public final class Fields {
     private final StringBuilder text = new StringBuilder();

@@ -3,10 +3,7 @@ package io.sierra.client.internal.codec;
 import java.util.LinkedHashMap;
 import java.util.Map;
 
-/**
- * Reads and writes JSON objects whose values are strings, the form of metadata. A value of another
- * kind is read as its JSON text.
- */
+/** Reads and writes metadata: JSON objects of strings. Other values are read as their JSON text. */
 public final class FlatJson {
     /** Metadata key for the schema version of an event or snapshot. */
     public static final String EVENT_VERSION = "event_version";
@@ -48,7 +45,7 @@ public final class FlatJson {
         json.append('"');
     }
 
-    /** Reads the entries of an object; none if the text is not an object. */
+    /** Parses a JSON object. Returns an empty map if the text is not a valid object. */
     public static Map<String, String> read(String text) {
         FlatJson json = new FlatJson(text);
         try {
@@ -113,7 +110,7 @@ public final class FlatJson {
         };
     }
 
-    /** Reads a number, a word, an array or an object, up to the comma or brace after it. */
+    /** Reads a non-string value as text, up to the comma or brace that follows it. */
     private String raw() {
         int start = position;
         int depth = 0;

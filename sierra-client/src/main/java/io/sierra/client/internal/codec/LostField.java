@@ -8,15 +8,15 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Finds a field of a JSON object that has no value any more in another one. Other values are no
- * loss: a time may have another zone, a set another order, and what is computed may change.
+ * Finds a field that loses its value in a serialization round trip. A changed value is not a loss,
+ * because time zones, set order and computed fields may legitimately differ.
  */
 public final class LostField {
     private static final Set<Object> NOTHING = Set.of("", false, List.of(), Map.of());
 
     private LostField() {}
 
-    /** The path of the field; null if nothing is lost. */
+    /** Returns the path of a field that has no value in {@code left}, or null if none is lost. */
     public static @Nullable String of(Map<?, ?> fields, Map<?, ?> left) {
         for (Map.Entry<?, ?> field : fields.entrySet()) {
             String inside = inside(field.getValue(), left.get(field.getKey()));
@@ -27,7 +27,9 @@ public final class LostField {
         return null;
     }
 
-    /** The path within a value: empty if all of it is lost, null if nothing is. */
+    /**
+     * Returns the lost path within a value: empty if the whole value is lost, null if nothing is.
+     */
     private static @Nullable String inside(@Nullable Object value, @Nullable Object left) {
         if (isNothing(left)) {
             return isNothing(value) ? null : "";

@@ -4,13 +4,13 @@ import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
-/** Tells a field that has got another name from one that was added or removed. */
+/** Distinguishes a renamed JSON field from a field that was only added or only removed. */
 public final class RenamedField {
     private RenamedField() {}
 
     /**
-     * Whether each of two JSON objects has a field that the other lacks, at any depth. What a class
-     * computes is in both.
+     * Returns true if, at some depth, each of two JSON objects has a field that the other lacks.
+     * Computed properties appear in both objects, so they do not count.
      */
     public static boolean isBetween(@Nullable Object stored, @Nullable Object written) {
         if (stored instanceof Map<?, ?> before && written instanceof Map<?, ?> now) {

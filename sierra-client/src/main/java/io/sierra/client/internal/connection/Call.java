@@ -6,18 +6,18 @@ import java.io.IOException;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
-/** A command with all of its attempts. */
+/** An encoded command with its reply future and the state of its retries. */
 public final class Call<T> {
-    /** Key hash of a call that changes nothing. */
+    /** Value of {@link #keyHash} for a call that changes nothing. */
     public static final int READ = -1;
 
-    /** Key hash of a call whose effect is not known. */
+    /** Value of {@link #keyHash} for a call that may not be idempotent. */
     public static final int UNKNOWN = -2;
 
-    /** Key hash of a call whose effect is the same if it is made twice. */
+    /** Value of {@link #keyHash} for an idempotent call that is not an append. */
     public static final int REPEATABLE = -3;
 
-    /** Converts the server's reply, which is never an error. */
+    /** Decodes a successful reply. */
     @FunctionalInterface
     public interface Decoder<T> {
         T read(RespReader in) throws IOException;
@@ -25,7 +25,7 @@ public final class Call<T> {
 
     public final byte[] command;
 
-    /** Hash of the partition key that is appended to, or one of the constants above. */
+    /** The hash of an append's partition key, or one of the negative constants. */
     final int keyHash;
 
     final long startedNanos = System.nanoTime();
@@ -33,28 +33,25 @@ public final class Call<T> {
     private final int repliesBefore;
     private final Decoder<T> decoder;
 
-    /**
-     * Whether an attempt has ended without telling whether it had an effect. Any thread may set it,
-     * and none clears it.
-     */
+    /** True once any attempt may have taken effect. Any thread may set it; it is never cleared. */
     @Published volatile boolean mayBeDone;
 
-    /** Time of the session's first refusal; for the timer's thread. */
+    /** When the current session first rejected this call. Timer thread only. */
     long refusedNanos;
 
-    /** Whether a second connection has carried it, too; for the timer's thread. */
+    /** True once a copy was sent to bypass a blocked connection. Timer thread only. */
     boolean hasOvertaken;
 
-    /** Whether it was sent again because its connection was silent; for the timer's thread. */
+    /** True once the call was resent because its connection was silent. Timer thread only. */
     boolean isSentAgain;
 
     /**
-     * Index of the node that leads the partition, if the answer names one; for the thread that has
-     * read the answer. If two copies are answered, either index will do.
+     * The partition leader's node index, if the reply names it. Used by the thread that read the
+     * reply. If two copies of the call get replies, either index will do.
      */
     public int leader = -1;
 
-    /** Number of attempts. Only one thread at a time handles the call. */
+    /** The number of attempts so far. Accessed by one thread at a time. */
     int attempts;
 
     public Call(byte[] command, int keyHash, Decoder<T> decoder) {
@@ -62,9 +59,9 @@ public final class Call<T> {
     }
 
     /**
-     * A call of several commands, such as a transaction.
+     * Creates a call of several commands, such as a transaction.
      *
-     * @param repliesBefore number of replies before the answer
+     * @param repliesBefore the number of replies that precede the final reply
      */
     public Call(byte[] command, int keyHash, int repliesBefore, Decoder<T> decoder) {
         this.command = command;
@@ -77,14 +74,14 @@ public final class Call<T> {
         return keyHash >= 0;
     }
 
-    /** Whether events may be stored although the call has failed. */
+    /** Returns true if events may have been stored although the call failed. */
     boolean mayHaveStored() {
         return mayBeDone && keyHash != READ;
     }
 
     /**
-     * Reads the replies before the answer. Returns the first error among them, which tells more
-     * than the one that is the answer then; null if there is none.
+     * Consumes the replies before the final reply. Returns the first error among them, which is
+     * more specific than the final {@code EXECABORT}, or null.
      */
     @Nullable String readFirst(RespReader in) throws IOException {
         String refusal = null;
@@ -100,7 +97,7 @@ public final class Call<T> {
         return refusal;
     }
 
-    /** Reads the answer from the connection. */
+    /** Reads the final reply and completes the call. */
     public void read(RespReader in) throws IOException {
         answer.complete(decoder.read(in));
     }

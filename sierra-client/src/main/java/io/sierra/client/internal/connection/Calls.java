@@ -1,7 +1,6 @@
 package io.sierra.client.internal.connection;
 
 import io.sierra.client.SierraException;
-import io.sierra.client.UnavailableException;
 import io.sierra.client.internal.Published;
 import io.sierra.client.internal.connection.Connector.LoginRefusedException;
 import io.sierra.client.internal.connection.Connector.Opened;
@@ -27,12 +26,10 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * Sends commands, and repeats them while they may still succeed: at once on another node if one is
- * lost, and after a pause if the refusal is temporary. Appends have ids, so they are stored only
- * once.
+ * Sends commands and retries them until their timeout: immediately on another node after a lost
+ * connection, and with backoff after a temporary error. Event ids make retried appends safe.
  *
- * <p>The timer's thread owns the route of the calls. Others read it, and send messages to change
- * it.
+ * <p>The timer thread owns the {@link Route}. Other threads read it, and submit tasks to change it.
  */
 public final class Calls implements AutoCloseable {
     private static final System.Logger LOG = System.getLogger("io.sierra.client");
@@ -43,21 +40,21 @@ public final class Calls implements AutoCloseable {
     private static final long FIRST_PAUSE_MILLIS = 5;
     private static final long LONGEST_PAUSE_MILLIS = 500;
 
-    /** Silence after which a node that owes answers is asked for a sign of life. */
+    /** How long a node may leave calls unanswered before it gets a health check. */
     static final long SILENCE_NANOS = 1_500_000_000;
 
     private static final int SIGN_OF_LIFE_MILLIS = 1_500;
 
     /**
-     * Silence after which a connection is closed although its node is alive: a device between them
-     * may have dropped it. Servers answer each append within 10 seconds by default.
+     * How long a connection may be silent before it is closed even if its node is healthy, because
+     * a middlebox may have dropped it. By default, servers reply to an append within 10 seconds.
      */
     private static final long LONGEST_SILENCE_NANOS = 15_000_000_000L;
 
-    /** Time for which a node may refuse before another one is tried. */
+    /** How long a node may keep rejecting a call before the client fails over. */
     private static final long REFUSAL_NANOS = 1_000_000_000;
 
-    /** Temporary refusals; nothing is stored. */
+    /** Codes of temporary errors, after which nothing is stored. */
     private static final Set<String> TEMPORARY =
             Set.of(
                     "TRYAGAIN",
@@ -66,10 +63,10 @@ public final class Calls implements AutoCloseable {
                     "ACTORSTOPPED",
                     "INSUFFICIENTREPLICAS");
 
-    /** Refusals of the request itself, which are permanent. */
+    /** Codes of errors in the request itself, which a retry cannot fix. */
     private static final Set<String> FINAL = Set.of("INVALIDARG", "NOPERM", "NOAUTH", "ERR");
 
-    /** Errors that leave open whether anything is stored. */
+    /** Codes of errors after which the write may or may not be stored. */
     private static final Set<String> UNKNOWN =
             Set.of("UNKNOWN", "WRITEERR", "TIMEOUT", "QUORUMFAILED");
 
@@ -85,33 +82,33 @@ public final class Calls implements AutoCloseable {
     private final long patienceNanos;
     private final ScheduledExecutorService timer;
 
-    /** Threads that ask nodes for a sign of life. */
+    /** Runs blocking work, such as health checks. */
     private final ExecutorService helpers;
 
     private final List<Session> sessions = new CopyOnWriteArrayList<>();
 
-    /** Calls between two attempts. */
+    /** Calls that are waiting for their next attempt. */
     private final Set<Call<?>> paused = ConcurrentHashMap.newKeySet();
 
-    /** Completes when the route has the number of partitions, or the client is closed. */
+    /** Completes when the partition count is known or the client is closed. */
     private final CompletableFuture<Void> connected = new CompletableFuture<>();
 
     @Published private volatile Route route;
 
     /**
-     * Where calls go.
+     * An immutable snapshot of where calls are sent.
      *
-     * @param partitions of the store; 0 if no node has told yet
-     * @param nodeIndex of the current session's node
-     * @param current session that takes all calls without a better place
+     * @param partitions the store's partition count; 0 before the first connection
+     * @param nodeIndex the position of the current session's node in {@code nodes}
+     * @param current the session for all calls that are not routed to a leader
      */
     private record Route(int partitions, Leaders leaders, int nodeIndex, Session current) {}
 
     /**
-     * Creates the calls of one client.
+     * Creates the dispatcher of one client.
      *
-     * @param nodes in the order in which to try them
-     * @param partitions of the store; 0 if no node has told yet
+     * @param nodes the addresses, in failover order
+     * @param partitions the store's partition count; 0 if not yet known
      */
     public Calls(
             List<NodeAddress> nodes,
@@ -147,7 +144,7 @@ public final class Calls implements AutoCloseable {
                 begin(nodes.get(nodeIndex), partitions));
     }
 
-    /** Begins a session, which connects when it is used. */
+    /** Creates a session, which connects on first use. */
     public Session begin(NodeAddress node) {
         return begin(node, route.partitions());
     }
@@ -155,7 +152,7 @@ public final class Calls implements AutoCloseable {
     private Session begin(NodeAddress node, int partitions) {
         Session session = new Session(node, this, Math.max(1, partitions));
         sessions.add(session);
-        if (isClosed()) { // closing may have missed it
+        if (isClosed()) { // a concurrent close() may have missed the new session
             session.close(new IOException(CLOSED));
         }
         return session;
@@ -165,7 +162,7 @@ public final class Calls implements AutoCloseable {
         return timer.isShutdown();
     }
 
-    /** Sends a message to the timer's thread. Calls that are repeated later see its effect. */
+    /** Runs a task on the timer thread. Retries that are scheduled later see its effects. */
     private void tell(Runnable message) {
         try {
             timer.execute(message);
@@ -174,11 +171,7 @@ public final class Calls implements AutoCloseable {
         }
     }
 
-    /**
-     * Number of partitions.
-     *
-     * @throws UnavailableException if no node has told yet; one is asked
-     */
+    /** Returns the partition count. If it is unknown, starts connecting and throws. */
     public int partitions() {
         int known = route.partitions();
         if (known == 0) {
@@ -188,18 +181,16 @@ public final class Calls implements AutoCloseable {
         return known;
     }
 
-    /** Whether a node has answered since the start. */
     public boolean hasConnected() {
         return route.partitions() > 0;
     }
 
-    /** Completes when a node answers. */
     public CompletableFuture<RespValue> ping() {
         return start(
                 new Call<>(RespConnection.encode(List.of("PING")), Call.READ, RespReader::read));
     }
 
-    /** Notes the number of partitions, and begins to send appends to their leaders. */
+    /** Records the partition count, which enables routing appends to leaders. */
     private void onPartitions(int count) {
         try {
             if (!hasConnected()) {
@@ -218,18 +209,18 @@ public final class Calls implements AutoCloseable {
         return patienceNanos;
     }
 
-    /** Starts a call. Its answer comes on a thread that must not be blocked. */
+    /** Starts a call. The future completes on an I/O thread, which callbacks must not block. */
     public <T> CompletableFuture<T> start(Call<T> call) {
         send(call);
         return call.answer;
     }
 
-    /** Makes a call and waits for its answer. */
+    /** Sends a call and waits for its reply. */
     public <T> T call(Call<T> call) {
         return await(start(call));
     }
 
-    /** Starts a call whose answer comes on a thread that the caller's code may block. */
+    /** Starts a call whose future completes in the common pool, where callbacks may block. */
     public <T, R> CompletableFuture<R> startAsync(Call<T> call, Function<T, R> conversion) {
         CompletableFuture<R> answer = new CompletableFuture<>();
         var unused =
@@ -263,7 +254,7 @@ public final class Calls implements AutoCloseable {
         }
     }
 
-    /** Waits for an answer; if the call has failed, throws the reason. */
+    /** Waits for a reply, and rethrows the failure of the call. */
     public <T> T await(CompletableFuture<T> answer) {
         try {
             return answer.get();
@@ -272,25 +263,24 @@ public final class Calls implements AutoCloseable {
             throw exceptions.outcomeUnknown("interrupted while waiting for the reply");
         } catch (ExecutionException e) {
             if (e.getCause() instanceof SierraException failure) {
-                failure.fillInStackTrace(); // the caller's trace, not that of our threads
+                failure.fillInStackTrace(); // show the caller's stack, not the I/O thread's
                 throw failure;
             }
             throw new IllegalStateException(e.getCause());
         }
     }
 
-    /** Connects to a node. */
     public RespConnection open(NodeAddress node) throws IOException {
         Opened opened = connector.open(node);
         if (!hasConnected()) {
             tell(() -> onPartitions(opened.partitions()));
-            connected.join(); // a caller that gets an answer expects the partitions to be known
+            connected.join(); // the partition count must be known before any call completes
         }
         route.leaders().onNode(node, opened.index());
         return opened.connection();
     }
 
-    /** Runs a task on a thread that may wait. */
+    /** Runs a task that may block on a background thread. */
     void help(Runnable task) {
         try {
             helpers.execute(task);
@@ -299,7 +289,7 @@ public final class Calls implements AutoCloseable {
         }
     }
 
-    /** Notes what an answer tells of the leader of a key's partition. */
+    /** Records the partition leader that the reply to an append named. */
     void onLeader(int keyHash, int leader) {
         route.leaders().onLeader(keyHash, leader);
     }
@@ -316,7 +306,7 @@ public final class Calls implements AutoCloseable {
         repeat(call, refusal);
     }
 
-    /** Leaves a node that has refused a call for too long. */
+    /** Fails over if the session's node is stopping or has rejected the call for too long. */
     private void noteRefusal(Call<?> call, Session session, String code) {
         long now = System.nanoTime();
         if (call.refusedNanos == 0) {
@@ -330,8 +320,8 @@ public final class Calls implements AutoCloseable {
     }
 
     /**
-     * Whether a repeated append has overtaken earlier ones. This is not yet a conflict, as its
-     * first copy may still be carried out.
+     * Returns true if a retried append expects a version that the stream has not reached yet. The
+     * retry has then overtaken earlier appends, and its first copy may still succeed.
      */
     private static boolean isAheadOfOthers(Call<?> call, String refusal) {
         Matcher versions = VERSIONS.matcher(refusal);
@@ -344,12 +334,12 @@ public final class Calls implements AutoCloseable {
         return text.equals("empty") ? -1 : Long.parseLong(text);
     }
 
-    /** Whether every node would refuse this at any time. */
+    /** Returns true if the error is permanent on every node. */
     public static boolean isFinal(String refusal) {
         return FINAL.contains(new RespValue.Failed(refusal).code());
     }
 
-    /** Whether a repetition may succeed, or find that the first attempt has. */
+    /** Returns true if a retry may succeed, or find that the first attempt did. */
     public static boolean mayPass(String refusal) {
         String code = new RespValue.Failed(refusal).code();
         return TEMPORARY.contains(code) || UNKNOWN.contains(code);
@@ -369,7 +359,7 @@ public final class Calls implements AutoCloseable {
                 : exceptions.refused(refusal);
     }
 
-    /** Ends a call whose answer cannot be read: repeating it would not help. */
+    /** Fails a call whose reply cannot be decoded, which a retry would not fix. */
     void onUnreadable(Call<?> call, IOException reason) {
         call.mayBeDone = true;
         giveUp(call, String.valueOf(reason.getMessage()));
@@ -410,14 +400,14 @@ public final class Calls implements AutoCloseable {
         }
     }
 
-    /** Repeats a call. A single thread does this, which keeps repeated appends in order. */
+    /** Resends a paused call. Doing this on a single thread keeps retried appends in order. */
     private void resume(Call<?> call) {
         if (paused.remove(call)) {
             send(call, /* patienceForRoomNanos= */ 0);
         }
     }
 
-    /** Ends a call without an answer. */
+    /** Fails a call that got no usable reply. */
     void giveUp(Call<?> call, String reason) {
         String text = reason + places();
         call.answer.completeExceptionally(
@@ -446,12 +436,12 @@ public final class Calls implements AutoCloseable {
         });
     }
 
-    /** Sends new calls to the next node; those under way may still be answered. */
+    /** Routes new calls to the next node. Calls in flight may still get their replies. */
     private void moveOn(Session session) {
         replace(session, (route.nodeIndex() + 1) % nodes.size());
     }
 
-    /** Begins a new current session, unless this one has been replaced before. */
+    /** Replaces the current session, unless {@code session} has already been replaced. */
     private void replace(Session session, int nodeIndex) {
         Route before = route;
         if (session == before.current()) {
@@ -488,7 +478,7 @@ public final class Calls implements AutoCloseable {
                 session -> session.close(new IOException("the client switched to another node")));
     }
 
-    /** Asks a node for a sign of life: a new connection, which only a frozen one refuses. */
+    /** Checks a node's health by opening a new connection, which fails if the node is frozen. */
     private void ask(Session session) {
         try {
             connector.open(session.node, SIGN_OF_LIFE_MILLIS).connection().close();
@@ -499,7 +489,7 @@ public final class Calls implements AutoCloseable {
         }
     }
 
-    /** Sends calls over new connections if the node lives and the old ones are silent. */
+    /** Resends calls on new connections if the node is healthy but its connections are silent. */
     private void sendAgain(Session session) {
         if (session.leaveIfSilent()) {
             LOG.log(System.Logger.Level.DEBUG, "connections to {0} are silent", session.node);

@@ -21,12 +21,12 @@ import jdk.net.ExtendedSocketOptions;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Opens connections and logs in.
+ * Opens connections to nodes and authenticates.
  *
- * @param tls null: in plain text
- * @param user null: no login
- * @param name that operators see; empty: none
- * @param lastUsed address by host, of those that its name has
+ * @param tls null for plain text
+ * @param user null to skip authentication
+ * @param name the client name shown to operators; may be empty
+ * @param lastUsed the IP address that last worked, by host name
  */
 public record Connector(
         @Nullable SSLContext tls,
@@ -37,21 +37,17 @@ public record Connector(
         Map<String, InetAddress> lastUsed) {
     private static final int TIMEOUT_MILLIS = 3_000;
 
-    /** Load balancers forget connections that are idle for longer, mostly after minutes. */
+    /** Shorter than the idle timeout of load balancers, which is usually minutes. */
     private static final int KEEP_ALIVE_SECONDS = 30;
 
-    /** Permanent refusals. */
+    /** Codes of handshake errors that a retry cannot fix. */
     private static final Set<String> FINAL =
             Set.of("WRONGPASS", "NOAUTH", "NOPERM", "DENIED", "NOPROTO");
 
-    /**
-     * A connection whose login was accepted.
-     *
-     * @param index of the node in its cluster; -1 if it does not tell
-     */
+    /** An authenticated connection. {@code index} is the node's index, or -1 if not reported. */
     public record Opened(RespConnection connection, Socket socket, int partitions, int index) {}
 
-    /** The server refuses the client's login, not a single call. */
+    /** Thrown if a node permanently rejects the handshake, for example for a wrong password. */
     public static final class LoginRefusedException extends IOException {
         private static final long serialVersionUID = 1L;
 
@@ -69,7 +65,7 @@ public record Connector(
         this(tls, user, password, name, new Unreachable(nodes), new ConcurrentHashMap<>());
     }
 
-    /** Connects and logs in; each step may take {@link #TIMEOUT_MILLIS}. */
+    /** Connects and authenticates, allowing {@link #TIMEOUT_MILLIS} for each step. */
     public Opened open(NodeAddress node) throws IOException {
         return open(node, TIMEOUT_MILLIS);
     }
@@ -85,7 +81,7 @@ public record Connector(
         }
     }
 
-    /** Tries all addresses that the node's name has, the last one that has answered first. */
+    /** Tries each IP address of the node's host, starting with the address that last worked. */
     private Opened openAny(NodeAddress node, int timeoutMillis) throws IOException {
         List<InetAddress> addresses = new ArrayList<>(addressesOf(node.host()));
         InetAddress last = lastUsed.get(node.host());
@@ -168,7 +164,7 @@ public record Connector(
 
     private static int partitionsOf(RespValue hello) throws IOException {
         if (hello instanceof RespValue.Failed refusal) {
-            if (refusal.code().equals("NOAUTH")) { // the server's words, those of Redis, name HELLO
+            if (refusal.code().equals("NOAUTH")) { // the server's Redis-style text mentions HELLO
                 throw new LoginRefusedException(
                         "NOAUTH the server requires a password: call login(user, password) on the"
                                 + " builder");

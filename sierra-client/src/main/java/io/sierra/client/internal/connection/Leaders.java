@@ -11,10 +11,10 @@ import java.util.concurrent.atomic.AtomicReferenceArray;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Nodes that lead partitions, as the answers of others tell. Appends that go to them directly save
- * the cluster a message there and one back. Nothing depends on it: any node takes any append.
+ * Routes appends to partition leaders, as learned from replies, which saves the cluster a round
+ * trip. This is only an optimization, because any node accepts any append.
  *
- * <p>The hints have no owner: callers use and change them with each append, without a hand-over.
+ * <p>Caller threads read and update the hints directly, which avoids a thread hand-over.
  */
 final class Leaders {
     private static final int UNKNOWN = -1;
@@ -25,13 +25,13 @@ final class Leaders {
     private final Connector connector;
     private final Calls calls;
 
-    /** Index of the leader by partition. */
+    /** The leader's node index, by partition. */
     private final AtomicIntegerArray leaders;
 
-    /** Session that the last append of a partition went to. */
+    /** The session that received the last append, by partition. */
     private final AtomicReferenceArray<@Nullable Session> lastUsed;
 
-    /** Addresses by index of the node. */
+    /** Addresses by node index. */
     private final Map<Integer, NodeAddress> addresses = new ConcurrentHashMap<>();
 
     private final Map<NodeAddress, Session> sessions = new ConcurrentHashMap<>();
@@ -49,11 +49,11 @@ final class Leaders {
     }
 
     /**
-     * Chooses where an append goes. As long as earlier ones of its partition are under way it
-     * follows them, so that they keep their order.
+     * Chooses the session for an append. While earlier appends to the partition are in flight,
+     * their session is reused to preserve the order.
      *
-     * @param keyHash of its partition key
-     * @param current session that takes all calls without a better place
+     * @param keyHash the hash of the append's partition key
+     * @param current the session to use if the leader is unknown or unreachable
      */
     Session choose(int keyHash, Session current) {
         int partition = keyHash % leaders.length();
@@ -87,7 +87,7 @@ final class Leaders {
         return known;
     }
 
-    /** Has all nodes asked who they are, on another thread. */
+    /** Looks up the index of each node in the background, at most once every ten seconds. */
     private void searchNow() {
         long due = nextSearchNanos.get();
         long now = System.nanoTime();
@@ -104,21 +104,21 @@ final class Leaders {
                     opened.connection().close();
                     onNode(node, opened.index());
                 } catch (IOException e) {
-                    // Its partitions get their appends by the way of another node.
+                    // Appends for this node's partitions go through another node.
                 }
             }
         }
     }
 
-    /** Notes which node answers at an address. */
+    /** Records the index of the node at an address. */
     void onNode(NodeAddress address, int index) {
         if (index != UNKNOWN) {
-            addresses.values().remove(address); // another node may have answered there before
+            addresses.values().remove(address); // the address may have belonged to another node
             addresses.put(index, address);
         }
     }
 
-    /** Notes what an answer tells of the leader of a key's partition. */
+    /** Records the partition leader that the reply to an append named. */
     void onLeader(int keyHash, int leader) {
         int partition = keyHash % leaders.length();
         if (leader != UNKNOWN && leaders.get(partition) != leader) {
@@ -126,12 +126,12 @@ final class Leaders {
         }
     }
 
-    /** Sends no more appends to this session. Others may go to its node. */
+    /** Stops using a session, but keeps its node as the leader for a new session. */
     void leave(Session session) {
         sessions.remove(session.node, session);
     }
 
-    /** Sends no more appends to a session that refuses them, or has ended. */
+    /** Stops using a failed session, and forgets which partitions its node leads. */
     void forget(Session session) {
         if (sessions.remove(session.node, session)) {
             for (int id = 0; id < leaders.length(); id++) {
@@ -143,7 +143,7 @@ final class Leaders {
         }
     }
 
-    /** Whether appends may go to this session. */
+    /** Returns true if appends may be routed to this session. */
     boolean uses(Session session) {
         return sessions.get(session.node) == session;
     }

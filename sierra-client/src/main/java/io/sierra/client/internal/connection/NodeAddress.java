@@ -1,6 +1,6 @@
 package io.sierra.client.internal.connection;
 
-/** Address of a node for clients: {@code host}, {@code host:port} or {@code [::1]:port}. */
+/** A node's client address: {@code host}, {@code host:port} or {@code [::1]:port}. */
 public record NodeAddress(String host, int port) {
     private static final int DEFAULT_PORT = 9090;
     private static final int MAX_PORT = 65_535;
@@ -16,7 +16,7 @@ public record NodeAddress(String host, int port) {
                 return new NodeAddress(host, port);
             }
         } catch (NumberFormatException e) {
-            // The exception below explains it.
+            // Reported below.
         }
         throw new IllegalArgumentException(
                 "'" + text + "' is not a valid address: expected host:port, such as db1:9090");

@@ -17,59 +17,55 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A connection on which many callers have commands under way; answers come in the same order. One
- * thread writes all waiting commands at once, another one reads. Neither waits for the other,
- * because the server stops reading from clients that do not read.
+ * A connection on which many callers have commands in flight; replies arrive in request order. One
+ * thread writes the buffered commands and another reads the replies. Neither waits for the other,
+ * because the server stops reading from a client that does not read.
  */
 final class Pipeline {
     private static final String ABORTED = "EXECABORT ";
 
-    /** Limit of waiting bytes; above it callers wait until the node has accepted some. */
+    /** Callers block while more than this many bytes are buffered. */
     private static final int MAX_WAITING_BYTES = 16 << 20;
 
-    /** Silence after which a connection in use is taken for a dropped one. */
+    /** How long a busy connection may be silent before it is considered dropped. */
     private static final long BUSY_NANOS = 5_000_000_000L;
 
     private static final int FIRST_BYTES = 1 << 13;
 
-    /** Largest buffer to keep. */
+    /** The largest write buffer that is reused. */
     private static final int KEPT_BYTES = 1 << 20;
 
-    /** Bytes that are written at a time. */
+    /** The most bytes written to the socket at once. */
     private static final int SLICE_BYTES = 1 << 18;
 
     private final Session session;
     private final String name;
     private final Object lock = new Object();
 
-    /** Commands without an answer, in the order of sending. */
+    /** Calls that await a reply, in the order in which they were sent. */
     private final Queue<Sent> owed = new ConcurrentLinkedQueue<>();
 
-    /** Completes with the connection, or empty if the pipeline is closed before it has one. */
+    /** Completes with the socket connection, or empty if this is closed before connecting. */
     private final CompletableFuture<Optional<RespConnection>> connection =
             new CompletableFuture<>();
 
-    // Guarded by the lock. The commands wait for the writer in the same order as in owed.
+    // Guarded by lock. The buffer holds the commands in the same order as inFlight.
     private byte[] waiting = new byte[FIRST_BYTES];
     private int waitingLength;
     private @Nullable Sent firstWaiting;
     private boolean isWriterIdle;
     private @Nullable IOException end;
 
-    /** Written by the thread that reads. */
+    /** Written by the reader thread. */
     @Published private volatile Heard lastHeard = Heard.now(/* isAnswer= */ false);
 
-    /** Time at which the node last took a slice of a long write. Written by the writer. */
+    /** When the socket last accepted a slice of a long write. Written by the writer thread. */
     @Published private volatile long takenNanos = System.nanoTime();
 
-    /** A call on this connection, and when it was sent. Other connections may carry it, too. */
+    /** A call and when it was sent here. The same call may also be on other connections. */
     private record Sent(Call<?> call, long nanos) {}
 
-    /**
-     * A sign of life from the node.
-     *
-     * @param isAnswer false: the beginning of the connection
-     */
+    /** When the node last sent data. {@code isAnswer} is false for the initial handshake. */
     private record Heard(long nanos, boolean isAnswer) {
         static Heard now(boolean isAnswer) {
             return new Heard(System.nanoTime(), isAnswer);
@@ -89,9 +85,9 @@ final class Pipeline {
     }
 
     /**
-     * Sends a command, or reports at once that the connection has ended.
+     * Buffers a command for sending, or reports it as lost if the connection is closed.
      *
-     * @param patienceNanos longest time to wait for room
+     * @param patienceNanos how long to wait for space in the buffer
      */
     void send(Call<?> call, long patienceNanos) {
         IOException ended;
@@ -127,7 +123,7 @@ final class Pipeline {
                 lock.wait(TimeUnit.NANOSECONDS.toMillis(leftNanos) + 1);
             }
         } catch (InterruptedException e) {
-            Thread.currentThread().interrupt(); // ends the wait for the answer, too
+            Thread.currentThread().interrupt(); // also ends the caller's wait for the reply
         }
     }
 
@@ -160,7 +156,7 @@ final class Pipeline {
     }
 
     private void write(RespConnection opened) {
-        byte[] written = new byte[FIRST_BYTES]; // swapped with the waiting one
+        byte[] written = new byte[FIRST_BYTES]; // swapped with the send buffer
         try {
             while (true) {
                 byte[] commands;
@@ -199,10 +195,10 @@ final class Pipeline {
     }
 
     /**
-     * Keeps a long write from counting as silence: the node cannot answer before it has the
-     * command. Earlier commands without an answer get no more time by that.
+     * Keeps a long write from counting as silence, since the node cannot reply to an incomplete
+     * command. Earlier unanswered commands get no extra time.
      *
-     * @param first of the commands that are being written
+     * @param first the first of the commands being written
      */
     private void onSliceTaken(Sent first) {
         Sent oldest = owed.peek();
@@ -212,12 +208,12 @@ final class Pipeline {
     }
 
     /**
-     * On a busy machine, lets callers run whose answers have just come: the next write then takes
-     * the commands of all. A lone caller would only lose time.
+     * Yields to callers whose replies just arrived, so that on a busy machine the next write
+     * batches their commands. A single caller would only lose time, so it is exempt.
      *
-     * @param first of the commands that were just written
+     * @param first the first of the commands just written
      */
-    @SuppressWarnings("ThreadPriorityCheck") // nothing but speed depends on the scheduler
+    @SuppressWarnings("ThreadPriorityCheck") // the scheduler affects only throughput
     private void letOthersCall(Sent first) {
         Sent oldest = owed.peek();
         if (oldest != null && !oldest.equals(first)) {
@@ -241,7 +237,7 @@ final class Pipeline {
         if (in.peek() == '-') {
             String last = in.error();
             String refusal = first == null ? withoutAbort(last) : first;
-            if (owed.remove(sent)) { // otherwise the connection has ended, and the call was moved
+            if (owed.remove(sent)) { // otherwise the connection was closed and the call resent
                 session.onRefused(call, refusal);
             }
             return;
@@ -249,7 +245,7 @@ final class Pipeline {
         try {
             call.read(in);
         } catch (ProtocolException e) {
-            session.onUnreadable(call, e); // another node would not help
+            session.onUnreadable(call, e); // a retry would not help
             throw e;
         }
         if (owed.remove(sent)) {
@@ -257,12 +253,12 @@ final class Pipeline {
         }
     }
 
-    /** The reason why a transaction was refused: its error begins with a code of its own. */
+    /** Strips the {@code EXECABORT} prefix, exposing the error that aborted the transaction. */
     private static String withoutAbort(String refusal) {
         return refusal.startsWith(ABORTED) ? refusal.substring(ABORTED.length()) : refusal;
     }
 
-    /** Closes the connection; its calls are repeated elsewhere. */
+    /** Closes the connection. Its calls in flight are retried elsewhere. */
     void close(IOException reason) {
         synchronized (lock) {
             if (end != null) {
@@ -284,15 +280,15 @@ final class Pipeline {
         return owed.isEmpty();
     }
 
-    /** Time for which the first command without an answer has waited. */
+    /** Returns how long the oldest call in flight has waited, or 0. */
     long oldestNanos(long now) {
         Sent oldest = owed.peek();
         return oldest == null ? 0 : now - oldest.nanos();
     }
 
     /**
-     * Appends behind the first command without an answer, if they are of other partition keys. Each
-     * is returned once, and stays here, too: its answer will come.
+     * Returns the appends that are queued behind the oldest call and have a different partition
+     * key. Each is returned only once, and also stays in flight here.
      */
     List<Call<?>> takeHeldUp() {
         List<Call<?>> heldUp = new ArrayList<>();
@@ -304,26 +300,24 @@ final class Pipeline {
                     && call.keyHash != first.call().keyHash
                     && !call.hasOvertaken) {
                 call.hasOvertaken = true;
-                call.mayBeDone = true; // a refusal of one copy says nothing of the other
+                call.mayBeDone = true; // if one copy is rejected, the other may still succeed
                 heldUp.add(call);
             }
         }
         return heldUp;
     }
 
-    /** Whether the connection has worked before and is silent now, as if it had been dropped. */
+    /** Returns true if the connection once delivered replies but now appears to be dropped. */
     boolean isSilent() {
         Sent oldest = owed.peek();
         Heard heard = lastHeard;
-        // Idle connections are dropped without a word; amid work the node is more likely busy.
+        // Idle connections get dropped silently; on a busy one, the node is more likely just slow.
         boolean wasIdle = oldest != null && oldest.nanos() - heard.nanos() > 0;
         return heard.isAnswer()
                 && silentNanos(System.nanoTime()) > (wasIdle ? Calls.SILENCE_NANOS : BUSY_NANOS);
     }
 
-    /**
-     * Calls without an answer that may be made twice. Each is returned once and stays here, too.
-     */
+    /** Returns the calls that are safe to resend. Each is returned once, and stays in flight. */
     List<Call<?>> takeUnanswered() {
         List<Call<?>> unanswered = new ArrayList<>();
         for (Sent sent : owed) {
@@ -337,12 +331,12 @@ final class Pipeline {
         return unanswered;
     }
 
-    /** Time for which the node has owed answers without giving any. */
+    /** Returns how long calls have been in flight without any sign of progress. */
     long silentNanos(long now) {
         return Math.min(oldestNanos(now), Math.min(now - lastHeard.nanos(), now - takenNanos));
     }
 
-    /** Ends calls that have waited too long. Their answers are still read from the connection. */
+    /** Fails calls that have timed out. Their replies are still consumed when they arrive. */
     void expire(Calls calls, long now) {
         for (Sent sent : owed) {
             Call<?> call = sent.call();

@@ -9,9 +9,9 @@ import java.util.concurrent.CopyOnWriteArrayList;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The connections to one node: one for reads, and several for appends if needed. Answers come in
- * the order of the commands, so an append that waits for a new leader delays all after it.
- * Meanwhile other partitions use another connection.
+ * The connections to one node: one for reads and up to four for appends. Replies arrive in request
+ * order, so an append that waits for a leader election blocks its connection. Appends to other
+ * partitions then use another connection.
  */
 final class Session {
     private static final int APPEND_CONNECTIONS = 4;
@@ -20,22 +20,22 @@ final class Session {
     final NodeAddress node;
     private final Calls calls;
 
-    /** Time of the last question for a sign of life; for the timer's thread. */
+    /** When the last health check started. Timer thread only. */
     private long askedNanos = System.nanoTime() - Calls.SILENCE_NANOS;
 
-    /** Whether its connections are silent, and get no more calls. Written by the timer's thread. */
+    /** True once the connections went silent and get no new calls. Written by the timer thread. */
     @Published private volatile boolean isLeft;
 
-    /** Completes with the reason for closing, which closes each connection. */
+    /** Completes with the reason for closing, which closes all connections. */
     private final CompletableFuture<IOException> end = new CompletableFuture<>();
 
     private final List<Pipeline> pipelines = new CopyOnWriteArrayList<>();
 
-    // Guarded by this. Callers choose on their own threads, which saves a hand-over.
+    // Guarded by this. Callers choose a connection on their own threads, which saves a hand-over.
     private @Nullable Pipeline reads;
     private final @Nullable Pipeline[] appends = new @Nullable Pipeline[APPEND_CONNECTIONS];
-    private final int[] pipelineOf; // connection by partition, while appends are under way
-    private final int[] underWay; // appends by partition
+    private final int[] pipelineOf; // connection index by partition, while appends are in flight
+    private final int[] underWay; // number of appends by partition
 
     Session(NodeAddress node, Calls calls, int partitions) {
         this.node = node;
@@ -44,11 +44,7 @@ final class Session {
         this.underWay = new int[partitions];
     }
 
-    /**
-     * Sends a call over one of the connections.
-     *
-     * @param patienceNanos longest time to wait while the node accepts no more commands
-     */
+    /** Sends a call, waiting up to the timeout for space in the connection's send buffer. */
     void send(Call<?> call, long patienceNanos) {
         Pipeline chosen = choose(call, /* overtakes= */ false);
         if (chosen == null) {
@@ -61,7 +57,7 @@ final class Session {
         }
     }
 
-    /** Whether appends of a key's partition are under way, and further ones can follow them. */
+    /** Returns true if the session is usable and has appends in flight for the key's partition. */
     synchronized boolean isUsedFor(int keyHash) {
         return !isClosed() && !isLeft && underWay[keyHash % underWay.length] > 0;
     }
@@ -75,10 +71,10 @@ final class Session {
     }
 
     /**
-     * Chooses the connection for a call; null if the session is closed. A partition stays on one
-     * while its appends are under way, so that they keep their order.
+     * Returns the connection for a call, or null if the session is closed. A partition stays on one
+     * connection while it has appends in flight, which preserves their order.
      *
-     * @param overtakes whether the partition leaves its connection nevertheless
+     * @param overtakes true to choose a new connection even if appends are in flight
      */
     private synchronized @Nullable Pipeline choose(Call<?> call, boolean overtakes) {
         if (isClosed()) {
@@ -118,8 +114,8 @@ final class Session {
     }
 
     /**
-     * Sends appends that are held up by the one before them once more, over another connection. The
-     * first one may wait for a new leader while the others have theirs, and repeating is exact.
+     * Resends appends that are stuck behind a slow call on another connection. The slow call may be
+     * waiting for a leader election that does not affect them, and the server deduplicates appends.
      */
     void overtake() {
         long now = System.nanoTime();
@@ -131,10 +127,7 @@ final class Session {
     }
 
     /**
-     * Leaves connections that are silent although the node is alive: a device in between may have
-     * dropped them.
-     *
-     * @return false if none is
+     * Abandons the session and returns true if a connection is silent, as after a middlebox drop.
      */
     boolean leaveIfSilent() {
         boolean isSilent = pipelines.stream().anyMatch(Pipeline::isSilent);
@@ -144,7 +137,7 @@ final class Session {
         return isSilent;
     }
 
-    /** Calls to be sent over new connections. */
+    /** Returns the calls to resend on new connections. */
     List<Call<?>> takeUnanswered() {
         return pipelines.stream().flatMap(pipeline -> pipeline.takeUnanswered().stream()).toList();
     }
@@ -174,7 +167,7 @@ final class Session {
         return best;
     }
 
-    /** Connects; called by the thread of a pipeline. */
+    /** Opens a socket connection. Called by the reader thread of a new connection. */
     RespConnection open() throws IOException {
         return calls.open(node);
     }
@@ -202,7 +195,7 @@ final class Session {
         calls.onUnreadable(call, reason);
     }
 
-    /** Closes all connections if one breaks: most probably the node is gone. */
+    /** Closes all connections when one breaks, because the node is most likely down. */
     void onEnd(IOException reason) {
         calls.onEnd(this, reason);
         close(reason);
@@ -216,13 +209,15 @@ final class Session {
         return pipelines.stream().allMatch(Pipeline::isIdle);
     }
 
-    /** Longest time for which a connection has owed answers without getting any. */
+    /**
+     * Returns the longest time for which any connection has had calls in flight without progress.
+     */
     long silentNanos() {
         long now = System.nanoTime();
         return pipelines.stream().mapToLong(pipeline -> pipeline.silentNanos(now)).max().orElse(0);
     }
 
-    /** Whether the caller has to ask the node for a sign of life. Notes the time if so. */
+    /** Returns true if the caller must check the node's health now, and records the time. */
     boolean isToBeAsked() {
         long now = System.nanoTime();
         boolean isDue =

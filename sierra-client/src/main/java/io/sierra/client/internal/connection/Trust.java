@@ -13,11 +13,13 @@ import java.util.Collection;
 import javax.net.ssl.SSLContext;
 import javax.net.ssl.TrustManagerFactory;
 
-/** Certificate authorities for servers. */
+/** Creates TLS contexts that trust given certificate authorities. */
 public final class Trust {
     private Trust() {}
 
-    /** Reads authorities from PEM files; without files, uses those that Java knows. */
+    /**
+     * Trusts the authorities in the PEM files, or the JVM's default trust store if there are none.
+     */
     public static SSLContext in(Path... files) {
         try {
             if (files.length == 0) {
@@ -49,7 +51,7 @@ public final class Trust {
                 return certificates;
             }
         } catch (CertificateException e) {
-            // The exception below explains it.
+            // Reported below.
         } catch (IOException e) {
             throw new IllegalArgumentException("cannot read certificates: " + e, e);
         }

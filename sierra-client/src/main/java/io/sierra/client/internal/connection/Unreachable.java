@@ -12,15 +12,15 @@ import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Nodes to which the last attempt to connect has failed, and why. Tells in the log when no node is
- * left, and when one answers again.
+ * Tracks the nodes whose last connection attempt failed, and why. Logs when all nodes become
+ * unreachable, and when one is reachable again.
  */
 public final class Unreachable {
     private static final System.Logger LOG = System.getLogger("io.sierra.client");
 
     private final int nodes;
 
-    /** Never changed, but replaced by {@link #note}. */
+    /** Copied on write by {@link #note}. */
     @Published private volatile Map<NodeAddress, IOException> reasons = Map.of();
 
     Unreachable(List<NodeAddress> nodes) {
@@ -35,7 +35,7 @@ public final class Unreachable {
         note(node, /* reason= */ null);
     }
 
-    /** Takes one result at a time: each thread that connects has to see its own at once. */
+    /** Records an attempt. Synchronized, because each connecting thread must see its own update. */
     private synchronized void note(NodeAddress node, @Nullable IOException reason) {
         boolean wasStoreLost = reasons.size() == nodes;
         Map<NodeAddress, IOException> next = new LinkedHashMap<>(reasons);
@@ -53,14 +53,14 @@ public final class Unreachable {
         return reasons.containsKey(node);
     }
 
-    /** Whether every node refuses the login, so that another attempt would end in the same way. */
+    /** Returns true if every node rejected the login, so that retrying is pointless. */
     public boolean isLoginRefused() {
         Map<NodeAddress, IOException> known = reasons;
         return known.size() == nodes
                 && known.values().stream().allMatch(LoginRefusedException.class::isInstance);
     }
 
-    /** The nodes with their reasons; empty if all can be reached. */
+    /** Lists the unreachable nodes with their errors; empty if all are reachable. */
     @Override
     public String toString() {
         return reasons.entrySet().stream()

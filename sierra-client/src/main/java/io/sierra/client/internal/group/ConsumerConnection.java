@@ -15,13 +15,13 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The commands of one consumer of a group, at one node. Each throws a {@link RefusedException} if
- * all nodes would refuse it, and an {@link IOException} if it is worth another attempt.
+ * Sends the commands of one consumer group member to one node. Methods throw {@link
+ * RefusedException} for permanent errors, and {@link IOException} if a retry may succeed.
  */
 final class ConsumerConnection {
     private static final String ABORTED = "EXECABORT ";
 
-    /** Consumer that has the events which wait for their next attempt. */
+    /** The pseudo-consumer that holds failed events until their next attempt. */
     private static final String RETRY = "retry";
 
     private final RespConnection server;
@@ -66,7 +66,7 @@ final class ConsumerConnection {
         }
     }
 
-    /** Takes an event that nobody has had; null if none comes in time. */
+    /** Reads an event that was never delivered. Returns null if none arrives in time. */
     @Nullable PendingEntry takeNew(long waitMillis) throws IOException {
         RespValue reply =
                 call(
@@ -89,15 +89,14 @@ final class ConsumerConnection {
         return null;
     }
 
-    /** The first event that this consumer has; null if there is none. */
+    /** Returns the first entry that is pending for this consumer, or null. */
     @Nullable PendingEntry own() throws IOException {
         return firstOf(call("XPENDING", stream, group, "-", "+", 1, consumer));
     }
 
     /**
-     * Lists events that are due for another worker, and those that are set aside.
-     *
-     * @param after id behind which to begin; null: at the first
+     * Lists entries idle for the claim time, including parked ones, after an id (null: from the
+     * start).
      */
     List<PendingEntry> idle(@Nullable String after, int count) throws IOException {
         String start = after == null ? "-" : "(" + after;
@@ -105,7 +104,7 @@ final class ConsumerConnection {
                 call("XPENDING", stream, group, "IDLE", settings.claimMillis, start, "+", count));
     }
 
-    /** An event as it is now, if this consumer has it; else null. */
+    /** Returns the entry's current state if it is pending for this consumer, otherwise null. */
     private @Nullable PendingEntry own(PendingEntry entry) throws IOException {
         return firstOf(call("XPENDING", stream, group, entry.id(), entry.id(), 1, consumer));
     }
@@ -115,18 +114,18 @@ final class ConsumerConnection {
         return entries.isEmpty() ? null : entries.get(0);
     }
 
-    /** Takes an event that is due; null if another worker was faster. */
+    /** Claims an idle entry. Returns null if another consumer claimed it first. */
     @Nullable PendingEntry claim(PendingEntry entry) throws IOException {
         PendingEntry now = firstOf(call("XPENDING", stream, group, entry.id(), entry.id(), 1));
         if (now == null || now.isSetAside()) {
-            return null; // XCLAIM would bring back what was set aside since the look
+            return null; // XCLAIM would revive an entry that was parked since the scan
         }
         RespValue claimed =
                 call("XCLAIM", stream, group, consumer, settings.claimMillis, entry.id());
         return elementsOf(claimed).isEmpty() ? null : own(entry);
     }
 
-    /** Reads an event with its place in the partition, which entries lack; null if it is gone. */
+    /** Reads an entry's event, including its partition sequence. Returns null if it has expired. */
     @Nullable StoredEvent read(PendingEntry entry) throws IOException {
         long version = PendingEntry.versionOf(entry.id());
         server.write(List.of("ESCAN", stream, version, version));
@@ -148,7 +147,7 @@ final class ConsumerConnection {
         return event == null ? readById(entry) : event;
     }
 
-    /** Reads an event of a stream with a partition key of its own, which ESCAN would need. */
+    /** Reads an event of a stream with a custom partition key, which {@code ESCAN} would need. */
     private @Nullable StoredEvent readById(PendingEntry entry) throws IOException {
         for (RespValue found : elementsOf(call("XRANGE", stream, entry.id(), entry.id()))) {
             List<RespValue> fields = elementsOf(elementsOf(found).get(1));
@@ -171,7 +170,7 @@ final class ConsumerConnection {
         return null;
     }
 
-    /** Asks the stream's leader, which a node that is cut off cannot. */
+    /** Throws if the node cannot reach the stream's leader, as in a network partition. */
     void requireLeader() throws IOException {
         call("ESVER", stream);
     }
@@ -181,11 +180,11 @@ final class ConsumerConnection {
     }
 
     /**
-     * Stores a result and acknowledges its event, both or neither. If another worker has stored
-     * one, that stays.
+     * Atomically stores a result and acknowledges its event. If another consumer has already stored
+     * a result, that result is kept.
      *
-     * @param result commands for a transaction
-     * @return reason why the result is refused; null if one is stored
+     * @param result the encoded commands to run inside {@code MULTI}
+     * @return the error if the server rejected the result, or null if a result is stored
      */
     @Nullable String commit(PendingEntry entry, List<byte[]> result) throws IOException {
         server.write(List.of("MULTI"));
@@ -206,7 +205,7 @@ final class ConsumerConnection {
             return null;
         }
         if (refusal.startsWith("IDCONFLICT")) {
-            acknowledge(entry); // it is pending if the group was set back
+            acknowledge(entry); // the entry is pending again if the group was rewound
             return null;
         }
         if (Calls.mayPass(refusal)) {
@@ -215,10 +214,10 @@ final class ConsumerConnection {
         return refusal;
     }
 
-    /** Makes an event due for any worker after a pause, which is not longer than a claim's. */
+    /** Makes an entry claimable by any consumer after a pause of at most the claim time. */
     void retryAfter(PendingEntry entry, long pauseMillis) throws IOException {
         if (own(entry) == null) {
-            return; // another worker has claimed it, and may have set it aside
+            return; // another consumer has claimed the entry, and may have parked it
         }
         call(
                 "XCLAIM",
@@ -236,12 +235,12 @@ final class ConsumerConnection {
         call("XNACK", stream, group, "FATAL", "IDS", 1, entry.id());
     }
 
-    /** Gives an event back that was not handled, so the delivery does not count. */
+    /** Releases an unhandled entry without counting the delivery. */
     void giveBack(PendingEntry entry) throws IOException {
         call("XNACK", stream, group, "SILENT", "IDS", 1, entry.id());
     }
 
-    /** Removes the consumer's name from the group. */
+    /** Removes this consumer from the group. */
     void leave() throws IOException {
         call("XGROUP", "DELCONSUMER", stream, group, consumer);
     }

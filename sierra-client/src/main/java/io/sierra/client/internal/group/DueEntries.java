@@ -8,24 +8,24 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Finds the events that a worker may claim: those of dead workers, and those to be tried again.
- * XAUTOCLAIM would bring back what is set aside, unless the server has a limit of its own. So this
- * looks through the pending ones, a page at a time. One thread.
+ * Claims the pending entries of dead consumers and entries that are due for a retry. Scans the
+ * pending list page by page, because {@code XAUTOCLAIM} would revive parked entries unless the
+ * server has its own delivery limit. Not thread-safe.
  */
 final class DueEntries {
-    /** Time between two looks, and the longest wait for a new event. */
+    /** The interval between scans, which also bounds the wait for a new event. */
     private static final long LOOK_MILLIS = 500;
 
     private static final int PAGE = 256;
 
     private final Queue<PendingEntry> found = new ArrayDeque<>();
 
-    /** Id at which the last page has ended; null: the next one is the first. */
+    /** The last id of the previous page; null to start at the first page. */
     private @Nullable String after;
 
     private long lookNanos = System.nanoTime();
 
-    /** Claims an event; null if none is due, or it is not yet time to look. */
+    /** Claims an entry. Returns null if no entry is due or it is too early to scan again. */
     @Nullable PendingEntry claim(ConsumerConnection server) throws IOException {
         if (found.isEmpty() && System.nanoTime() - lookNanos >= 0) {
             look(server);
@@ -48,14 +48,14 @@ final class DueEntries {
                         + TimeUnit.MILLISECONDS.toNanos(found.isEmpty() ? LOOK_MILLIS : 0);
     }
 
-    /** Has the next look come no later than after this time. */
+    /** Schedules the next scan no later than {@code millis} from now. */
     void expect(long millis) {
         if (millis < millisUntilLook()) {
             lookNanos = System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(millis + 1);
         }
     }
 
-    /** Time until the next look; at least 1, as a wait of 0 has no end. */
+    /** Returns at least 1, because {@code BLOCK 0} waits forever. */
     long millisUntilLook() {
         return Math.max(1, TimeUnit.NANOSECONDS.toMillis(lookNanos - System.nanoTime()));
     }

@@ -5,13 +5,9 @@ import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
 
-/**
- * An event that a group has given out, and that nobody has acknowledged.
- *
- * @param id its time and its version, with a hyphen between them
- */
+/** A delivered but unacknowledged event. Its {@code id} is {@code <timestamp>-<version>}. */
 record PendingEntry(String id, long deliveries) {
-    /** Reads the long reply to XPENDING. */
+    /** Parses the extended reply of {@code XPENDING}. */
     static List<PendingEntry> listOf(RespValue reply) throws IOException {
         List<PendingEntry> entries = new ArrayList<>();
         for (RespValue entry : elementsOf(reply)) {
@@ -32,7 +28,7 @@ record PendingEntry(String id, long deliveries) {
         return Long.parseLong(id.substring(id.indexOf('-') + 1));
     }
 
-    /** Whether it was given back as FATAL, which sets the largest count. */
+    /** Returns true if the entry was nacked as {@code FATAL}, which sets the maximum count. */
     boolean isSetAside() {
         return deliveries == Long.MAX_VALUE;
     }

@@ -27,7 +27,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CountDownLatch;
 
-/** The workers of a group that one program has started. If one fails for good, all end. */
+/** Runs this application's consumers of one group. If one fails permanently, all of them stop. */
 public final class RunningWorkers extends SubscriptionTask {
     private static final System.Logger LOG = System.getLogger("io.sierra.client");
     private static final long ASK_MILLIS = 20;
@@ -37,13 +37,13 @@ public final class RunningWorkers extends SubscriptionTask {
     private final StreamWorker.Work work;
     private final CountDownLatch closing = new CountDownLatch(1);
 
-    /** States of the workers that have not ended, by their names. */
+    /** The states of the running consumers, by name. */
     private final Map<String, State> states = new ConcurrentHashMap<>();
 
-    /** Completes with the first failure that ends a worker. */
+    /** Completes with the first failure that stops a consumer. */
     private final CompletableFuture<RuntimeException> failure = new CompletableFuture<>();
 
-    /** Completes when all have ended, with that failure if there was one. */
+    /** Completes when all consumers have stopped, with the first failure if there was one. */
     private final CompletableFuture<Optional<RuntimeException>> end = new CompletableFuture<>();
 
     public RunningWorkers(Home home, WorkerSettings settings, StreamWorker.Work work) {
@@ -71,7 +71,7 @@ public final class RunningWorkers extends SubscriptionTask {
         return this;
     }
 
-    /** Creates the group before the caller goes on, whose next event has to count. */
+    /** Creates the group synchronously, so that it receives the caller's next append. */
     private void createNow() {
         try {
             var unused = ask(settings.creation());
@@ -82,7 +82,7 @@ public final class RunningWorkers extends SubscriptionTask {
         }
     }
 
-    /** Makes a call after which nothing is in doubt: it is the same if it is repeated. */
+    /** Sends an idempotent command and waits for the reply. */
     private RespValue ask(List<Object> words) {
         return home.calls()
                 .call(new Call<>(RespConnection.encode(words), Call.READ, RespReader::read));
@@ -116,7 +116,7 @@ public final class RunningWorkers extends SubscriptionTask {
         return all.isEmpty() || all.contains(RUNNING) ? RUNNING : all.get(0);
     }
 
-    /** {@link Positions#START}: events are done in any order, and the store knows which. */
+    /** Returns {@link Positions#START}, because the server tracks a group's progress. */
     @Override
     public Positions positions() {
         return Positions.START;
@@ -139,7 +139,7 @@ public final class RunningWorkers extends SubscriptionTask {
         }
     }
 
-    /** Whether the group has given the event out, and it is acknowledged or set aside since. */
+    /** Returns true if the event was delivered and has been acknowledged or parked. */
     private boolean isPast(Appended appended) {
         if (!appended.stream().equals(settings.stream)) {
             return true;
@@ -162,7 +162,7 @@ public final class RunningWorkers extends SubscriptionTask {
         }
     }
 
-    /** Version of the last event that the group has given out; -1 if there is none. */
+    /** Returns the version of the last event delivered to the group, or -1. */
     private long lastGivenOut() throws IOException {
         for (RespValue group :
                 PendingEntry.elementsOf(ask(List.of("XINFO", "GROUPS", settings.stream)))) {

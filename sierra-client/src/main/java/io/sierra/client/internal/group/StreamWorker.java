@@ -18,28 +18,28 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One consumer of a group: takes an event, has it handled, and tells the group the outcome. It has
- * one event at a time, so a delivery counts against no event that only waited. One thread owns it.
+ * One member of a consumer group: fetches an event, calls the handler, and reports the outcome. It
+ * holds one event at a time, so waiting events never use up deliveries. Runs on a single thread.
  */
 final class StreamWorker {
     private static final System.Logger LOG = System.getLogger("io.sierra.client");
 
-    /** Silence after which a node counts as lost or frozen. Each command can be repeated. */
+    /** The read timeout, after which the node is considered dead. All commands can be retried. */
     private static final int SILENCE_MILLIS = 5_000;
 
-    /** Time without events until the leader is asked: a node that is cut off just has none. */
+    /** Idle time before contacting the leader, because a partitioned node just appears idle. */
     private static final long QUIET_NANOS = 10_000_000_000L;
 
     private static final long PAUSE_MILLIS = 200;
 
-    /** The application's part. */
+    /** Calls the application's handler. */
     @FunctionalInterface
     public interface Work {
-        /** Handles an event; returns the commands that store its result, if it has one. */
+        /** Handles an event, and returns the encoded commands that store its result, if any. */
         List<byte[]> resultOf(StoredEvent event) throws Exception;
     }
 
-    /** What the group has to hear of an event. */
+    /** Reports the result of handling an event to the server. */
     @FunctionalInterface
     private interface Outcome {
         void tell(ConsumerConnection server) throws IOException;
@@ -53,10 +53,10 @@ final class StreamWorker {
     private final Consumer<State> onState;
     private final DueEntries due = new DueEntries();
 
-    /** Whether the group has existed. One that an operator removes is not made anew. */
+    /** True once the group has existed. A group that an operator deletes is not recreated. */
     private boolean isCreated;
 
-    /** Outcome that no node has confirmed yet; it outlives the connection. */
+    /** The outcome that no node has acknowledged yet. It is resent after a reconnect. */
     private @Nullable Outcome untold;
 
     StreamWorker(
@@ -74,7 +74,7 @@ final class StreamWorker {
         this.onState = onState;
     }
 
-    /** Works until it is closed. Then each node gets one more chance to hear the last outcome. */
+    /** Consumes until closed, then tries each node once more to report the last outcome. */
     void run() {
         List<NodeAddress> nodes = home.nodes();
         int node = ThreadLocalRandom.current().nextInt(nodes.size());
@@ -85,7 +85,7 @@ final class StreamWorker {
             try {
                 var unused = closing.await(PAUSE_MILLIS, TimeUnit.MILLISECONDS);
             } catch (InterruptedException e) {
-                closing.countDown(); // an interrupt is meant to end this thread
+                closing.countDown(); // an interrupt stops the consumer
             }
         }
     }
@@ -117,7 +117,7 @@ final class StreamWorker {
             isCreated = true;
         }
         tellOutcome(server);
-        PendingEntry entry = server.own(); // the reply that brought it may have been lost
+        PendingEntry entry = server.own(); // delivered earlier, but the reply may have been lost
         onState.accept(SubscriptionTask.RUNNING);
         long newsNanos = System.nanoTime();
         while (!isClosed()) {
@@ -159,8 +159,7 @@ final class StreamWorker {
                                     + " took longer than claimAfter"));
         }
         StoredEvent event = server.read(entry);
-        if (event
-                == null) { // trimmed, or this node lags: a claim finds out, and drops what is gone
+        if (event == null) { // trimmed, or the node lags; a later claim drops a trimmed entry
             return next -> next.retryAfter(entry, settings.pauseMillisAfter(entry.deliveries()));
         }
         List<byte[]> result;

@@ -1,9 +1,8 @@
 package io.sierra.client.internal.group;
 
-import io.sierra.client.Workers;
 import java.util.List;
 
-/** Settings of {@link Workers}. Only a copy that nobody else has yet is changed. */
+/** The settings of a consumer group. Only a fresh, unshared copy is ever modified. */
 public final class WorkerSettings {
     public final String group;
     public String stream = "";
@@ -31,13 +30,12 @@ public final class WorkerSettings {
         return copy;
     }
 
-    /** Pause after so many deliveries have failed. */
+    /** Returns the backoff after this many failed deliveries, capped at the claim time. */
     long pauseMillisAfter(long deliveries) {
         return (long)
                 Math.min((double) claimMillis, firstPauseMillis * Math.pow(2, deliveries - 1.0));
     }
 
-    /** The command that creates the group. */
     List<Object> creation() {
         return List.of("XGROUP", "CREATE", stream, group, isFromLatest ? "$" : "0", "MKSTREAM");
     }

@@ -8,8 +8,8 @@ import io.sierra.client.internal.request.Lookup;
 import io.sierra.client.resp.StoredEvent;
 
 /**
- * Handles single events, one stream beside the other. Positions are stored about once a second, so
- * after a crash some events come again.
+ * Calls an event handler for each event, concurrently across streams. Checkpoints are stored about
+ * once a second, so some events are redelivered after a crash.
  */
 public final class EventWorker<E> extends Worker<E> {
     private final ProcessorStore store;
@@ -38,7 +38,7 @@ public final class EventWorker<E> extends Worker<E> {
         return stream;
     }
 
-    /** Handles an event, if need be several times. */
+    /** Handles one event, with retries. */
     private final class Attempt implements Lanes.Task {
         private final PartitionWork work;
         private final StoredEvent event;
@@ -66,7 +66,7 @@ public final class EventWorker<E> extends Worker<E> {
                 work.finish(event);
                 failures.end(work);
                 return Lanes.DONE;
-            } catch (Throwable e) { // also errors, such as a class that is missing
+            } catch (Throwable e) { // includes errors such as NoClassDefFoundError
                 return isTransient(e)
                         ? failures.onTransient(work, event, e)
                         : failures.on(work, event, e);

@@ -15,10 +15,7 @@ import java.nio.file.StandardOpenOption;
 import java.util.Map;
 import java.util.Properties;
 
-/**
- * Positions and parked events in a file of their own. Each change replaces the file, so it is whole
- * after a crash.
- */
+/** Keeps a processor's checkpoints in a properties file, which each change replaces atomically. */
 public final class FileStore implements ProcessorStore {
     private final Path folder;
     private final Path file;
@@ -30,8 +27,8 @@ public final class FileStore implements ProcessorStore {
 
     @Override
     public <T> T transact(Transaction<T> transaction) throws Exception {
-        synchronized (FileStore.class) { // a lock of the file keeps other processes out
-            if (!Files.isDirectory(folder)) { // Java 17 refuses links to folders otherwise
+        synchronized (FileStore.class) { // the file lock excludes only other processes
+            if (!Files.isDirectory(folder)) { // on Java 17, createDirectories fails on a symlink
                 Files.createDirectories(folder);
             }
             try (FileChannel lock = open(file.resolveSibling(file.getFileName() + ".lock"))) {

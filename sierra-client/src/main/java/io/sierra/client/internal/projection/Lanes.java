@@ -8,26 +8,26 @@ import java.util.concurrent.ScheduledThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Runs the tasks of one lane in their order, and several lanes side by side. Each task begins at
- * the end of the one before it, so a lane can own state like a thread.
+ * Runs tasks with the same key in order, and tasks with different keys concurrently. Each task
+ * happens-before the next task of its key, so the tasks of one key can share unsynchronized state.
  */
 public final class Lanes {
-    /** Result of a task that is not to run again. */
+    /** Returned by a task that has finished. */
     public static final long DONE = -1;
 
-    /** Step of a lane. It handles its own failures. */
+    /** A task that can reschedule itself. It must handle its own exceptions. */
     @FunctionalInterface
     interface Task {
-        /** Returns {@link #DONE}, or after how many milliseconds to run again. */
+        /** Returns {@link #DONE}, or the delay in milliseconds before the task runs again. */
         long run();
     }
 
-    /** Name of the processor, for messages. */
+    /** The processor's name, for thread names and log messages. */
     public final String name;
 
     private final ScheduledThreadPoolExecutor threads;
 
-    /** End of the last task of the lanes that have any, by key. */
+    /** The completion of the last queued task, for each key that has tasks. */
     private final Map<Object, CompletableFuture<Void>> lastEnds = new ConcurrentHashMap<>();
 
     public Lanes(int count, String name) {
@@ -53,7 +53,7 @@ public final class Lanes {
         }
     }
 
-    /** Adds a task that can wait for another time, unless the lane is busy. */
+    /** Submits a task only if no task with this key is queued or running. */
     void addIfFree(Object key, Task task) {
         CompletableFuture<Void> end = new CompletableFuture<>();
         if (lastEnds.putIfAbsent(key, end) == null) {
@@ -65,7 +65,7 @@ public final class Lanes {
         try {
             var unused = threads.schedule(() -> run(key, task, end), millis, TimeUnit.MILLISECONDS);
         } catch (RejectedExecutionException e) {
-            // The lanes have ended.
+            // The executor is shut down.
         }
     }
 
@@ -79,7 +79,7 @@ public final class Lanes {
         }
     }
 
-    /** Ends all lanes after the tasks that are running. */
+    /** Lets running tasks finish and discards delayed tasks. */
     public void end() {
         threads.shutdown();
     }

@@ -16,20 +16,21 @@ import java.util.function.IntSupplier;
 import javax.sql.DataSource;
 
 /**
- * Divides the partitions of a processor among its running instances. Each has a row in a table as
- * its lease and counts it up once a second. An instance whose count stands still for 5 seconds is
- * gone; no clocks are compared.
+ * Divides a processor's partitions among its running instances. Each instance holds a lease, a
+ * table row whose counter it increments once a second. A lease expires if its counter is unchanged
+ * for 5 seconds, so clocks are never compared.
  *
- * <p>Instances may disagree for a moment. Then two of them handle the same partition, and its
- * position tells whose result counts.
+ * <p>Instances may briefly disagree and handle the same partition. The conditional update of the
+ * checkpoint then decides whose result is committed.
  *
- * <p>Instances that know less than another release are a reserve. They stand by while any other
- * runs. Their leases have another name, because all clients count those with the processor's.
+ * <p>Instances of a release that another release supersedes are standbys: they get partitions only
+ * while no regular instance runs. Their leases use a different name, because every client version
+ * counts the leases under the processor's name.
  */
 public final class Leases implements Share {
     private static final long LEASE_NANOS = TimeUnit.SECONDS.toNanos(5);
 
-    /** Time for others to notice a change and to finish what they no longer handle. */
+    /** How long other instances get to notice a rebalance and release their partitions. */
     private static final long HANDOVER_NANOS = TimeUnit.SECONDS.toNanos(2);
 
     private final Database database;
@@ -54,7 +55,7 @@ public final class Leases implements Share {
         this.partitions = partitions;
     }
 
-    /** Makes sure that the table is there, for a processor that is about to start. */
+    /** Creates the lease table if it is missing. */
     public Leases prepared() {
         database.prepare();
         return this;
@@ -99,11 +100,11 @@ public final class Leases implements Share {
         });
     }
 
-    /** The leases that have one name in the table. */
+    /** The leases under one name: either the regular instances or the standbys. */
     private final class Group {
         private final String processor;
 
-        /** The last count of each instance, and when it came. */
+        /** The last counter value of each instance, and when it was first seen. */
         private final Map<String, Beat> beats = new HashMap<>();
 
         private Group(String processor) {
@@ -127,7 +128,10 @@ public final class Leases implements Share {
             }
         }
 
-        /** Returns the running instances, in the order that all of them see. */
+        /**
+         * Deletes expired leases and returns the live instances, sorted so that all instances
+         * agree.
+         */
         private List<String> running(Connection connection, long now) throws SQLException {
             Map<String, Long> counts = new TreeMap<>();
             Database.query(

@@ -6,16 +6,16 @@ import java.util.concurrent.LinkedBlockingQueue;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Limits the memory of events that wait to be handled. The thread that receives them owns the
- * count, and others send it messages.
+ * Limits the memory used by queued events. The thread that receives events owns the byte count, and
+ * other threads update the count through a message queue.
  */
 public final class MemoryBudget {
     private static final long MAX_BYTES = 16L << 20;
 
-    /** Memory of an event without its payload, about. */
+    /** The estimated size of an event without its payload and metadata. */
     private static final long EVENT_BYTES = 300;
 
-    /** Changes by other threads. Bounded, as each counted event causes only one. */
+    /** Updates from other threads. Bounded, because each counted event causes only one update. */
     private final BlockingQueue<Runnable> messages = new LinkedBlockingQueue<>();
 
     private long bytes;
@@ -25,12 +25,12 @@ public final class MemoryBudget {
         return EVENT_BYTES + event.payload().length + event.metadata().length;
     }
 
-    /** Counts an event; for the owner. */
+    /** Counts a queued event. Receiver thread only. */
     public void add(StoredEvent event) {
         bytes += sizeOf(event);
     }
 
-    /** Waits until there is memory for more events; for the owner. */
+    /** Blocks while the budget is exceeded. Receiver thread only. */
     public void await() {
         try {
             for (Runnable message = next(); message != null; message = next()) {
@@ -50,7 +50,7 @@ public final class MemoryBudget {
         messages.add(() -> bytes -= size);
     }
 
-    /** Lets nobody wait while this is true. */
+    /** Suspends or restores the limit. While it is suspended, {@link #await} does not block. */
     public void setOpen(boolean newOpen) {
         messages.add(() -> isOpen = newOpen);
     }

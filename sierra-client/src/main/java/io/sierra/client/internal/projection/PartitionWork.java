@@ -16,30 +16,29 @@ import java.util.concurrent.atomic.AtomicInteger;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The events of a partition that are not handled yet, and the position before which all are.
+ * The unhandled events of one partition, and the position before which all events are handled.
  *
- * <p>Two owners each publish a snapshot. The <em>receiver</em> owns what has come: it is the thread
- * of the subscription, or that of the processor while there is no subscription. The <em>lane of the
- * partition</em> owns the stored position, until the partition is closed and idle; then the
- * processor's thread does. Events go from the receiver to the lanes through a sorted queue, which
- * they leave when they are handled.
+ * <p>Two owners each publish an immutable snapshot. The <em>receiver</em> owns {@link Received}: it
+ * is the subscription's thread, or the processor's thread while there is no subscription. The
+ * <em>partition's task</em> in the executor owns {@link Stored}, until the queue is closed and idle
+ * and the processor's thread takes over. Events stay in a sorted map until they are handled.
  */
 public final class PartitionWork {
-    /** Sign bit of {@link #running}: no more work begins. */
+    /** The sign bit of {@link #running}, set when no new work may start. */
     private static final int CLOSED = Integer.MIN_VALUE;
 
     final int partition;
 
-    /** Position at the start. */
+    /** The checkpoint at the time the queue was opened. */
     final long start;
 
-    /** The selections whose events are followed. */
+    /** The event selections that the subscription covers. */
     final Selections selections;
 
     /** Streams that may have parked events. */
     final Set<String> parked = ConcurrentHashMap.newKeySet();
 
-    /** Parked streams that are being tried again. */
+    /** Parked streams that are being retried. */
     final Set<String> retrying = ConcurrentHashMap.newKeySet();
 
     private final MemoryBudget memory;
@@ -49,22 +48,22 @@ public final class PartitionWork {
     /** Written by the receiver. */
     @Published private volatile Received received;
 
-    /** Written by the lane of the partition. */
+    /** Written by the partition's task. */
     @Published private volatile Stored stored;
 
-    /** Number of lanes that work on the partition, and {@link #CLOSED}. */
+    /** The number of tasks working on the partition, combined with {@link #CLOSED}. */
     private final AtomicInteger running = new AtomicInteger();
 
-    /** Whether a task will look for events. The receiver sets it, and the task clears it. */
+    /** True if a task will poll for events. The receiver sets it, and the task clears it. */
     private final AtomicBoolean isScheduled = new AtomicBoolean();
 
     /**
-     * What has come.
+     * The events received so far.
      *
-     * @param epoch of the stored position from which the events were sent
-     * @param waiting events by sequence; each epoch has a queue of its own
-     * @param end position after the last event that came
-     * @param foreign event that only another release can handle; nothing is received from there on
+     * @param epoch the checkpoint epoch in which the events were subscribed to
+     * @param waiting the unhandled events by sequence; each epoch has its own map
+     * @param end the position after the last received event
+     * @param foreign an event that only another release can handle, at which receiving stops
      */
     private record Received(
             int epoch,
@@ -81,11 +80,7 @@ public final class PartitionWork {
         }
     }
 
-    /**
-     * Position in the store of the processor, as far as is known here.
-     *
-     * @param epoch number of times that it was set back
-     */
+    /** The last known stored checkpoint. {@code epoch} counts how often it was rewound. */
     private record Stored(int epoch, long position) {}
 
     public PartitionWork(int partition, long stored, Selections selections, MemoryBudget memory) {
@@ -97,9 +92,9 @@ public final class PartitionWork {
         this.memory = memory;
     }
 
-    // For the receiver.
+    // Called by the receiver.
 
-    /** Adds an event; returns false if it came before or does not matter any more. */
+    /** Queues an event. Returns false if it is a duplicate or no longer needed. */
     public boolean add(StoredEvent event) {
         if (!isAwaited(event)) {
             return false;
@@ -107,7 +102,8 @@ public final class PartitionWork {
         memory.add(event);
         received.waiting().put(event.sequence(), event);
         received = received.upTo(event.sequence() + 1, /* newForeign= */ null);
-        if (isOutdated(event)) { // the lane has moved the position, and may have missed the event
+        if (isOutdated(
+                event)) { // the checkpoint moved concurrently, perhaps without dropping the event
             finish(event);
             return false;
         }
@@ -127,9 +123,7 @@ public final class PartitionWork {
         return now.epoch() != received.epoch() || event.sequence() < now.position();
     }
 
-    /**
-     * Leaves this event and all after it to another release; returns false if that was done before.
-     */
+    /** Stops receiving at an event that another release must handle; false if already stopped. */
     boolean stopBefore(StoredEvent event) {
         if (!isAwaited(event)) {
             return false;
@@ -138,7 +132,7 @@ public final class PartitionWork {
         return true;
     }
 
-    /** Moves past events that were not selected. */
+    /** Advances past events that the subscription filtered out. */
     public void skipTo(long sequence) {
         if (sequence > received.end() && isReceiving()) {
             received = received.upTo(sequence, /* newForeign= */ null);
@@ -146,7 +140,7 @@ public final class PartitionWork {
         }
     }
 
-    /** Position from which events have to be sent. */
+    /** Prepares for a new subscription, and returns the sequence at which it must start. */
     public long startAgain() {
         Stored now = stored;
         Received before = received;
@@ -159,14 +153,12 @@ public final class PartitionWork {
         return received.end();
     }
 
-    /**
-     * Returns whether the caller has to schedule a task, which takes events until there are none.
-     */
+    /** Returns true if the caller must submit a task that drains the queue. */
     boolean schedule() {
         return !isScheduled.get() && !isScheduled.getAndSet(true);
     }
 
-    /** Frees the memory of the events that were not handled; the position stays. */
+    /** Drops the unhandled events to free their memory, without advancing the position. */
     public void clear() {
         assert isClosed() : this;
         Received before = received;
@@ -174,19 +166,21 @@ public final class PartitionWork {
         drop(before.waiting());
     }
 
-    // For the lane of the partition.
+    // Called by the partition's task.
 
-    /** Begins to handle the first events, until {@link #end}. None: the task is over. */
+    /**
+     * Returns the next batch, after which the caller must call {@link #end}; empty ends the task.
+     */
     public List<StoredEvent> begin(int limit) {
         List<StoredEvent> events = first(limit);
         if (events.isEmpty()) {
             isScheduled.set(false);
-            events = first(limit); // the receiver may have counted on this task meanwhile
+            events = first(limit); // the receiver may have added an event without scheduling a task
         }
         return !events.isEmpty() && begin() ? events : List.of();
     }
 
-    /** The first events that wait. They have no gaps, unless the partition is closed by now. */
+    /** Returns the oldest queued events, which have no gaps unless the queue was closed. */
     private List<StoredEvent> first(int limit) {
         Received seen = received;
         List<StoredEvent> events = new ArrayList<>();
@@ -199,11 +193,12 @@ public final class PartitionWork {
         return events;
     }
 
-    /** Follows the stored position, which others or an operator may have changed. */
+    /** Adopts a stored checkpoint, which another instance or an operator may have changed. */
     public void moveTo(long position) {
         Stored before = stored;
         if (position < before.position()) {
-            Received outdated = received; // first: the receiver may begin the new epoch at once
+            Received outdated =
+                    received; // read first: the receiver may start the new epoch at once
             stored = new Stored(before.epoch() + 1, position);
             drop(outdated.waiting());
         } else {
@@ -213,17 +208,19 @@ public final class PartitionWork {
         waits.onMoved();
     }
 
-    // For any thread.
+    // Called by any thread.
 
     /**
-     * Begins to handle an event, until {@link #end}. Returns false if it waits no more, even if it
-     * has been sent again: the new copy has its own turn.
+     * Like {@link #begin()}, but returns false if this copy of the event is no longer queued. A
+     * redelivered copy has its own task.
      */
     public boolean begin(StoredEvent event) {
         return event.equals(received.waiting().get(event.sequence())) && begin();
     }
 
-    /** Begins to work, until {@link #end}; returns false if the partition is closed. */
+    /**
+     * Registers work, which must finish with {@link #end}. Returns false if the queue is closed.
+     */
     public boolean begin() {
         return running.getAndUpdate(count -> count < 0 ? count : count + 1) >= 0;
     }
@@ -237,7 +234,7 @@ public final class PartitionWork {
         return (running.get() & ~CLOSED) == 0;
     }
 
-    /** Begins no more events. */
+    /** Prevents new work from starting. */
     public void close() {
         running.updateAndGet(count -> count | CLOSED);
     }
@@ -260,12 +257,12 @@ public final class PartitionWork {
         }
     }
 
-    /** The event that is left to another release; null if there is none. */
+    /** Returns the event that waits for another release, or null. */
     @Nullable StoredEvent foreign() {
         return received.foreign();
     }
 
-    /** Whether events have to be sent again. */
+    /** Returns true if the checkpoint changed in a way that requires resubscribing. */
     public boolean isSetBack() {
         Received seen = received;
         StoredEvent foreign = seen.foreign();
@@ -275,11 +272,11 @@ public final class PartitionWork {
     }
 
     /**
-     * Position before which all events are handled or were not selected.
+     * Returns the position before which all events are handled or filtered out.
      *
-     * <p>The order of the reads keeps it from being too high. Writers queue an event before they
-     * publish the end after it, and publish a new snapshot before they drop unhandled events. So
-     * the end is read before the queue, and both snapshots are read after it.
+     * <p>The order of the reads keeps the result from being too high. Writers queue an event before
+     * they publish the end after it, and publish a new snapshot before they drop unhandled events.
+     * So the end is read before the queue, and both snapshots are read after it.
      */
     public long done() {
         Received before = received;
@@ -291,12 +288,12 @@ public final class PartitionWork {
                 : now.position();
     }
 
-    /** Waits until an event is done, or until the time is up. */
+    /** Waits until the event at {@code sequence} is handled, or until the timeout. */
     void awaitPast(long sequence, long nanos) throws InterruptedException {
         waits.await(() -> done() > sequence, nanos);
     }
 
-    /** Time of the first event that waits; null if none does. */
+    /** Returns the timestamp of the oldest unhandled event, or null if there is none. */
     @Nullable Long waitingSince() {
         Received seen = received;
         Map.Entry<Long, StoredEvent> entry = seen.waiting().firstEntry();

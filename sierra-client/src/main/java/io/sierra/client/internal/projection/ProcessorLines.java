@@ -10,9 +10,9 @@ import java.util.Properties;
 import java.util.UUID;
 
 /**
- * The state of a processor as text: the lines {@code selections}, {@code position.<partition>} and
- * {@code parked.<partition>.<sequence>}. The last have id, reason and stream, with a line feed
- * between them.
+ * A processor's state as properties, with the keys {@code selections}, {@code position.<partition>}
+ * and {@code parked.<partition>.<sequence>}. The value for a parked event is its id, reason and
+ * stream, separated by line feeds.
  */
 public record ProcessorLines(Properties properties) implements ProcessorStore.Changes {
     static final String POSITION = "position.";

@@ -6,78 +6,75 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 
-/** Keeps the positions, the selections and the parked events of one processor. */
+/** Stores the checkpoints, event selections and parked events of one processor. */
 public interface ProcessorStore {
-    /** Stores all changes, or none if an exception is thrown. */
+    /** Runs a transaction, whose changes are stored atomically unless it throws. */
     <T> T transact(Transaction<T> transaction) throws Exception;
 
-    /** Notes that an event was handled, so that the position after it is worth storing. */
+    /** Records that an event was handled, which makes the next checkpoint worth storing. */
     default void onHandled(StoredEvent event) {}
 
-    /** Stores what waits for that. */
+    /** Stores any buffered checkpoints. */
     default void flush() throws Exception {}
 
-    /** Reads and changes that belong together. */
     @FunctionalInterface
     interface Transaction<T> {
         T run(Changes changes) throws Exception;
     }
 
-    /** Reads and changes of a transaction. */
+    /** The operations that are available inside a transaction. */
     interface Changes {
-        /** Next sequence to handle, by partition; without those that were never begun. */
+        /** Returns the next sequence to handle, for each partition that has a checkpoint. */
         Map<Integer, Long> positions() throws Exception;
 
-        /**
-         * The same after all moves that have begun; others wait for the end of this transaction.
-         */
+        /** Returns the checkpoints after concurrent updates finish, and locks them until commit. */
         default Map<Integer, Long> lockPositions() throws Exception {
             return positions();
         }
 
-        /** The selections, perhaps as they were when the transaction began. */
+        /** Returns the selections, possibly as of the start of the transaction. */
         Selections selections() throws Exception;
 
-        /** The selections as they are now. */
+        /** Returns the most recently committed selections. */
         default Selections latestSelections() throws Exception {
             return selections();
         }
 
-        /** The same; other transactions that call this wait for the end of this one. */
+        /** Returns the most recently committed selections, and locks them until commit. */
         default Selections lockSelections() throws Exception {
             return selections();
         }
 
-        /** Replaces the selections, which are locked. */
+        /** Replaces the selections, which the caller must have locked. */
         void setSelections(Selections selections) throws Exception;
 
-        /** Begins a partition at position 0. */
+        /** Creates a checkpoint at sequence 0. */
         void begin(int partition) throws Exception;
 
-        /** Moves a position; returns false if it is another one by now. */
+        /** Compares and sets a checkpoint. Returns false if it is no longer {@code from}. */
         boolean move(int partition, long from, long to) throws Exception;
 
-        /** All parked events, by partition and sequence. */
+        /** Returns all parked events, ordered by partition and sequence. */
         List<ParkedEvents.Entry> parked() throws Exception;
 
         int countParked() throws Exception;
 
-        /** The parked events that are to be tried again: those without a reason. */
+        /** Returns the parked events that are marked for retry by a null reason. */
         List<ParkedEvents.Entry> toRetry() throws Exception;
 
-        /** The first parked event of a stream. */
+        /** Returns the first parked event of a stream. */
         Optional<ParkedEvents.Entry> firstOf(int partition, String stream) throws Exception;
 
-        /** Parks an event, or changes why it is parked. */
+        /** Parks an event, or replaces its reason. */
         void park(ParkedEvents.Entry entry) throws Exception;
 
-        /** Removes a parked event; returns false if that was done before. */
+        /** Removes a parked event. Returns false if it was already removed. */
         boolean remove(ParkedEvents.Entry entry) throws Exception;
 
-        /** Lets the first parked event of a stream be tried again, if there is one. */
+        /** Marks the first parked event of a stream for retry, if there is one. */
         default void retryFirstOf(int partition, String stream) throws Exception {
             Optional<ParkedEvents.Entry> first = firstOf(partition, stream);
-            if (first.isPresent() && remove(first.get())) { // else it was handled meanwhile
+            if (first.isPresent() && remove(first.get())) { // else handled concurrently
                 park(ParkedEntries.withReason(first.get(), /* reason= */ null));
             }
         }

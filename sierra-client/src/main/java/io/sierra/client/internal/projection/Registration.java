@@ -16,11 +16,11 @@ import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 
-/** Adds the selection of this release to the {@link Selections}, and finds the missed events. */
+/** Registers this release's event selection in the checkpoint store, and finds missed events. */
 public final class Registration {
     private static final System.Logger LOG = System.getLogger("io.sierra.client");
 
-    /** Most missed events that are handled: each is parked until then. */
+    /** The most missed events that are handled late. Each is parked until it is handled. */
     private static final int MAX_MISSED = 1_000;
 
     private static final long LOOK_MILLIS = 10;
@@ -44,7 +44,7 @@ public final class Registration {
         this.choice = choice;
     }
 
-    /** Returns the present selections, among which this one is, if only unchecked. */
+    /** Registers this release's selection as unchecked if needed, and returns all selections. */
     Selections renew() throws Exception {
         while (true) {
             Selections present = store.transact(ProcessorStore.Changes::selections);
@@ -66,11 +66,11 @@ public final class Registration {
     }
 
     /**
-     * Looks for missed events, and lets this release handle events if they do not stand against it.
-     * Changes nothing if somebody else has changed the selections meanwhile.
+     * Searches for missed events and applies the {@link MissedEvents} policy, normally marking the
+     * selection as checked. Changes nothing if another instance changes the selections meanwhile.
      *
-     * @param closing ends the search
-     * @throws MissedEventsException if there are some that are neither to be handled nor skipped
+     * @param closing aborts the search when it reaches zero
+     * @throws MissedEventsException if missed events can be neither handled nor skipped
      */
     void check(Selections present, CountDownLatch closing) throws Exception {
         List<StoredEvent> missed = find(present, closing);
@@ -86,7 +86,7 @@ public final class Registration {
                 "%s selects events that an earlier release of the application skipped, starting with event %d of stream %s (%s)"
                         .formatted(processor, first.version(), first.stream(), first.name());
         if (choice == MissedEvents.FAIL || missed.size() > MAX_MISSED) {
-            // Older releases go on as before.
+            // Withdraw the selection, so that older releases can continue.
             if (replace(present, present.withoutUnchecked(mine), List.of())) {
                 throw home.exceptions().missedEvents(what + ". " + advice());
             }
@@ -99,7 +99,7 @@ public final class Registration {
         }
     }
 
-    /** Takes the selection back unless it was checked, so that older releases go on as before. */
+    /** Withdraws the selection if it is still unchecked, so that older releases can continue. */
     void end(Selections present) throws Exception {
         if (present.unchecked().contains(mine)) {
             var unused = replace(present, present.withoutUnchecked(mine), List.of());
@@ -114,7 +114,7 @@ public final class Registration {
                         .formatted(MAX_MISSED);
     }
 
-    /** Returns false if the selections are others by now. */
+    /** Replaces the selections; returns false if another instance changed them first. */
     private boolean replace(Selections present, Selections next, List<StoredEvent> missed)
             throws Exception {
         return store.transact(changes -> {
@@ -130,7 +130,7 @@ public final class Registration {
         });
     }
 
-    /** The positions that are not 0, after all moves that have not seen the present selections. */
+    /** Returns the non-zero checkpoints, once updates based on older selections have finished. */
     private Map<Integer, Long> settledPositions() throws Exception {
         Map<Integer, Long> positions =
                 new TreeMap<>(store.transact(ProcessorStore.Changes::lockPositions));
@@ -138,7 +138,7 @@ public final class Registration {
         return positions;
     }
 
-    /** Reads what is before the positions, until there are enough missed events to decide. */
+    /** Scans the events before the checkpoints, until enough missed events are found to decide. */
     private List<StoredEvent> find(Selections present, CountDownLatch closing) throws Exception {
         List<String> names =
                 mine.versions().keySet().stream()
@@ -149,7 +149,7 @@ public final class Registration {
         if (ends.isEmpty()) {
             return List.of();
         }
-        // Positions of another store would never be reached; the processor tells of them later.
+        // Checkpoints from another store would never be reached. The processor reports them later.
         Map<Integer, Long> stored = home.calls().await(home.ends()).next();
         ends.keySet().retainAll(stored.keySet());
         ends.replaceAll((partition, end) -> Math.min(end, stored.getOrDefault(partition, 0L)));
@@ -181,7 +181,7 @@ public final class Registration {
                     break;
                 }
                 if (search.hasEnded()) {
-                    search.join(); // throws the reason
+                    search.join(); // rethrows the subscription's failure
                     throw home.exceptions().unavailable("the client is closed");
                 }
             }

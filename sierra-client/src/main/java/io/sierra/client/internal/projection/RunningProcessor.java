@@ -30,22 +30,22 @@ import java.util.concurrent.TimeoutException;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A running processor. It follows the partitions that this instance has, and hands their events to
- * a worker. Once a second a thread looks which partitions these are. That thread owns the state
- * here, and publishes what others ask for.
+ * Runs a processor: subscribes to the partitions assigned to this instance and passes their events
+ * to a worker. A dedicated thread renews the assignment once a second. That thread owns the state
+ * of this class, and publishes a {@link View} for other threads.
  */
 public final class RunningProcessor extends SubscriptionTask {
     private static final System.Logger LOG = System.getLogger("io.sierra.client");
     private static final long TICK_MILLIS = 1_000;
     private static final long IDLE_MILLIS = 10;
 
-    /** Longest wait for an event in a partition that is now another instance's. */
+    /** How long to wait for running handlers in a partition that was reassigned. */
     private static final long HANDOVER_MILLIS = 1_000;
 
-    /** Pause between questions about the progress of another instance. */
+    /** The interval for polling the checkpoint of another instance. */
     private static final long ASK_MILLIS = 50;
 
-    /** Longest wait of a start for older releases to be told. */
+    /** How long startup waits for this release's selection to be registered. */
     private static final long REGISTER_MILLIS = 5_000;
 
     private final Home home;
@@ -57,20 +57,20 @@ public final class RunningProcessor extends SubscriptionTask {
     private final CountDownLatch firstAttempt = new CountDownLatch(1);
     private final CountDownLatch closing = new CountDownLatch(1);
 
-    /** Completes at the end, with the failure if there was one. */
+    /** Completes when the processor ends, with the failure if there was one. */
     private final CompletableFuture<Optional<RuntimeException>> end = new CompletableFuture<>();
 
-    /** The partitions of this instance. Only its thread changes them. */
+    /** The partitions assigned to this instance. Changed only by the processor's thread. */
     private final Map<Integer, PartitionWork> partitions = new ConcurrentHashMap<>();
 
     @Published private volatile View view = new View(Selections.NONE, null, "", 0);
 
-    /** Ends of all partitions after some were opened; null once they were compared. */
+    /**
+     * The partitions' end positions, requested after a partition is opened; null once validated.
+     */
     private @Nullable CompletableFuture<Positions> ends;
 
-    /**
-     * Answer to the last question for the lag, and when it was asked. Guarded by {@link #closing}.
-     */
+    /** The end positions cached for the lag metrics. Guarded by {@link #closing}. */
     private @Nullable CompletableFuture<Positions> latestEnds;
 
     private long askedNanos;
@@ -78,10 +78,10 @@ public final class RunningProcessor extends SubscriptionTask {
     private int failedTicks;
 
     /**
-     * What other threads see of the processor.
+     * The state that is visible to other threads.
      *
-     * @param obstacle what keeps it from handling events; empty if nothing does
-     * @param parked number of parked events of all instances
+     * @param obstacle why events are not being handled; empty if they are
+     * @param parked the number of parked events across all instances
      */
     private record View(
             Selections selections, @Nullable Follower follower, String obstacle, int parked) {
@@ -112,10 +112,10 @@ public final class RunningProcessor extends SubscriptionTask {
     }
 
     /**
-     * Starts, and returns when older releases no longer pass over the events of this one: the
-     * program may append such events next.
+     * Starts the processor and waits until its selection is registered. From then on, older
+     * releases no longer skip its events, so the application may append them.
      *
-     * @param canRegister false: returns at once, because the selections are in a store that is away
+     * @param canRegister false to return immediately, because the checkpoint store is unavailable
      */
     public RunningProcessor begin(boolean canRegister) {
         home.subscriptions().add(this);
@@ -139,7 +139,7 @@ public final class RunningProcessor extends SubscriptionTask {
             LOG.log(Level.ERROR, name() + " has stopped because of an error", e);
             failure = Causes.unchecked(e);
         } catch (InterruptedException e) {
-            // an interrupt is meant to end this thread
+            // an interrupt stops the processor
         }
         closing.countDown();
         try {
@@ -155,7 +155,7 @@ public final class RunningProcessor extends SubscriptionTask {
     private void tick() {
         Follower current = view.follower();
         if (current != null && current.hasEnded()) {
-            current.join(); // throws the reason
+            current.join(); // rethrows the subscription's failure
         }
         requireSameStore();
         try {
@@ -173,8 +173,8 @@ public final class RunningProcessor extends SubscriptionTask {
         } catch (Exception e) {
             failedTicks++;
             view = view.withObstacle("positions: " + e);
-            if (failedTicks == 2) { // one may be another instance's first second
-                boolean isKnown = e instanceof UnavailableException; // the client tells of it
+            if (failedTicks == 2) { // one failure may be a race with another instance's startup
+                boolean isKnown = e instanceof UnavailableException; // already logged
                 LOG.log(
                         isKnown ? Level.DEBUG : Level.WARNING,
                         "{0} cannot load its checkpoints and will retry: {1}",
@@ -184,7 +184,9 @@ public final class RunningProcessor extends SubscriptionTask {
         }
     }
 
-    /** Ends the processor if the store ends before its positions: it would miss new events. */
+    /**
+     * Fails if a checkpoint is beyond the end of its partition, since new events would be missed.
+     */
     private void requireSameStore() {
         CompletableFuture<Positions> answer = ends;
         if (answer == null || !answer.isDone()) {
@@ -205,7 +207,9 @@ public final class RunningProcessor extends SubscriptionTask {
         }
     }
 
-    /** Returns whether this release may handle events, which it does unless it is closed before. */
+    /**
+     * Returns true once this release may handle events, or false if the processor is closed first.
+     */
     private boolean renewSelections() throws Exception {
         while (closing.getCount() > 0) {
             Selections present;
@@ -226,7 +230,9 @@ public final class RunningProcessor extends SubscriptionTask {
         return false;
     }
 
-    /** Goes back to the stored positions: what was passed over since may be selected now. */
+    /**
+     * Restarts from the stored checkpoints, since the new selections may include skipped events.
+     */
     private void adopt(Selections present) {
         unfollow();
         leave(Set.copyOf(partitions.keySet()), HANDOVER_MILLIS);
@@ -244,7 +250,7 @@ public final class RunningProcessor extends SubscriptionTask {
         return view.selections().exceed(registration.mine);
     }
 
-    /** Returns whether other events have to be followed. */
+    /** Renews the partition assignment; returns true if the processor must resubscribe. */
     private boolean renewPartitions() throws Exception {
         Set<Integer> mine = share.renew(knowsLess());
         Set<Integer> lost = new TreeSet<>();
@@ -269,9 +275,7 @@ public final class RunningProcessor extends SubscriptionTask {
         return true;
     }
 
-    /**
-     * Leaves partitions to other instances, if possible after the events that are being handled.
-     */
+    /** Releases partitions, waiting up to the timeout for their running handlers. */
     private void leave(Set<Integer> lost, long patienceMillis) {
         List<PartitionWork> works = lost.stream().map(partitions::get).toList();
         works.forEach(PartitionWork::close);
@@ -285,7 +289,7 @@ public final class RunningProcessor extends SubscriptionTask {
             Thread.currentThread().interrupt();
         }
         for (PartitionWork work : works) {
-            if (work.isIdle()) { // else its transaction may hold the lock of the position
+            if (work.isIdle()) { // a running transaction may hold the checkpoint's lock
                 worker.savePosition(work);
             }
             work.clear();
@@ -331,7 +335,7 @@ public final class RunningProcessor extends SubscriptionTask {
         }
     }
 
-    /** Moves past events that were not selected. */
+    /** Advances past events that the subscription filtered out. */
     private void onPosition(int partition, long next) {
         PartitionWork work = partitions.get(partition);
         if (work != null) {
@@ -400,7 +404,7 @@ public final class RunningProcessor extends SubscriptionTask {
         return true;
     }
 
-    /** Waits for an event, or until it is time to ask again; returns false if interrupted. */
+    /** Waits for progress or for one polling interval. Returns false if interrupted. */
     private boolean awaitProgress(Appended appended) {
         PartitionWork work = partitions.get(appended.partition());
         try {
@@ -422,7 +426,7 @@ public final class RunningProcessor extends SubscriptionTask {
 
     private boolean isPast(Appended appended) {
         if (!isAllowed()) {
-            return false; // it may be a missed event
+            return false; // the event may turn out to be a missed event
         }
         PartitionWork work = partitions.get(appended.partition());
         try {
@@ -437,7 +441,7 @@ public final class RunningProcessor extends SubscriptionTask {
         return worker.lanes.name;
     }
 
-    /** Number of events that are not handled yet; NaN if leaders do not answer within a second. */
+    /** Returns the number of unhandled events, or NaN if the leaders do not reply in a second. */
     public double lagEvents() {
         Map<Integer, Long> ends = latestEnds();
         return ends == null
@@ -448,7 +452,7 @@ public final class RunningProcessor extends SubscriptionTask {
                         .sum();
     }
 
-    /** Ends of all partitions, asked for once a second at most; null if leaders do not answer. */
+    /** Returns the end positions, cached for a second, or null if the leaders do not reply. */
     private @Nullable Map<Integer, Long> latestEnds() {
         CompletableFuture<Positions> answer;
         synchronized (closing) {
@@ -469,7 +473,7 @@ public final class RunningProcessor extends SubscriptionTask {
         return null;
     }
 
-    /** Age of the oldest event that waits; NaN if there may be others that nobody knows. */
+    /** Returns the age of the oldest unhandled event, or NaN if the leaders do not reply. */
     public double lagMillis() {
         if (latestEnds() == null) {
             return Double.NaN;

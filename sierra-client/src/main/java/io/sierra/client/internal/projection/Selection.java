@@ -10,10 +10,10 @@ import java.util.Map;
 import java.util.TreeMap;
 
 /**
- * The events that one release of a processor handles.
+ * The events that one application release of a processor handles.
  *
- * @param prefix of stream names; empty: all
- * @param versions newest version of each event name; empty: all names, in any version
+ * @param prefix the prefix of stream ids; empty for all streams
+ * @param versions the newest schema version by event name; empty for all names and versions
  */
 public record Selection(String prefix, Map<String, Integer> versions) {
     boolean selects(StoredEvent event) {
@@ -24,7 +24,7 @@ public record Selection(String prefix, Map<String, Integer> versions) {
         return versions.isEmpty() || versions.containsKey(name);
     }
 
-    /** Whether this release can handle each event that the other one can. */
+    /** Returns true if this selection includes every event and version that {@code other} does. */
     boolean covers(Selection other) {
         if (!other.prefix.startsWith(prefix)) {
             return false;
@@ -38,7 +38,7 @@ public record Selection(String prefix, Map<String, Integer> versions) {
         return versions.getOrDefault(event.getKey(), Integer.MIN_VALUE) >= event.getValue();
     }
 
-    /** Reads the text of {@link #toString}. */
+    /** Parses the format of {@link #toString}. */
     public static Selection parse(String line) {
         String[] words = line.split(" ", -1);
         Map<String, Integer> versions = new HashMap<>();
@@ -50,7 +50,7 @@ public record Selection(String prefix, Map<String, Integer> versions) {
         return new Selection(URLDecoder.decode(prefix, UTF_8), versions);
     }
 
-    /** A line such as {@code order-* OrderPaid:1 OrderPlaced:2}, with names encoded as in URLs. */
+    /** Returns a line such as {@code order-* OrderPaid:1 OrderPlaced:2}, with URL-encoded names. */
     @Override
     public String toString() {
         StringBuilder line = new StringBuilder(URLEncoder.encode(prefix, UTF_8)).append('*');

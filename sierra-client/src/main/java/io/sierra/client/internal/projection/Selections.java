@@ -7,32 +7,34 @@ import java.util.UUID;
 import java.util.stream.Stream;
 
 /**
- * The selections that the positions of a processor belong to. No position moves past an event of
- * any of them unless that is handled or parked.
+ * The event selections that a processor's checkpoints apply to. A checkpoint never advances past an
+ * event of any selection until that event is handled or parked.
  *
- * <p>A new release adds its selection at once, so that older ones stop passing over its events. The
- * selection is unchecked, and the release handles nothing, until it has looked for what they have
- * passed over before.
+ * <p>A new release registers its selection at startup, so that older releases stop skipping its
+ * events. The selection is <em>unchecked</em>, and the release handles nothing, until it has
+ * searched for events that were skipped earlier.
  *
- * @param revision another text after each change, so that a change back is seen, too
+ * @param revision a random id that is new after each change, so that a reverted change is detected
  */
 public record Selections(String revision, List<Selection> checked, List<Selection> unchecked) {
-    /** Before the first start, and with positions of a client that stored no selection. */
+    /**
+     * The state before the first start, or with checkpoints of a client that stored no selection.
+     */
     public static final Selections NONE = new Selections("", List.of(), List.of());
 
-    /** Beginning of the line of an unchecked selection. */
+    /** The line prefix that marks an unchecked selection. */
     private static final String UNCHECKED = "? ";
 
     private static Selections next(Stream<Selection> checked, Stream<Selection> unchecked) {
         return new Selections(UUID.randomUUID().toString(), checked.toList(), unchecked.toList());
     }
 
-    /** Whether a release may handle events. */
+    /** Returns true if a checked selection covers {@code release}, so that it may handle events. */
     boolean allow(Selection release) {
         return checked.stream().anyMatch(other -> other.covers(release));
     }
 
-    /** Whether another release handles all that this one does, and more. */
+    /** Returns true if a checked selection covers {@code release} and selects more. */
     boolean exceed(Selection release) {
         return checked.stream().anyMatch(other -> other.covers(release) && !release.covers(other));
     }
@@ -45,7 +47,7 @@ public record Selections(String revision, List<Selection> checked, List<Selectio
         return next(checked.stream(), unchecked.stream().filter(other -> !other.equals(release)));
     }
 
-    /** Adds a selection, in place of those that it covers. */
+    /** Adds a checked selection, replacing the selections that it covers. */
     Selections withChecked(Selection release) {
         return next(
                 Stream.concat(
@@ -58,23 +60,23 @@ public record Selections(String revision, List<Selection> checked, List<Selectio
         return Stream.concat(checked.stream(), unchecked.stream());
     }
 
-    /** Whether some release is to get this event. */
+    /** Returns true if any release selects the event. */
     boolean select(StoredEvent event) {
         return all().anyMatch(selection -> selection.selects(event));
     }
 
-    /** Whether this event was handled or parked, if it is before the positions. */
+    /** Returns true if a checked selection has the event, so no checkpoint has skipped it. */
     boolean haveSelected(StoredEvent event) {
         return checked.stream().anyMatch(selection -> selection.selects(event));
     }
 
-    /** The same for all events of a name in streams with this prefix. */
+    /** Returns true if a checked selection has all events of this name and stream prefix. */
     boolean haveSelected(String prefix, String name) {
         return checked.stream()
                 .anyMatch(other -> prefix.startsWith(other.prefix()) && other.selects(name));
     }
 
-    /** What the names of all selected streams begin with. */
+    /** Returns the longest prefix that all selected stream ids share. */
     String prefix() {
         return all().map(Selection::prefix).reduce(Selections::commonPrefix).orElse("");
     }
@@ -87,7 +89,7 @@ public record Selections(String revision, List<Selection> checked, List<Selectio
         return common;
     }
 
-    /** Names of all selected events; empty if every name is selected. */
+    /** Returns the names of all selected events, or an empty list if every name is selected. */
     List<String> names() {
         return all().anyMatch(selection -> selection.versions().isEmpty())
                 ? List.of()
@@ -96,7 +98,7 @@ public record Selections(String revision, List<Selection> checked, List<Selectio
                         .toList();
     }
 
-    /** Reads the text of {@link #toString}. */
+    /** Parses the format of {@link #toString}. */
     static Selections parse(String text) {
         List<String> lines = text.lines().toList();
         if (lines.isEmpty()) {
@@ -114,7 +116,7 @@ public record Selections(String revision, List<Selection> checked, List<Selectio
         return new Selections(lines.get(0), checked, unchecked);
     }
 
-    /** The text that is stored: the revision, and a line for each selection. */
+    /** Returns the stored format: the revision, then one line per selection. */
     @Override
     public String toString() {
         StringBuilder text = new StringBuilder(revision);

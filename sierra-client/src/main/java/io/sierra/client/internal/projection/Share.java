@@ -6,23 +6,19 @@ import java.util.function.IntSupplier;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 
-/** The partitions that one instance of a processor handles. */
+/** Determines which partitions one instance of a processor handles. */
 public interface Share {
     /**
-     * Renews the share; called about once a second.
+     * Renews the assignment and returns this instance's partitions. Called about once a second.
      *
-     * @param knowsLess whether there is a release that handles more events
+     * @param knowsLess true if another release of the application handles more events
      */
     Set<Integer> renew(boolean knowsLess) throws Exception;
 
-    /** Leaves the share to others. */
+    /** Releases the partitions to other instances. */
     void end() throws Exception;
 
-    /**
-     * A fixed share.
-     *
-     * @param partitions number of all; throws until a node has told it
-     */
+    /** Returns a fixed assignment. {@code partitions} throws until the partition count is known. */
     static Share of(IntSupplier partitions, int index, int of) {
         return new Share() {
             @Override
@@ -35,7 +31,7 @@ public interface Share {
         };
     }
 
-    /** Partitions of one instance if all have about as many. */
+    /** Returns the partitions of one instance under round-robin assignment. */
     static Set<Integer> part(int partitions, int index, int of) {
         return IntStream.range(0, partitions)
                 .filter(partition -> partition % of == index)

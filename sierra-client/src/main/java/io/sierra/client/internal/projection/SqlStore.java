@@ -18,7 +18,7 @@ import java.util.Optional;
 import java.util.UUID;
 import javax.sql.DataSource;
 
-/** Positions, selections and parked events in the application's database. */
+/** Keeps checkpoints, event selections and parked events in the application's database. */
 public final class SqlStore implements ProcessorStore {
     private static final String WHERE = " WHERE processor = ? AND partition_id = ?";
 
@@ -42,13 +42,13 @@ public final class SqlStore implements ProcessorStore {
         this.processor = processor;
     }
 
-    /** Makes sure that the tables are there, for a processor that is about to start. */
+    /** Creates the tables if they are missing. */
     public SqlStore prepared() {
         database.prepare();
         return this;
     }
 
-    /** Statements of one transaction, and what it changes in the tables of the processor. */
+    /** A transaction with access to both the JDBC connection and the processor's tables. */
     @FunctionalInterface
     interface SqlTransaction<T> {
         T run(Rows changes) throws Exception;
@@ -72,21 +72,21 @@ public final class SqlStore implements ProcessorStore {
                                 new Rows(connection, database.dialect(connection), processor)));
     }
 
-    /** The tables within a transaction. */
+    /** Accesses the processor's tables within one transaction. */
     record Rows(Connection connection, Dialect dialect, String processor) implements Changes {
         /**
          * Calls a handler.
          *
-         * @throws SQLException if it has passed over an error that rolled the transaction back, as
-         *     a deadlock does. PostgreSQL refuses the next statement then; others begin a new
-         *     transaction
+         * @throws SQLException if the handler swallowed an error that rolled the transaction back,
+         *     such as a deadlock. PostgreSQL fails the next statement, but other databases silently
+         *     start a new transaction
          */
         <E> void call(SqlHandler<E> handler, List<Recorded<E>> events) throws Exception {
             if (dialect.keepsTransactions()) {
                 handler.handle(connection, events);
                 return;
             }
-            // A row, not a savepoint, which CREATE TABLE would remove.
+            // Detect a rollback with a marker row, because CREATE TABLE would release a savepoint.
             String mark = "transaction " + UUID.randomUUID();
             insertSelections(mark);
             handler.handle(connection, events);
@@ -127,8 +127,8 @@ public final class SqlStore implements ProcessorStore {
 
         @Override
         public Selections lockSelections() throws SQLException {
-            // An update, not FOR UPDATE: a transaction whose snapshot is older than the commit of
-            // the one before it then fails.
+            // Unlike FOR UPDATE, an UPDATE makes a transaction fail if its snapshot predates the
+            // previous lock holder's commit.
             Database.update(
                     connection,
                     "UPDATE sierra_selections SET selection = selection WHERE processor = ?",
@@ -151,7 +151,8 @@ public final class SqlStore implements ProcessorStore {
 
         @Override
         public Map<Integer, Long> lockPositions() throws SQLException {
-            // An update, not FOR UPDATE: it also fails moves that have an older snapshot.
+            // Unlike FOR UPDATE, an UPDATE also fails checkpoint updates that have an older
+            // snapshot.
             Database.update(
                     connection,
                     "UPDATE sierra_positions SET next_sequence = next_sequence WHERE processor = ?",
@@ -172,7 +173,7 @@ public final class SqlStore implements ProcessorStore {
             return positions;
         }
 
-        /** Next sequence to handle; -1 if the partition was never begun. */
+        /** Returns the next sequence to handle, or -1 if the partition has no checkpoint. */
         long position(int partition) throws SQLException {
             return position(partition, "");
         }
@@ -200,7 +201,7 @@ public final class SqlStore implements ProcessorStore {
 
         @Override
         public boolean move(int partition, long from, long to) throws SQLException {
-            if (from == to) { // drivers of MySQL may count only rows that change
+            if (from == to) { // MySQL drivers may count only changed rows
                 return position(partition, " FOR UPDATE") == from;
             }
             return Database.update(

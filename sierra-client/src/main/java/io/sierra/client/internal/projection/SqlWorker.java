@@ -15,21 +15,21 @@ import java.util.Optional;
 import java.util.concurrent.ConcurrentHashMap;
 
 /**
- * Handles events in batches. The transaction of a batch ends by moving the partition's position. If
- * the position is not the expected one, another instance was there, and nothing is committed.
+ * Applies events to a database in batches. Each transaction ends with a conditional update of the
+ * partition's checkpoint, and rolls back if another instance has moved the checkpoint.
  *
- * <p>A handler may read what it changes, so by default one transaction runs at a time, whichever
- * instance it belongs to.
+ * <p>A handler may read the rows it updates, so by default only one transaction runs at a time
+ * across all instances.
  */
 public final class SqlWorker<E> extends Worker<E> {
-    /** Most events that the handler gets at a time. */
+    /** The maximum number of events per handler call. */
     private static final int BATCH = 500;
 
-    /** Most events of a transaction. */
+    /** The maximum number of events per transaction. */
     private static final int TRANSACTION = 4 * BATCH;
 
     /**
-     * Time within which a transaction takes more batches: the disk is slower than many handlers.
+     * A transaction takes more batches for this long, as a commit often costs more than a batch.
      */
     private static final long SHORT_NANOS = 50_000_000;
 
@@ -38,7 +38,7 @@ public final class SqlWorker<E> extends Worker<E> {
     private final boolean isParallel;
     private final int isolation;
 
-    /** Limits of the transactions with a handler, by partition. */
+    /** The timeout of handler transactions, by partition. */
     private final Map<Integer, TimeLimit> limits = new ConcurrentHashMap<>();
 
     public SqlWorker(
@@ -70,9 +70,9 @@ public final class SqlWorker<E> extends Worker<E> {
         return partition;
     }
 
-    /** Handles the events of a partition until none are left. */
+    /** Drains the queue of one partition. */
     private final class Batches implements Lanes.Task {
-        /** Batches that run alone after a deadlock. */
+        /** The number of batches that run exclusively after a deadlock. */
         private static final int ALONE = 20;
 
         private final PartitionWork work;
@@ -80,7 +80,7 @@ public final class SqlWorker<E> extends Worker<E> {
         private int size = TRANSACTION;
         private int alone;
 
-        /** Whether the handler was called in the present transaction. */
+        /** True if the handler was called in the current transaction. */
         private boolean wasCalled;
 
         private Batches(PartitionWork work) {
@@ -103,8 +103,8 @@ public final class SqlWorker<E> extends Worker<E> {
                 return 0;
             } catch (OutdatedException e) {
                 return 0;
-            } catch (Throwable e) { // also errors, such as a class that is missing
-                size = Math.max(1, batch.size() / 2); // until the event is found that fails
+            } catch (Throwable e) { // includes errors such as NoClassDefFoundError
+                size = Math.max(1, batch.size() / 2); // bisect to find the failing event
                 alone = Database.isConflict(e) ? ALONE : alone;
                 return onFailure(batch, e);
             } finally {
@@ -123,7 +123,8 @@ public final class SqlWorker<E> extends Worker<E> {
                             hasParked,
                             changes -> {
                                 long start = System.nanoTime();
-                                // Otherwise the next call could commit one without a position.
+                                // After an implicit commit, another call would run without a
+                                // checkpoint.
                                 boolean takesMore = changes.dialect().keepsTransactions();
                                 int done = 0;
                                 do {
@@ -153,11 +154,11 @@ public final class SqlWorker<E> extends Worker<E> {
             }
         }
 
-        /** Returns the pause before the next attempt. */
+        /** Returns the delay in milliseconds before the next attempt. */
         private long onFailure(List<StoredEvent> batch, Throwable reason) {
             StoredEvent first = batch.get(0);
             try {
-                if (position(work.partition) != work.stored()) { // another instance was faster
+                if (position(work.partition) != work.stored()) { // another instance moved it
                     reopen(work);
                     return 0;
                 }
@@ -172,13 +173,13 @@ public final class SqlWorker<E> extends Worker<E> {
     }
 
     /**
-     * Commits changes together with the position after them.
+     * Commits a transaction together with its checkpoint.
      *
-     * @param isAlone whether to exclude other transactions of the processor
-     * @param isLocked whether to lock the partition first, so that nobody parks events or tries
-     *     them again meanwhile
-     * @param transaction returns the new position
-     * @return false if another instance was faster
+     * @param isAlone whether to exclude all other transactions of the processor
+     * @param isLocked whether to lock the checkpoint first, to prevent concurrent parking and
+     *     retries
+     * @param transaction returns the new checkpoint
+     * @return false if another instance moved the checkpoint first
      */
     private boolean commit(
             PartitionWork work,
@@ -193,7 +194,7 @@ public final class SqlWorker<E> extends Worker<E> {
                             isolation,
                             limits.computeIfAbsent(work.partition, partition -> store.newLimit()),
                             changes -> {
-                                if (isAlone) { // on the one row that all instances have in common
+                                if (isAlone) { // locks the one row that all instances share
                                     var unused = changes.lockSelections();
                                 }
                                 return moveAfter(transaction, work, from, isLocked, changes);
@@ -216,8 +217,8 @@ public final class SqlWorker<E> extends Worker<E> {
                 ? changes.move(work.partition, from, from)
                 : changes.position(work.partition) == from) {
             long end = transaction.run(changes);
-            // Last: a statement of the handler may have ended the transaction, as those that fail
-            // do in PostgreSQL, and CREATE TABLE in H2 and MySQL.
+            // Update the checkpoint last, because a handler statement may have ended the
+            // transaction: a failed one does in PostgreSQL, and CREATE TABLE in H2 and MySQL.
             if (move(work, from, end, changes)) {
                 return end;
             }
@@ -225,7 +226,7 @@ public final class SqlWorker<E> extends Worker<E> {
         throw new OvertakenException();
     }
 
-    /** Rolls a transaction back because another instance has moved the position. */
+    /** Rolls a transaction back because another instance has moved the checkpoint. */
     private static final class OvertakenException extends Exception {
         private static final long serialVersionUID = 1L;
     }
@@ -253,13 +254,13 @@ public final class SqlWorker<E> extends Worker<E> {
                     if (changes.firstOf(work.partition, entry.stream())
                             .equals(Optional.of(entry))) {
                         changes.call(handler, List.of(event));
-                        // Last, like a position.
+                        // Removed last, for the same reason as in moveAfter.
                         if (!changes.remove(entry)) {
                             throw new OutdatedException();
                         }
                         changes.retryFirstOf(work.partition, entry.stream());
                     }
-                    return work.stored(); // stays
+                    return work.stored(); // the checkpoint does not move
                 });
     }
 }

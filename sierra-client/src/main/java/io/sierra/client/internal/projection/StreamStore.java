@@ -21,11 +21,11 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
 
 /**
- * Positions and parked events in the event store itself: the last event of the stream {@code
- * $processor-<name>} has them all. Positions that move are stored every ten seconds, so after a
- * crash the events of this time come again; all else is stored at once.
+ * Keeps a processor's state in the last event of the stream {@code $processor-<name>}. Checkpoints
+ * are buffered for ten seconds, so a crash redelivers the events of that period. All other changes
+ * are stored immediately.
  *
- * <p>What exceptions say is not stored: it may be personal data, and events stay.
+ * <p>Exception messages are not stored, because they may contain personal data and events persist.
  */
 public final class StreamStore implements ProcessorStore {
     static final String PREFIX = "$processor-";
@@ -33,15 +33,15 @@ public final class StreamStore implements ProcessorStore {
     private static final String NAME = "ProcessorChanged";
     public static final long SAVE_NANOS = TimeUnit.SECONDS.toNanos(10);
 
-    /** Events without a handler that are worth a new position. */
+    /** The number of skipped events that justifies storing a checkpoint. */
     private static final long WORTH_STORING = 1000;
 
-    /** Age from which the state is read again: other instances and operators change it, too. */
+    /** How long the state is cached. Other instances and operators also change it. */
     private static final long FRESH_NANOS = TimeUnit.SECONDS.toNanos(1);
 
     private static final int ATTEMPTS = 100;
 
-    /** Old states that are trimmed together: those of five busy minutes. */
+    /** The number of old states that are trimmed at once, about five minutes' worth under load. */
     private static final int TRIMMED_TOGETHER = 32;
 
     private final TypedEvents<RawEvent> events;
@@ -49,7 +49,7 @@ public final class StreamStore implements ProcessorStore {
     private final String stream;
     private final long saveNanos;
 
-    /** Sequence of the last event that was handled, by partition. */
+    /** The sequence of the last handled event, by partition. */
     private final Map<Integer, Long> handled = new ConcurrentHashMap<>();
 
     // Guarded by this.
@@ -57,18 +57,14 @@ public final class StreamStore implements ProcessorStore {
     private Properties properties = new Properties();
     private Map<Integer, Long> storedPositions = Map.of();
 
-    /** Whether the next transaction stores the state, even if it changes nothing. */
+    /** True if the next transaction must store the state even if nothing changed. */
     private boolean isUrgent;
 
     private long version = -1;
     private long readNanos;
     private long savedNanos = System.nanoTime();
 
-    /**
-     * Creates the store of a processor.
-     *
-     * @param saveNanos pause between positions that are stored
-     */
+    /** Creates a store that buffers checkpoints for {@code saveNanos}. */
     public StreamStore(
             TypedEvents<RawEvent> events,
             Function<String, Trimming> trimmers,
@@ -86,7 +82,7 @@ public final class StreamStore implements ProcessorStore {
         return transact(transaction, /* storesPositions= */ false);
     }
 
-    /** Runs one transaction at a time, on its caller's thread. */
+    /** Runs one transaction at a time, on the caller's thread. */
     private synchronized <T> T transact(Transaction<T> transaction, boolean storesPositions)
             throws Exception {
         isUrgent |= storesPositions && !unsaved.isEmpty();
@@ -113,12 +109,12 @@ public final class StreamStore implements ProcessorStore {
                 if (attempt == ATTEMPTS) {
                     throw e;
                 }
-                readNanos -= FRESH_NANOS; // another instance was faster: once more with its changes
+                readNanos -= FRESH_NANOS; // another instance wrote first: reload and retry
             }
         }
     }
 
-    /** Whether at most positions differ, of partitions that were begun before. */
+    /** Returns true if {@code next} differs at most in the values of existing checkpoints. */
     private boolean hasOnlyMoved(Properties next) {
         return next.keySet().equals(properties.keySet())
                 && next.entrySet().stream()
@@ -128,8 +124,8 @@ public final class StreamStore implements ProcessorStore {
     }
 
     /**
-     * Whether positions have moved past an event that was handled, or past many others. Each state
-     * is an event, too: if that were enough for the next one, there would never be an end.
+     * Returns true if a checkpoint has passed a handled event or many skipped events. Each stored
+     * state is itself an event, so storing after any progress would loop forever.
      */
     private boolean isWorthStoring(Properties next) {
         long passed = 0;
@@ -155,7 +151,7 @@ public final class StreamStore implements ProcessorStore {
         return events.read(stream).backwards().limit(1).stream().toList();
     }
 
-    /** Reads the last state. Positions that were not stored yet are newer than those in it. */
+    /** Loads the latest state, and reapplies the buffered checkpoints on top of it. */
     private void read() throws Exception {
         List<Recorded<RawEvent>> last = newest();
         if (!last.isEmpty() && last.get(0).version() > version) {
@@ -169,7 +165,7 @@ public final class StreamStore implements ProcessorStore {
             properties = new Properties();
             properties.load(new StringReader(new String(state.payload(), UTF_8)));
             if (!new ProcessorLines(properties).selections().equals(before)) {
-                unsaved.clear(); // they may have passed over events of the new release
+                unsaved.clear(); // they may have skipped events that the new release selects
             }
             version = last.get(0).version();
             storedPositions = new ProcessorLines(properties).positions();
@@ -201,8 +197,8 @@ public final class StreamStore implements ProcessorStore {
     }
 
     /**
-     * Version up to which a stream can be erased. If it has the state of a processor, this is
-     * stored once more, and all events before it can go.
+     * Returns the last version of a stream that may be erased. For a processor's stream, stores the
+     * state once more, so that all earlier events can be erased.
      */
     public static long lastToErase(
             TypedEvents<RawEvent> events, Function<String, Trimming> trimmers, String stream) {
@@ -216,7 +212,9 @@ public final class StreamStore implements ProcessorStore {
                 : Long.MAX_VALUE;
     }
 
-    /** Stores the state once more; for a store that no other thread knows. */
+    /**
+     * Stores the state again and returns its version. The store must not be shared between threads.
+     */
     private long renew() {
         isUrgent = true;
         try {

@@ -26,8 +26,7 @@ import java.util.function.IntConsumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Handles the events of partitions and keeps the positions after them. What fails is tried again,
- * and then parked.
+ * Handles a processor's events and stores its checkpoints. Retries and then parks failed events.
  */
 public abstract class Worker<E> {
     private static final System.Logger LOG = System.getLogger("io.sierra.client");
@@ -40,23 +39,19 @@ public abstract class Worker<E> {
     private final Retries retries;
     private final AtomicLong retried = new AtomicLong();
 
-    /** Number of batches or events that were handled. */
+    /** The number of batches or events handled successfully. */
     private final AtomicLong successes = new AtomicLong();
 
-    /** Changed by each lane when it begins to fail, and when it recovers. */
+    /** Updated by each task when it starts failing and when it recovers. */
     private final AtomicReference<Failing> failing = new AtomicReference<>(Failing.NONE);
 
-    /** Names of the events for another release that operators know of. */
+    /** Names of events for another release that have already been logged. */
     private final Set<String> toldNames = ConcurrentHashMap.newKeySet();
 
-    /** Why parked events that are to be tried again wait; empty if they do not. */
+    /** Why the retry of parked events is blocked; empty if it is not. */
     private final AtomicReference<String> retryObstacle = new AtomicReference<>("");
 
-    /**
-     * The tasks whose last attempt failed.
-     *
-     * @param told the failure for which some of them wait, if operators know of it; else empty
-     */
+    /** The number of tasks whose last attempt failed, and the failure last reported (or empty). */
     private record Failing(int tasks, String told) {
         static final Failing NONE = new Failing(0, "");
 
@@ -69,11 +64,7 @@ public abstract class Worker<E> {
         }
     }
 
-    /**
-     * Retries of an event that cannot be handled.
-     *
-     * @param firstPause doubled after each attempt
-     */
+    /** How often a failed event is retried. The pause doubles after each attempt. */
     public record Retries(int times, Duration firstPause) {
         private static final int MAX_DOUBLINGS = 12;
 
@@ -97,16 +88,16 @@ public abstract class Worker<E> {
         this.retries = retries;
     }
 
-    /** Starts to handle an event that waits in the partition. */
+    /** Schedules the handling of an event that was just queued. */
     abstract void onEvent(PartitionWork work, StoredEvent event);
 
-    /** The lane of a stream's events. */
+    /** Returns the executor key under which a stream's events are handled. */
     abstract Object laneOf(int partition, String stream);
 
-    /** Parks an event that was not parked, and moves past it. */
+    /** Parks a queued event and advances past it. */
     abstract void park(PartitionWork work, StoredEvent event, String reason) throws Exception;
 
-    /** Handles a parked event and removes it, unless that was done before. */
+    /** Handles a parked event and unparks it, unless another instance already did. */
     abstract void handleParked(PartitionWork work, ParkedEvents.Entry entry, Recorded<E> event)
             throws Exception;
 
@@ -114,9 +105,7 @@ public abstract class Worker<E> {
         return decoder.read().apply(event);
     }
 
-    /**
-     * Whether this release handles an event. If only another one can, the partition waits there.
-     */
+    /** Returns true if this release handles the event. If only another release can, stops there. */
     boolean takes(PartitionWork work, StoredEvent event) {
         if (knows(event)) {
             return true;
@@ -130,7 +119,7 @@ public abstract class Worker<E> {
         return false;
     }
 
-    /** Notes that a handler has done its work, so whatever else fails has a cause of its own. */
+    /** Records a success, which shows that other failures are not due to a general outage. */
     final void onSuccess() {
         successes.incrementAndGet();
     }
@@ -144,7 +133,7 @@ public abstract class Worker<E> {
                 .formatted(event.version(), event.stream(), event.name());
     }
 
-    /** What keeps events from being handled; empty if nothing does. */
+    /** Returns why events are not being handled, or an empty string if they are. */
     String obstacle(Collection<PartitionWork> partitions) {
         String told = failing.get().told();
         String failure = told.isEmpty() ? retryObstacle.get() : told;
@@ -158,7 +147,7 @@ public abstract class Worker<E> {
                         .orElse("");
     }
 
-    /** Begins partitions at their stored positions. */
+    /** Opens a queue for each partition at its stored checkpoint. */
     public Map<Integer, PartitionWork> open(
             Set<Integer> partitions, Selections selections, MemoryBudget memory) throws Exception {
         return store.transact(changes -> {
@@ -177,7 +166,7 @@ public abstract class Worker<E> {
         });
     }
 
-    /** Goes on at the stored position, which somebody else has changed. */
+    /** Reloads a checkpoint that another instance or an operator has changed. */
     void reopen(PartitionWork work) throws Exception {
         long position =
                 store.transact(changes -> {
@@ -189,8 +178,9 @@ public abstract class Worker<E> {
     }
 
     /**
-     * Reads which streams are parked; after the positions, so that none is missed. What was
-     * unreadable is tried again, because this program may know more than the one that parked it.
+     * Loads the parked streams. Call this after reading the checkpoints, so that none is missed.
+     * Unreadable events are retried, because this release may be newer than the one that parked
+     * them.
      */
     private static void readParked(
             ProcessorStore.Changes changes, Map<Integer, PartitionWork> works) throws Exception {
@@ -204,7 +194,7 @@ public abstract class Worker<E> {
         }
     }
 
-    /** Parks an event if an earlier one of its stream is parked; returns whether it is parked. */
+    /** Parks an event if an earlier event of its stream is parked. Returns true if it is parked. */
     static boolean parkBehind(PartitionWork work, StoredEvent event, ProcessorStore.Changes changes)
             throws Exception {
         if (!work.parked.contains(event.stream())) {
@@ -222,39 +212,39 @@ public abstract class Worker<E> {
     }
 
     /**
-     * Failures of a lane's task. An event is parked if it fails while others succeed: only then it
-     * is sure that the cause is not elsewhere, such as a table that is missing or a service that is
-     * down. An event that is the only one to fail is parked without that proof, unless the database
-     * may be to blame: the events behind it in its partition may be the only others.
+     * Tracks the failures of one task. An event is parked if it keeps failing while others succeed,
+     * which rules out a general cause such as a missing table or a service outage. If only one task
+     * is failing, its event is parked without that proof, because the only other events may be
+     * queued behind it, unless the database may be at fault.
      */
     final class Failures {
         private static final long TRANSIENT_PAUSE_MILLIS = 200;
         private static final long MAX_TRANSIENT_PAUSE_MILLIS = 2_000;
         private static final long MAX_PAUSE_MILLIS = 30_000;
 
-        /** Time after which operators are told. */
+        /** How long a task must fail before a warning is logged. */
         private static final long TOLD_NANOS = TimeUnit.SECONDS.toNanos(2);
 
-        /** Transient failures in a row, after about ten minutes, that may be the event's fault. */
+        /** After this many transient failures (about ten minutes), the event may be at fault. */
         private static final int MANY = 350;
 
         private int transientCount;
         private int count;
         private @Nullable StoredEvent failed;
 
-        /** Number of successes of all tasks when the event failed first. */
+        /** The success count of all tasks when the event first failed. */
         private long successesBefore;
 
         private long startNanos = System.nanoTime();
 
-        /** Begins an attempt. */
+        /** Records the start of an attempt. */
         void begin() {
             if (failed == null) {
                 startNanos = System.nanoTime();
             }
         }
 
-        /** Forgets what has failed: it is handled, parked, or another instance's. */
+        /** Clears the failure, because the event was handled, parked or reassigned. */
         void end(PartitionWork work) {
             if (failed != null) {
                 failed = null;
@@ -277,7 +267,10 @@ public abstract class Worker<E> {
             }
         }
 
-        /** Returns the pause before the next attempt. */
+        /**
+         * Records a transient failure, and returns the delay in milliseconds before the next
+         * attempt.
+         */
         long onTransient(PartitionWork work, StoredEvent event, Throwable reason) {
             add(event);
             transientCount++;
@@ -306,7 +299,7 @@ public abstract class Worker<E> {
             return pauseMillis;
         }
 
-        /** Returns the pause before the next attempt; parks the event after the last one. */
+        /** Records a failure, parks the event if its retries are used up, and returns the delay. */
         long on(PartitionWork work, StoredEvent event, Throwable reason) {
             add(event);
             count++;
@@ -331,7 +324,7 @@ public abstract class Worker<E> {
         }
     }
 
-    /** Whether a failure is about a database or the event store, not about the event. */
+    /** Returns true if the failure is caused by a database or the event store, not by the event. */
     static boolean isTransient(Throwable failure) {
         for (Throwable cause : Causes.of(failure)) {
             if (cause instanceof UnavailableException
@@ -344,9 +337,9 @@ public abstract class Worker<E> {
     }
 
     /**
-     * Stores positions, and tries parked events again; called about once a second.
+     * Stores checkpoints and retries parked events. Called about once a second.
      *
-     * @param onParked gets the number of parked events of all instances
+     * @param onParked receives the number of parked events across all instances
      */
     public void onTick(Map<Integer, PartitionWork> partitions, IntConsumer onParked)
             throws Exception {
@@ -373,19 +366,18 @@ public abstract class Worker<E> {
         }
     }
 
-    /** Stores all positions; called at the end. */
+    /** Flushes buffered checkpoints at shutdown. */
     public void end() throws Exception {
         store.flush();
     }
 
-    /** Number of repeated attempts. */
     long retries() {
         return retried.get();
     }
 
-    /** Stores the position, unless the partition is closed; the step of its lane. */
+    /** Stores the checkpoint unless the queue is closed. Runs as the partition's task. */
     private long saveIfOpen(PartitionWork work) {
-        if (work.begin()) { // so the last position is stored after this one, and is not refused
+        if (work.begin()) { // makes the final checkpoint wait for this one, avoiding a conflict
             try {
                 savePosition(work);
             } finally {
@@ -395,7 +387,9 @@ public abstract class Worker<E> {
         return Lanes.DONE;
     }
 
-    /** Stores the position; on the partition's lane, or once the partition is closed and idle. */
+    /**
+     * Stores the checkpoint. Runs as the partition's task, or once the queue is closed and idle.
+     */
     public void savePosition(PartitionWork work) {
         long from = work.stored();
         long done = work.done();
@@ -407,7 +401,7 @@ public abstract class Worker<E> {
                     reopen(work);
                 }
             } else if (work.foreign() != null && position(work.partition) != done) {
-                reopen(work); // the other release has been there
+                reopen(work); // the other release has moved the checkpoint
             }
         } catch (Exception e) {
             LOG.log(Level.DEBUG, "{0} cannot store the position of {1}: {2}", lanes.name, work, e);
@@ -415,25 +409,24 @@ public abstract class Worker<E> {
     }
 
     /**
-     * Moves a position; returns false if it is another one by now.
+     * Compares and sets a checkpoint. Returns false if it is no longer {@code from}.
      *
-     * @throws OutdatedException if there are other selections by now: the events that were passed
-     *     over may belong to one of them
+     * @throws OutdatedException if the selections changed, so they may include skipped events
      */
     static boolean move(PartitionWork work, long from, long to, ProcessorStore.Changes changes)
             throws Exception {
         if (!changes.move(work.partition, from, to)) {
             return false;
         }
-        // After the move, whose lock makes a new release wait before it reads the positions.
+        // Checked after the update, whose lock makes a new release wait to read the checkpoints.
         if (!changes.latestSelections().equals(work.selections)) {
-            work.close(); // the next tick opens it again
+            work.close(); // the next tick reopens the partition
             throw new OutdatedException();
         }
         return true;
     }
 
-    /** Rolls a transaction back because somebody else has changed what it rests on. */
+    /** Rolls a transaction back because the selections or parked events changed concurrently. */
     static final class OutdatedException extends Exception {
         private static final long serialVersionUID = 1L;
 
@@ -442,19 +435,19 @@ public abstract class Worker<E> {
         }
     }
 
-    /** Position of a partition that another instance handles. */
+    /** Reads the stored checkpoint of a partition, which another instance may be handling. */
     long position(int partition) throws Exception {
         return store.transact(changes -> changes.positions().getOrDefault(partition, 0L));
     }
 
-    /** Handles the first parked event of a stream; the step of a lane. */
+    /** Retries the first parked event of a stream. Runs as an executor task. */
     private long retry(PartitionWork work, String stream) {
         if (work.begin()) {
             try {
                 if (retryFirst(work, stream)) {
                     return 0;
                 }
-            } catch (Throwable e) { // the next tick begins again
+            } catch (Throwable e) { // the next tick tries again
                 onRetryWaits(stream, e.toString());
             } finally {
                 work.end();
@@ -470,7 +463,7 @@ public abstract class Worker<E> {
         LOG.log(isNews ? Level.WARNING : Level.DEBUG, "{0} waits at {1}", lanes.name, obstacle);
     }
 
-    /** Removes a parked event, unless that was done before, and lets the next one be tried. */
+    /** Unparks an event unless it already is, and marks the stream's next event for retry. */
     final void removeParked(ParkedEvents.Entry entry) throws Exception {
         store.transact(changes -> {
             if (changes.remove(entry)) {
@@ -480,7 +473,7 @@ public abstract class Worker<E> {
         });
     }
 
-    /** Returns whether there may be another one to retry. */
+    /** Returns true if the stream may have another parked event to retry. */
     private boolean retryFirst(PartitionWork work, String stream) throws Exception {
         ParkedEvents.Entry entry =
                 store.transact(changes -> changes.firstOf(work.partition, stream)).orElse(null);
@@ -502,7 +495,7 @@ public abstract class Worker<E> {
                 return false;
             }
             return true;
-        } catch (Throwable e) { // also errors, such as a class that is missing
+        } catch (Throwable e) { // includes errors such as NoClassDefFoundError
             if (isTransient(e)) {
                 throw e;
             }

@@ -25,10 +25,7 @@ import java.util.concurrent.ThreadLocalRandom;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
-/**
- * Events that are stored together or not at all. Each has an id before it is sent, so repeating the
- * append stores nothing twice.
- */
+/** An atomic append. Event ids are assigned before sending, so the server deduplicates retries. */
 public final class Append {
     private static final RespKeys ANSWER =
             new RespKeys(
@@ -42,12 +39,12 @@ public final class Append {
                     "events",
                     "leader");
 
-    /** Streams that the server takes for options behind another event. */
+    /** Stream ids that {@code EMAPPEND} would parse as an option of the preceding event. */
     private static final Pattern OPTION =
             Pattern.compile(
                     "(?i)payload|metadata|timestamp|event_id|expected_version|partition_key");
 
-    /** Names of events that the server may take for an option's value. */
+    /** Event names that {@code EMAPPEND} might parse as the value of an option. */
     private static final Pattern VALUE = Pattern.compile("(?i)any|exists|empty|.*\\d.*");
 
     private static final Pattern LOWER_CASE = Pattern.compile("[a-z]");
@@ -59,14 +56,10 @@ public final class Append {
     private final List<Check> checks = new ArrayList<>();
     private @Nullable Call<Answer> call;
 
-    /** Whether the stream of the first event has to have events. */
+    /** True if the stream of the first event must already have events. */
     private boolean ifExists;
 
-    /**
-     * An event to store.
-     *
-     * @param time null: that of the server's clock
-     */
+    /** An event to store. A null {@code time} lets the server assign the timestamp. */
     public record Write(
             String stream,
             UUID id,
@@ -80,21 +73,17 @@ public final class Append {
         }
     }
 
-    /**
-     * Where the events are.
-     *
-     * @param versions of all events, in their order
-     */
+    /** The server's reply, with the stream version of each event in order. */
     public record Answer(int partition, long lastSequence, List<Long> versions) {}
 
-    /** A condition on a stream that is not written. */
+    /** An expected version for a stream that is not written. */
     private record Check(String stream, ExpectedVersion expected) {}
 
     /**
-     * Begins an append.
+     * Creates an empty append.
      *
-     * @param isKeyNamed whether the command has to name the key
-     * @param command determines the events' ids; null: they are random
+     * @param isKeyNamed whether the command must include {@code PARTITION_KEY}
+     * @param command the source of the event ids; null for random ids
      */
     public Append(PartitionKey key, boolean isKeyNamed, @Nullable CommandId command) {
         this.key = key;
@@ -102,7 +91,7 @@ public final class Append {
         this.command = command;
     }
 
-    /** The key of a stream: that of its tag if it has one, even if server or store have no tags. */
+    /** Returns a stream's partition key, derived from its tag even if the store ignores tags. */
     public static PartitionKey keyOf(String stream) {
         return KeyRule.TAG.keyOf(StreamId.of(stream));
     }
@@ -124,20 +113,21 @@ public final class Append {
         writes.add(write);
     }
 
-    /** Makes the append depend on another stream with the same key. */
+    /** Adds a precondition on another stream with the same partition key. */
     public void check(String stream, ExpectedVersion expected) {
         checks.add(new Check(stream, expected));
     }
 
-    /** Sets whether the only stream of an append without other conditions has to have events. */
+    /** Sets whether the stream must have events. Only for a single stream without preconditions. */
     public void setIfExists(boolean isNeeded) {
         assert checks.isEmpty();
         ifExists = isNeeded;
     }
 
     /**
-     * The same for a stream that is empty since its events have expired: its versions go on, so the
-     * second event does not follow version 0. Null if that is not the reason for the conflict.
+     * Returns a copy with corrected expected versions if the conflict arose because the stream's
+     * events have all expired. Such a stream is empty but its versions continue, so the second
+     * event must not expect version 0. Returns null for any other conflict.
      */
     public @Nullable Append renumbered(ConflictException conflict) {
         String refusal = String.valueOf(conflict.getMessage());
@@ -184,7 +174,7 @@ public final class Append {
         return made;
     }
 
-    /** One command if possible. Streams that look like options there get commands of their own. */
+    /** Encodes one command, or one per event if a stream id could be mistaken for an option. */
     private List<byte[]> commands() {
         if ((writes.size() == 1 && !ifExists)
                 || writes.stream().skip(1).anyMatch(Append::isLikeOption)) {
@@ -196,7 +186,8 @@ public final class Append {
             addOptions(words, write);
         }
         if (ifExists) {
-            words.add("IF_EXISTS"); // an older server refuses it as a stream without an event name
+            words.add(
+                    "IF_EXISTS"); // an older server rejects this as a stream without an event name
         }
         return List.of(RespConnection.encode(words));
     }
@@ -242,14 +233,14 @@ public final class Append {
                 .toList();
     }
 
-    /** The conditions and the commands, for a transaction that has more. */
+    /** Encodes the preconditions and appends for use inside the caller's {@code MULTI}. */
     public List<byte[]> queued() {
         List<byte[]> queued = new ArrayList<>(encoded(checks));
         queued.addAll(commands());
         return queued;
     }
 
-    /** Puts the conditions and the commands between MULTI and EXEC. */
+    /** Wraps the preconditions and appends in {@code MULTI} and {@code EXEC}. */
     private Call<Answer> inTransaction(List<Check> conditions, List<byte[]> appends) {
         ByteArrayOutputStream commands = new ByteArrayOutputStream();
         commands.writeBytes(RespConnection.encode(List.of("MULTI")));
@@ -263,7 +254,7 @@ public final class Append {
                 in -> readAll(in, appends.size()));
     }
 
-    /** Reads a transaction's array, which ends with the replies to the appends. */
+    /** Reads the reply to {@code EXEC}, whose last elements are the replies to the appends. */
     private Answer readAll(RespReader in, int appends) throws IOException {
         for (long left = in.number(); left > appends; left--) {
             in.skip();
@@ -286,7 +277,7 @@ public final class Append {
         return read(in, new ArrayList<>(writes.size()));
     }
 
-    /** Reads the reply to either command, and adds its versions to those before it. */
+    /** Reads an {@code EAPPEND} or {@code EMAPPEND} reply and adds to {@code versions}. */
     private Answer read(RespReader in, List<Long> versions) throws IOException {
         long partition = 0;
         long sequence = 0;
@@ -308,12 +299,12 @@ public final class Append {
         return new Answer((int) partition, sequence, versions);
     }
 
-    /** The position of the last event, with the ids of all. */
+    /** Returns the position of the last event, with the ids of all events. */
     public Appended last(Answer answer) {
         return positionOf(writes.size() - 1, answer, writes.stream().map(Write::id).toList());
     }
 
-    /** The position of each stream's last event, with the ids of its events. */
+    /** Returns the position of each stream's last event, with the ids of that stream's events. */
     public Map<String, Appended> byStream(Answer answer) {
         Map<String, List<Integer>> indexes = new LinkedHashMap<>();
         for (int i = 0; i < writes.size(); i++) {

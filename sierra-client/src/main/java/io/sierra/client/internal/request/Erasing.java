@@ -12,9 +12,9 @@ import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
 
-/** Erases events of streams with one partition key. */
+/** Sends {@code EERASE} for streams that share a partition key. */
 public final class Erasing {
-    /** Keeps the ids of orders apart from those of events that the same command appends. */
+    /** Separates tombstone ids from the ids of events appended with the same command id. */
     private static final String ORDER = "$erased ";
 
     private final Calls calls;
@@ -36,7 +36,7 @@ public final class Erasing {
                 new Call<>(RespConnection.encode(words), key.hash(), in -> read(stream, in)));
     }
 
-    /** Reads the reply to an order. */
+    /** Reads the reply to {@code EERASE} or {@code ETRIM}. */
     public static Erased read(String stream, RespReader in) throws IOException {
         RespValue.Dictionary reply = in.read().asDictionary();
         long events = reply.number("events");
@@ -49,7 +49,7 @@ public final class Erasing {
                         reply.number("last_version"));
     }
 
-    /** Whether no file of any node has erased events of this stream. */
+    /** Returns true if no file on any node still contains erased contents of the stream. */
     public static boolean isDone(Calls calls, String stream) {
         return calls.call(
                 new Call<>(
@@ -61,7 +61,7 @@ public final class Erasing {
     private static boolean readDone(RespReader in) throws IOException {
         boolean isDone = true;
         for (long left = in.number(); left > 0; left--) {
-            // A node that does not answer has null here.
+            // The field is null for an unreachable node.
             isDone &= in.read().asDictionary().get("waiting").equals(new RespValue.Int(0));
         }
         return isDone;

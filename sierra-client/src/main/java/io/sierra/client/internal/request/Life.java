@@ -12,17 +12,18 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 
 /**
- * The present life of a stream: what came since it was last trimmed altogether.
+ * The current generation of a stream: its events since the stream was last deleted.
  *
- * @param begins version of its first event, even if that has expired or is still to come
- * @param firstLeft version before which all events have expired
- * @param canExpire whether the store has begun to take events away
+ * @param begins the generation's first version, even if that event has expired or does not exist
+ *     yet
+ * @param firstLeft the version before which all events have expired
+ * @param canExpire true if any event in the store has ever been expired
  */
 public record Life(long begins, long firstLeft, boolean canExpire) {
-    /** Life of every stream in a store where nothing expires. */
+    /** The generation of every stream in a store where nothing has expired. */
     public static final Life WHOLE = new Life(0, 0, /* canExpire= */ false);
 
-    /** Asks the leader of the stream. */
+    /** Fetches the generation from the stream's leader. */
     static CompletableFuture<Life> of(Calls calls, String stream, PartitionKey key) {
         byte[] command = RespConnection.encode(List.of("ESLIFE", stream, "PARTITION_KEY", key));
         return calls.start(new Call<>(command, Call.READ, Life::read))
@@ -40,7 +41,7 @@ public record Life(long begins, long firstLeft, boolean canExpire) {
     private static Life read(RespReader in) throws IOException {
         RespValue.Dictionary reply = in.read().asDictionary();
         if (!reply.get("can_expire").equals(new RespValue.Bool(true))) {
-            return WHOLE; // a gap is a loss that an operator has accepted
+            return WHOLE; // any gap is then data loss that an operator has accepted
         }
         long end = reply.get("last_version") instanceof RespValue.Int last ? last.value() + 1 : 0;
         long firstLeft =

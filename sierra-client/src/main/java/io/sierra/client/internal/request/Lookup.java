@@ -21,11 +21,11 @@ import java.util.function.BiPredicate;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
-/** Finds events by their ids. */
+/** Looks up single events, stream versions and stream generations. */
 public final class Lookup {
     private static final long LONGEST_PAUSE_MILLIS = 64;
 
-    /** Normal lag of a node. */
+    /** The replication lag that is considered normal. */
     private static final long LAG_NANOS = 1_000_000_000;
 
     private static final Pattern ID = Pattern.compile("[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}");
@@ -36,12 +36,12 @@ public final class Lookup {
         this.calls = calls;
     }
 
-    /** The event with this id, if the node shows one. */
+    /** Returns the event with this id, if the node has it. */
     public Optional<StoredEvent> find(UUID id) {
         return calls.await(ask(id));
     }
 
-    /** The last version that a stream was given according to its leader, or -1. */
+    /** Returns the last version assigned in a stream according to its leader, or -1. */
     public long lastVersion(String stream) {
         return calls.await(askLastVersion(stream));
     }
@@ -52,7 +52,7 @@ public final class Lookup {
                 new Call<>(RespConnection.encode(command), Call.READ, Lookup::readVersion));
     }
 
-    /** Whether the node shows an event of this version, even an erased one. */
+    /** Returns true if the node has an event at this version, even an erased event. */
     public boolean shows(String stream, long version) {
         String at = Long.toString(version);
         return showsAny(Range.ofStream(stream, Append.keyOf(stream)).scan(at, at));
@@ -71,9 +71,9 @@ public final class Lookup {
         return calls.await(Life.of(calls, stream, Append.keyOf(stream)));
     }
 
-    /** Whether the event that was stored at a place has expired. */
+    /** Returns true if the event that was stored at this sequence has expired. */
     public boolean hasExpired(String stream, int partition, long sequence) {
-        // Once its leader has answered, the node sees the partition up to its end.
+        // After EPSEQ has reached the leader, the node can read the partition up to its end.
         byte[] command = RespConnection.encode(List.of("EPSEQ", partition));
         String at = Long.toString(sequence);
         return calls.call(new Call<>(command, Call.READ, Lookup::readVersion)) > sequence
@@ -103,7 +103,7 @@ public final class Lookup {
         return Optional.empty();
     }
 
-    /** Completes when the node shows these events, or when they turn out to have expired. */
+    /** Completes when the appended events are readable on the node or turn out to have expired. */
     public CompletableFuture<Boolean> whenShown(Appended appended) {
         UUID id = appended.ids().get(appended.ids().size() - 1);
         long since = System.nanoTime();
@@ -142,11 +142,11 @@ public final class Lookup {
     }
 
     /**
-     * The answer that these events got when they were first stored. Metadata may differ: they
-     * describe how a command came, not its effect.
+     * Reconstructs the original reply to an append that is already stored. Metadata is not
+     * compared, because it describes the request and not its effect.
      *
-     * @param types convert events that another release of the program has stored
-     * @param conflict reports that an id is in use; thrown if the stored events are different
+     * @param isEquivalent compares events that another release of the application serialized
+     * @param conflict the server's error; rethrown if the stored events differ
      */
     public Append.Answer firstAnswerTo(
             Append append,
@@ -172,7 +172,7 @@ public final class Lookup {
         return answer;
     }
 
-    /** Compares all that is still there of the stored event. */
+    /** Returns true if the events match. For an erased event, only the stream is compared. */
     private static boolean isSame(
             StoredEvent stored,
             Append.Write write,
@@ -184,12 +184,12 @@ public final class Lookup {
                         || isEquivalent.test(stored, write));
     }
 
-    /** Waits for an event: the node may lag a moment, or never show it to this user. */
+    /** Waits briefly for an event, since the node may lag or the user may lack read permission. */
     private void awaitBriefly(UUID id) {
         try {
             var unused = whenShown(id, System.nanoTime(), LAG_NANOS, 1).join();
         } catch (CompletionException e) {
-            // The caller then finds a conflict.
+            // The caller then reports a conflict.
         }
     }
 }

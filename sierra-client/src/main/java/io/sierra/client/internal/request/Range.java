@@ -9,10 +9,10 @@ import java.util.function.ToIntFunction;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The events that a query reads: those of a stream, of a partition, or of a tag.
+ * What a query reads: a stream, a partition, or the streams with a tag.
  *
- * @param stream null: events of several streams, numbered by their sequences
- * @param key of the stream or the tag; null for a whole partition
+ * @param stream null for a partition or tag, whose events are numbered by sequence
+ * @param key the partition key of the stream or tag; null for a whole partition
  */
 public record Range(@Nullable String stream, @Nullable PartitionKey key, int partition) {
     public static Range ofStream(String stream, PartitionKey key) {
@@ -42,7 +42,7 @@ public record Range(@Nullable String stream, @Nullable PartitionKey key, int par
         return stream != null;
     }
 
-    /** The beginning of a command that reads a page. */
+    /** Returns a mutable {@code ESCAN} or {@code EPSCAN} command, to which options can be added. */
     public List<Object> scan(String start, String end) {
         return new ArrayList<>(
                 stream == null
@@ -60,15 +60,13 @@ public record Range(@Nullable String stream, @Nullable PartitionKey key, int par
         return isStream() ? event.version() : event.sequence();
     }
 
-    /** Whether an event that the server has sent belongs here: it does not select by tags. */
+    /** Returns false for events of other tags, which the server does not filter out. */
     public boolean includes(StoredEvent event) {
         return isStream() || key == null || Append.keyOf(event.stream()).equals(key);
     }
 
     /**
-     * The partition that has these events.
-     *
-     * @param partitionOf gives the partition of a key
+     * Returns the partition that holds the events, given a function that maps keys to partitions.
      */
     public int partitionIn(ToIntFunction<PartitionKey> partitionOf) {
         return key == null ? partition : partitionOf.applyAsInt(key);

@@ -15,11 +15,11 @@ import java.util.List;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 
-/** Trims a stream. */
+/** Sends {@code ETRIM} for one stream. */
 public final class Trimming {
     private static final System.Logger LOG = System.getLogger("io.sierra.client");
 
-    /** Keeps the ids of orders apart from those of all else that the same command stores. */
+    /** Separates tombstone ids from the ids of other events stored with the same command id. */
     private static final String ORDER = "$trimmed ";
 
     private final Calls calls;
@@ -32,16 +32,12 @@ public final class Trimming {
         this.key = key;
     }
 
-    /** An id of its own for each call, so that a call that is sent again takes no later events. */
+    /** Returns a random id, which keeps a resent trim from removing events appended since. */
     public static CommandId newId() {
         return new CommandId(UUID.randomUUID());
     }
 
-    /**
-     * Gives the order.
-     *
-     * @param extent words that say what goes
-     */
+    /** Sends the trim. {@code extent} is {@code KEEP n}, {@code BEFORE version} or {@code ALL}. */
     public CompletableFuture<Trimmed> start(CommandId id, Object... extent) {
         List<Object> words = new ArrayList<>(List.of("ETRIM", stream));
         words.addAll(List.of(extent));
@@ -56,15 +52,14 @@ public final class Trimming {
     }
 
     /**
-     * Lets the events go that a new one has made needless, in the background. That is left undone
-     * without the right, and in a store where nothing has expired yet: older releases could not
-     * open it afterwards.
+     * Trims superseded events in the background. Does nothing without permission, or in a store
+     * where nothing has expired yet, because older servers cannot open a trimmed store.
      *
-     * @param version of the new event
-     * @param batch fewest events for one order, since each one has segments written again
+     * @param version the version of the new event
+     * @param batch the minimum number of events per trim, because each trim causes compaction
      */
     public void keepNewest(long version, int batch) {
-        // The one before it stays: a node that lags reads that, and a slow writer may have stored
+        // Keep the previous event too: a lagging node reads it, and a slow writer may have stored
         // an older state last.
         long end = version - 1;
         if (end < batch || end % batch != 0) {

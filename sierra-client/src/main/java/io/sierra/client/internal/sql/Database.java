@@ -22,54 +22,50 @@ import java.util.stream.Collectors;
 import javax.sql.DataSource;
 import org.jspecify.annotations.Nullable;
 
-/** Runs transactions and statements of plain SQL, which all databases understand. */
+/** Runs transactions with timeouts, creates the client's tables, and classifies SQL failures. */
 public final class Database {
     private static final System.Logger LOG = System.getLogger("io.sierra.client");
 
     /**
-     * Beginnings of the SQLSTATEs that are about the database, not about an event: connection lost,
-     * transaction rolled back, no resources, time-out or shutdown, system error, a lock held by
-     * others, a standby, a pause that was too long.
+     * SQLSTATE prefixes of failures that no event is to blame for: lost connection, rollback, lack
+     * of resources, timeout or shutdown, system error, held lock, read-only standby, idle timeout.
      */
     private static final List<String> TRANSIENT =
             List.of("08", "40", "53", "57", "58", "55P03", "HYT", "25006", "25P03");
 
-    /**
-     * Beginnings of the SQLSTATEs for tables, schemas and columns that are missing or forbidden.
-     */
+    /** SQLSTATE prefixes for missing or forbidden tables, schemas and columns. */
     private static final List<String> MISSING = List.of("42", "3D", "3F", "90096");
 
-    /** Beginning of the SQLSTATEs of deadlocks and of transactions that cannot be serialized. */
+    /** The SQLSTATE prefix for deadlocks and serialization failures. */
     private static final List<String> CONFLICT = List.of("40");
 
     /**
-     * Beginnings of the SQLSTATEs that are about what is written: warning, several rows, wrong
-     * data, constraint, an error that the handler passed over, check of a view, refusal by a
-     * trigger.
+     * SQLSTATE prefixes of failures caused by the written data: warning, cardinality, invalid data,
+     * constraint, an error that the handler swallowed, view check, trigger.
      */
     private static final List<String> REFUSED =
             List.of("01", "21", "22", "23", "25P02", "44", "45", "P0");
 
-    /** Lock time-out of MySQL, whose SQLSTATE tells nothing. */
+    /** MySQL's error code for a lock timeout, which has no specific SQLSTATE. */
     private static final int LOCK_WAIT_TIMEOUT = 1205;
 
     private final Transactions transactions;
     private final Duration timeLimit;
     private final List<Table> tables;
 
-    /** Whether a framework ends transactions at their limit, with an exception of its own. */
+    /** True if a framework aborts transactions on timeout, with its own exception type. */
     private final boolean endsAtLimit;
 
-    // Any thread may write these, as all would write the same.
+    // Any thread may write these fields, because all would write the same values.
     @Published private volatile boolean isPrepared;
     @Published private volatile @Nullable Dialect dialect;
 
-    /** A database with transactions of JDBC. */
+    /** Uses plain JDBC transactions. */
     public Database(DataSource source, Duration timeLimit, Table... tables) {
         this(new PlainTransactions(source), /* endsAtLimit= */ false, timeLimit, tables);
     }
 
-    /** A database with the transactions of a framework. */
+    /** Uses transactions managed by a framework. */
     public Database(Transactions transactions, Duration timeLimit, Table... tables) {
         this(transactions, /* endsAtLimit= */ true, timeLimit, tables);
     }
@@ -82,7 +78,7 @@ public final class Database {
         this.tables = List.of(tables);
     }
 
-    /** Tables of the client. Programs of all releases share them. */
+    /** The client's tables. All releases of an application share them, so their schema is fixed. */
     public enum Table {
         SIERRA_POSITIONS(
                 "processor VARCHAR(200) NOT NULL, partition_id INT NOT NULL,"
@@ -113,23 +109,21 @@ public final class Database {
         }
     }
 
-    /** Statements of one transaction. */
     @FunctionalInterface
     public interface Transaction<T> {
         T run(Connection connection) throws Exception;
     }
 
-    /** Converts a row. */
     @FunctionalInterface
     public interface Row<T> {
         T read(ResultSet row) throws SQLException;
     }
 
     /**
-     * Creates the tables that are missing, if the database is there. Else the first transaction
-     * does that.
+     * Creates missing tables. If the database is unavailable, the first transaction does so
+     * instead.
      *
-     * @throws IllegalStateException if this cannot work, and why
+     * @throws IllegalStateException if the tables can never be created
      */
     public void prepare() {
         try {
@@ -143,12 +137,12 @@ public final class Database {
         }
     }
 
-    /** Commits a transaction, or rolls it back if it throws an exception. */
+    /** Runs and commits a transaction, or rolls it back if it throws. */
     public <T> T transact(Transaction<T> transaction) throws Exception {
         return transact(Transactions.USUAL_ISOLATION, newLimit(), transaction);
     }
 
-    /** The same within a limit that grows with the transactions that it is used for. */
+    /** Runs and commits a transaction, and adapts {@code limit} to the time that it took. */
     public <T> T transact(int isolation, TimeLimit limit, Transaction<T> transaction)
             throws Exception {
         createTables();
@@ -185,7 +179,7 @@ public final class Database {
         }
     }
 
-    /** One run of a transaction. It keeps its own outcome, which frameworks may wrap or drop. */
+    /** One execution of a transaction. Records its outcome, which frameworks may wrap or drop. */
     private final class Attempt<T> implements Transactions.Work {
         private final Transaction<T> transaction;
         private final int limitMillis;
@@ -238,7 +232,9 @@ public final class Database {
             return result;
         }
 
-        /** What has gone wrong; no event is to blame if the transaction could not begin. */
+        /**
+         * Returns the actual failure. A failure to begin the transaction is reported as transient.
+         */
         private Exception reasonOf(Exception thrown) {
             if (failure != null) {
                 return failure;
@@ -339,7 +335,7 @@ public final class Database {
             if (hasState(e, TRANSIENT)) {
                 throw e;
             }
-            if (tryToRead(table) != null) { // else another instance was faster
+            if (tryToRead(table) != null) { // otherwise another instance just created the table
                 throw new IllegalStateException(
                         "the database user can neither read table %s (%s) nor create it (%s). Run these statements as an administrator, filling in the user name: %s"
                                 .formatted(table, missing.getMessage(), e.getMessage(), byHand()),
@@ -348,7 +344,7 @@ public final class Database {
         }
     }
 
-    /** The statements that an administrator runs for a user who may not create tables. */
+    /** Returns the statements that an administrator must run if the user cannot create tables. */
     private String byHand() {
         return Arrays.stream(Table.values())
                 .map(table ->
@@ -357,7 +353,7 @@ public final class Database {
                 .collect(Collectors.joining(" "));
     }
 
-    /** Whether a failure is temporary and has nothing to do with what was to be written. */
+    /** Returns true if the failure is temporary and unrelated to the written data. */
     public static boolean isTransient(Throwable failure) {
         for (Throwable cause : Causes.of(failure)) {
             if (cause instanceof SQLException sql && sql.getSQLState() != null) {
@@ -373,7 +369,7 @@ public final class Database {
         return false;
     }
 
-    /** Whether a database or its pool has failed and does not blame what was to be written. */
+    /** Returns true for a SQL failure whose SQLSTATE does not blame the written data. */
     public static boolean isUnclear(Throwable failure) {
         for (Throwable cause : Causes.of(failure)) {
             if (cause instanceof SQLException sql) {
@@ -383,7 +379,7 @@ public final class Database {
         return false;
     }
 
-    /** Whether a transaction was the victim of another one, as in a deadlock. */
+    /** Returns true if the transaction lost a deadlock or a serialization conflict. */
     public static boolean isConflict(Throwable failure) {
         for (Throwable cause : Causes.of(failure)) {
             if (cause instanceof SQLException sql && hasState(sql, CONFLICT)) {

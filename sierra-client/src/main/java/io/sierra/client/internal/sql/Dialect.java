@@ -5,12 +5,12 @@ import java.sql.SQLException;
 import java.sql.Statement;
 import java.util.Locale;
 
-/** What supported databases need beyond plain SQL. */
+/** The behavior that differs between the supported databases. */
 public enum Dialect {
     POSTGRESQL("") {
         @Override
         void limitPauses(Connection connection, int millis) throws SQLException {
-            // Within a batch of statements a session is not idle; TCP finds out then.
+            // A session is not idle within a statement batch, so TCP keepalive covers that case.
             int third = Math.max(1, millis / 3000);
             execute(
                     connection,
@@ -29,7 +29,7 @@ public enum Dialect {
             return true;
         }
     },
-    /** Also MariaDB. Names differ in case, and in any characters. */
+    /** Also MariaDB. The binary collation compares names exactly, including case. */
     MYSQL(" ENGINE = InnoDB CHARACTER SET utf8mb4 COLLATE utf8mb4_bin") {
         @Override
         void limitPauses(Connection connection, int millis) throws SQLException {
@@ -51,18 +51,14 @@ public enum Dialect {
     },
     H2("");
 
-    /** End of a CREATE TABLE statement. */
+    /** The suffix for {@code CREATE TABLE} statements. */
     final String tableOptions;
 
     Dialect(String tableOptions) {
         this.tableOptions = tableOptions;
     }
 
-    /**
-     * Tells the dialect of a database.
-     *
-     * @throws IllegalStateException if it is not supported
-     */
+    /** Detects the dialect, or throws {@link IllegalStateException} if it is not supported. */
     static Dialect of(Connection connection) throws SQLException {
         String product = connection.getMetaData().getDatabaseProductName();
         return switch (product.toLowerCase(Locale.ROOT)) {
@@ -77,24 +73,23 @@ public enum Dialect {
         };
     }
 
-    /**
-     * Lets the database end the transaction if its client pauses for longer: a machine that is lost
-     * would keep its locks for hours.
-     */
+    /** Makes the database abort an idle transaction, which could otherwise hold locks for hours. */
     void limitPauses(Connection connection, int millis) throws SQLException {}
 
-    /** Ends the limit, if it does not end with the transaction. */
+    /** Restores the idle timeout, if the setting outlives the transaction. */
     void unlimitPauses(Connection connection) throws SQLException {}
 
     /**
-     * End of a query that has to see what was committed after the transaction began. Others than
-     * MySQL see that, or refuse to update a row that has changed since.
+     * Returns the suffix for a query that must see commits made after the transaction began. Only
+     * MySQL needs one: other databases see such commits, or fail the update of a changed row.
      */
     public String latestRead() {
         return "";
     }
 
-    /** Whether only its client ends a transaction, and neither CREATE TABLE nor a deadlock does. */
+    /**
+     * Returns true if neither {@code CREATE TABLE} nor a deadlock ends a transaction implicitly.
+     */
     public boolean keepsTransactions() {
         return false;
     }

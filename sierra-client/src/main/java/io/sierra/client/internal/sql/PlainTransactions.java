@@ -10,13 +10,13 @@ import java.util.ArrayList;
 import java.util.List;
 import javax.sql.DataSource;
 
-/** Transactions of JDBC, which no framework knows of. */
+/** Runs transactions with plain JDBC, without a framework. */
 final class PlainTransactions implements Transactions {
     private static final int VALIDATION_SECONDS = 5;
 
     private final DataSource source;
 
-    /** Whether the last transaction of any thread failed. Other connections may be lost then. */
+    /** True if the latest transaction failed, so other pooled connections may be dead too. */
     @Published private volatile boolean isDoubtful;
 
     PlainTransactions(DataSource source) {
@@ -42,7 +42,7 @@ final class PlainTransactions implements Transactions {
         Connection connection;
         try {
             connection = source.getConnection();
-        } catch (SQLException | RuntimeException e) { // pools have reasons of their own
+        } catch (SQLException | RuntimeException e) { // connection pools throw their own types
             throw new SQLTransientConnectionException("cannot get a database connection: " + e, e);
         }
         if (isDoubtful && !connection.isValid(VALIDATION_SECONDS)) {
@@ -57,7 +57,7 @@ final class PlainTransactions implements Transactions {
             Connection connection, int isolation, Duration timeLimit, Work work)
             throws SQLException {
         int timeout = connection.getNetworkTimeout();
-        if (timeout == 0) { // asking for the level is a statement, too
+        if (timeout == 0) { // reading the isolation level is a statement that can hang
             connection.setNetworkTimeout(Runnable::run, (int) timeLimit.toMillis());
         }
         int usual = connection.getTransactionIsolation();
@@ -72,7 +72,7 @@ final class PlainTransactions implements Transactions {
         }
     }
 
-    /** Sets a connection back. If that fails, an earlier failure stays the one that is thrown. */
+    /** Restores a connection's settings. As a resource, it cannot mask an earlier exception. */
     private interface Restoring extends AutoCloseable {
         @Override
         void close() throws SQLException;
@@ -93,7 +93,7 @@ final class PlainTransactions implements Transactions {
         } catch (Throwable e) {
             try {
                 connection.rollback();
-                settings.close(); // not after a failed rollback: auto-commit would commit
+                settings.close(); // skipped if the rollback failed: auto-commit would commit
             } catch (SQLException suppressed) {
                 e.addSuppressed(suppressed);
             }

@@ -4,11 +4,11 @@ import java.time.Duration;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Time for an answer of the database, and for a pause between two statements. Many drivers wait for
- * ever on a silent connection, and databases for a silent client. The time doubles when it was too
- * short, so that slow transactions come to their end, too.
+ * The timeout for a database reply and for idle time between statements. Without it, many drivers
+ * and databases wait forever on a dead connection. It doubles after it expires, so that slow
+ * transactions eventually finish.
  *
- * <p>A limit belongs to one transaction, or to the lane of a partition.
+ * <p>Not thread-safe: each instance belongs to one transaction or one partition's task.
  */
 public final class TimeLimit {
     public static final Duration DEFAULT = Duration.ofSeconds(30);

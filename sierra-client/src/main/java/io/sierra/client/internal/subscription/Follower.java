@@ -31,8 +31,8 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Follows events. One thread reads and handles them, so a slow handler needs no memory: further
- * events wait in the sockets and then in the server's files. That thread owns all state.
+ * Runs a subscription, failing over between nodes. One thread owns all state, reads the events and
+ * calls the handler, so a slow handler causes back-pressure instead of buffering.
  */
 public final class Follower extends SubscriptionTask {
     private static final System.Logger LOG = System.getLogger("io.sierra.client");
@@ -40,10 +40,10 @@ public final class Follower extends SubscriptionTask {
     private static final int WINDOW = 10_000;
     private static final int HEARTBEAT_MILLIS = 500;
 
-    /** Silence after which a node counts as lost or frozen. */
+    /** The read timeout, after which the node is considered dead or frozen. */
     private static final int SILENCE_MILLIS = 3 * HEARTBEAT_MILLIS;
 
-    /** Time without events until a leader is asked: old nodes send heartbeats even if cut off. */
+    /** Idle time before querying a leader, since partitioned older nodes still send heartbeats. */
     private static final long QUIET_NANOS = 10_000_000_000L;
 
     private static final long CAUGHT_UP_NANOS = 1_000_000_000;
@@ -58,44 +58,43 @@ public final class Follower extends SubscriptionTask {
     private final Thread thread;
     private final CountDownLatch closing = new CountDownLatch(1);
 
-    /** Completes at the end, with the failure if there was one. */
+    /** Completes when the subscription ends, with the failure if there was one. */
     private final CompletableFuture<Optional<RuntimeException>> end = new CompletableFuture<>();
 
     private final Waits waits = new Waits();
 
-    /** Positions of the partitions that have one. */
+    /** The next sequence by partition; absent for partitions that start at 0. */
     private final Map<Integer, Position> next = new ConcurrentHashMap<>();
 
     private Progress progress = (partition, sequence) -> {};
 
-    /** Number of partitions, once a node has told it. */
+    /** The store's partition count, known after the first connection. */
     private int partitions;
 
-    /** The next version, if a single stream is followed. */
+    /** The next version to read, if the subscription is to a single stream. */
     private long nextVersion;
 
     private long pauseMillis;
 
     @Published private volatile State state = waiting("the first connection");
 
-    /** The connection in use; {@link #close} ends a read by closing it. */
+    /** The current connection. {@link #close} closes it to interrupt a blocked read. */
     @Published private volatile @Nullable RespConnection connection;
 
-    /** The next sequence of a partition. */
     private static final class Position {
         @Published private volatile long sequence;
     }
 
-    /** Hears of each position before which all events were handed on or filtered out. */
+    /** Receives each position before which all events were delivered or filtered out. */
     @FunctionalInterface
     public interface Progress {
         void onPosition(int partition, long sequence);
     }
 
     /**
-     * Describes a subscription.
+     * Creates a subscription that is not yet started.
      *
-     * @param name for the log, which tells of an end by failure; empty if somebody else tells
+     * @param name used to log a fatal failure; empty if the caller logs failures itself
      */
     public Follower(
             String name,
@@ -123,7 +122,7 @@ public final class Follower extends SubscriptionTask {
         return this;
     }
 
-    /** Begins, and tells of positions on the subscription's thread. */
+    /** Starts the subscription. The listener is called on the subscription's thread. */
     public Follower begin(Progress listener) {
         progress = listener;
         return begin();
@@ -178,7 +177,7 @@ public final class Follower extends SubscriptionTask {
         join(end);
     }
 
-    /** Closes, and waits for the end even if the caller is interrupted; throws like a join. */
+    /** Closes and waits uninterruptibly for the end, then rethrows any failure. */
     public void closeAndJoin() {
         close();
         var unused = end.join();
@@ -187,7 +186,7 @@ public final class Follower extends SubscriptionTask {
 
     @Override
     public void close() {
-        closing.countDown(); // first, so that the thread itself drops a later connection
+        closing.countDown(); // first, so that the thread drops a connection that it opens later
         RespConnection open = connection;
         if (open != null) {
             open.close();
@@ -217,7 +216,7 @@ public final class Follower extends SubscriptionTask {
         return closing.getCount() == 0;
     }
 
-    /** Follows events on one node until that fails. */
+    /** Subscribes on one node and delivers events until the connection fails. */
     private void follow(NodeAddress node) {
         long startNanos = System.nanoTime();
         try {
@@ -256,7 +255,7 @@ public final class Follower extends SubscriptionTask {
         }
     }
 
-    /** Pauses before the next node if this one was of no use, longer each time. */
+    /** Backs off exponentially before the next node, unless the last connection lasted a second. */
     private void rest(long followedNanos) {
         pauseMillis =
                 followedNanos > CAUGHT_UP_NANOS
@@ -265,7 +264,7 @@ public final class Follower extends SubscriptionTask {
         try {
             var unused = closing.await(pauseMillis, TimeUnit.MILLISECONDS);
         } catch (InterruptedException e) {
-            closing.countDown(); // an interrupt is meant to end this thread
+            closing.countDown(); // an interrupt stops the subscription
         }
     }
 
@@ -296,7 +295,7 @@ public final class Follower extends SubscriptionTask {
         return words;
     }
 
-    /** The messages of one node. */
+    /** Reads the pushes and replies of one connection. */
     private final class Feed {
         private final RespConnection server;
         private final RespReader in;
@@ -321,12 +320,12 @@ public final class Follower extends SubscriptionTask {
                     case '>' -> readPush();
                     case '-' -> onError(in.error());
                     case ':' -> onEnd(in.number());
-                    default -> in.skip(); // the id, and replies to acknowledgements
+                    default -> in.skip(); // the subscription id, or the reply to an EACK
                 }
             }
         }
 
-        /** Tries another node, unless the server refuses such a subscription permanently. */
+        /** Ends the subscription if the error is permanent, and otherwise causes a failover. */
         private void onError(String error) throws IOException {
             if (Calls.isFinal(error)) {
                 throw home.exceptions().refused(error);
@@ -377,7 +376,7 @@ public final class Follower extends SubscriptionTask {
             isCaughtUp = false;
         }
 
-        /** Reads positions. All events before them have been sent or filtered out. */
+        /** Reads a position update. All earlier events have been sent or filtered out. */
         private void readPositions(boolean isNews) throws IOException {
             for (long left = in.number(); left > 0; left--) {
                 String name = in.text();
@@ -400,7 +399,7 @@ public final class Follower extends SubscriptionTask {
             }
         }
 
-        /** Asks the leader for the last event. A node that is cut off cannot reach the leader. */
+        /** Queries the leader's last position, to detect a node that is partitioned or stalled. */
         private void askForEnd() throws IOException {
             String stream = scope.stream();
             if (stream != null) {

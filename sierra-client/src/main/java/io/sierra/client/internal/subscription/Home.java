@@ -19,9 +19,9 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ThreadLocalRandom;
 
 /**
- * What a client offers to those that work over connections of their own.
+ * The parts of a client that subscriptions need in order to open their own connections.
  *
- * @param subscriptions that are closed with the client; thread-safe
+ * @param subscriptions the running tasks, which are closed with the client; thread-safe
  */
 public record Home(
         List<NodeAddress> nodes,

@@ -8,7 +8,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.function.BooleanSupplier;
 
-/** Callers that wait for a position. Each has a future, which completes when it is reached. */
+/** Lets threads wait until a subscription or partition reaches a position. */
 public final class Waits {
     private record Wait(BooleanSupplier isReached, CompletableFuture<Boolean> reached) {
         void check() {
@@ -21,24 +21,22 @@ public final class Waits {
     private final Queue<Wait> waits = new ConcurrentLinkedQueue<>();
 
     /**
-     * Waits until a position is reached, or until the time is up.
-     *
-     * @param isReached reads published state only, as any thread may ask it
+     * Waits until {@code isReached}, which any thread may evaluate, is true or the timeout expires.
      */
     public void await(BooleanSupplier isReached, long nanos) throws InterruptedException {
         Wait wait = new Wait(isReached, new CompletableFuture<>());
         waits.add(wait);
         try {
-            wait.check(); // after adding it, so that no move is missed
+            wait.check(); // after registering, so that no update is missed
             wait.reached().get(nanos, TimeUnit.NANOSECONDS);
         } catch (TimeoutException | ExecutionException e) {
-            // The caller looks at the position itself.
+            // The caller checks the position itself.
         } finally {
             waits.remove(wait);
         }
     }
 
-    /** Ends the waits that are over; called after a position is published. */
+    /** Wakes the waiters whose position is reached. Call this after publishing a new position. */
     public void onMoved() {
         if (!waits.isEmpty()) {
             waits.forEach(Wait::check);

@@ -86,7 +86,7 @@ class PartitionWorkTest {
         assertThat(work.done()).isEqualTo(13);
     }
 
-    /** The receiver and the lane run side by side, while others move the position to and fro. */
+    /** The receiver and the consumer run concurrently while the checkpoint moves back and forth. */
     @Test
     void lane_getsTheEventsFromTheStoredPositionOn_withoutGaps() throws Exception {
         long end = 100_000;

@@ -26,7 +26,7 @@ class WorkerTest {
     private final CompletableFuture<Void> laneIsStoring = new CompletableFuture<>();
     private final CompletableFuture<Void> laneMayStore = new CompletableFuture<>();
 
-    /** Holds up the transactions of lanes. */
+    /** Blocks the transactions of executor tasks until the test releases them. */
     private final ProcessorStore store =
             new ProcessorStore() {
                 @Override
@@ -39,7 +39,7 @@ class WorkerTest {
                 }
             };
 
-    /** Otherwise the lane's position would win, and the events after it would come again. */
+    /** Otherwise the task's older checkpoint would win, and later events would be redelivered. */
     @Test
     void lastPosition_isStoredAfterTheOneThatTheLaneIsStoring() throws Exception {
         Lanes lanes = new Lanes(1, "größe");
@@ -74,7 +74,7 @@ class WorkerTest {
         }
     }
 
-    /** Calls that never connect, as none is made. */
+    /** Returns a dispatcher that never connects, because the test sends nothing. */
     private static Calls unusedCalls() {
         List<NodeAddress> nodes = List.of(NodeAddress.parse("unused.invalid"));
         Connector connector = new Connector(/* tls= */ null, /* user= */ null, "", "", nodes);
