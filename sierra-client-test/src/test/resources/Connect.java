@@ -1,6 +1,6 @@
 import io.sierra.client.SierraClient;
 
-/** Connects to a node, and prints its answer. */
+/** Connects to a node and prints the reply to PING. */
 public class Connect {
     public static void main(String[] nodes) {
         try (SierraClient client = SierraClient.builder().nodes(nodes).connect()) {

@@ -16,7 +16,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
 import java.util.function.Supplier;
 
-/** Tells what a client that does not know of trimming makes of trimmed streams. */
+/** Reports how a client that predates trimming behaves on trimmed streams. */
 public final class OlderProgram implements Function<String, Map<String, String>> {
     public sealed interface Event {}
 

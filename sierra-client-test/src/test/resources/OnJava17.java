@@ -15,7 +15,7 @@ import io.sierra.protocol.version.ExpectedVersion;
 import java.time.Duration;
 import java.util.List;
 
-/** A program for Java 17. */
+/** Uses the client and its test support on Java 17. */
 class OnJava17 {
     sealed interface Event {
         @EventName("Counted")
@@ -34,10 +34,15 @@ class OnJava17 {
             TypedEvents<Event> events = client.store(types);
             int[] seen = {0};
             try (Subscription subscription = events.follow().start(event -> seen[0]++)) {
-                Appended one = events.append("größe", ExpectedVersion.empty(), new Event.Counted(1));
-                int sum = events.handler(rules).handle("größe", 2, CommandId.of("a"), Metadata.NONE).state();
+                Appended one =
+                        events.append("größe", ExpectedVersion.empty(), new Event.Counted(1));
+                int sum =
+                        events.handler(rules)
+                                .handle("größe", 2, CommandId.of("a"), Metadata.NONE)
+                                .state();
                 boolean isPast = subscription.awaitPast(one, Duration.ofSeconds(20));
-                System.out.println(sum + " " + events.read("größe").stream().count() + " " + isPast);
+                System.out.println(
+                        sum + " " + events.read("größe").stream().count() + " " + isPast);
             }
         }
     }

@@ -14,7 +14,7 @@ sealed interface SampleEvent {
     data class Taken(val patient: String, val isUrgent: Boolean, val at: Instant, val note: String? = null) : SampleEvent
 }
 
-/** Appends an event, and supplies whether its handler has got an equal one. */
+/** Appends an event, and supplies whether its handler received an equal event. */
 class Laboratory(private val events: TypedEvents<SampleEvent>) : Supplier<CompletableFuture<Boolean>> {
     private val taken = SampleEvent.Taken("客户", true, Instant.EPOCH)
     private val isEqual = CompletableFuture<Boolean>()

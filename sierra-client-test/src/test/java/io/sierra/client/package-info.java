@@ -1,4 +1,4 @@
-/** Tests of the client's inside that need a store. */
+/** Tests of client internals that need a store. */
 @NullMarked
 package io.sierra.client;
 

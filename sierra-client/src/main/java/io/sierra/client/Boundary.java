@@ -1,12 +1,12 @@
 package io.sierra.client;
 
 import io.sierra.client.CommandHandler.Outcome;
-import io.sierra.client.internal.aggregate.Known;
-import io.sierra.client.internal.aggregate.Replay;
-import io.sierra.client.internal.connection.Calls;
-import io.sierra.client.internal.request.Append;
+import io.sierra.client.internal.aggregate.StreamReplayer;
+import io.sierra.client.internal.aggregate.VersionedState;
+import io.sierra.client.internal.connection.RetryingDispatcher;
+import io.sierra.client.internal.request.AppendRequest;
 import io.sierra.client.internal.request.EventIds;
-import io.sierra.client.internal.request.Lookup;
+import io.sierra.client.internal.request.EventLookup;
 import io.sierra.protocol.id.PartitionKey;
 import io.sierra.protocol.version.ExpectedVersion;
 import java.util.ArrayList;
@@ -26,15 +26,15 @@ public final class Boundary<E> {
     private static final int ATTEMPTS = 10;
 
     private final TypedEvents<E> events;
-    private final Calls calls;
+    private final RetryingDispatcher dispatcher;
     private final String tag;
     private final PartitionKey key;
 
-    Boundary(TypedEvents<E> events, Calls calls, String tag) {
+    Boundary(TypedEvents<E> events, RetryingDispatcher dispatcher, String tag) {
         this.events = events;
-        this.calls = calls;
+        this.dispatcher = dispatcher;
         this.tag = tag;
-        this.key = Append.keyOf("{" + tag + "}");
+        this.key = AppendRequest.keyOf("{" + tag + "}");
     }
 
     /** Handles a command without a {@link CommandId} and without metadata. */
@@ -64,20 +64,20 @@ public final class Boundary<E> {
             Metadata metadata) {
         streams.forEach(this::requireTag);
         requireTag(writeTo);
-        Lookup lookup = new Lookup(calls);
+        EventLookup lookup = new EventLookup(dispatcher);
         Map<String, Long> wanted = Map.of(); // versions that the next read must reach
         for (int attempt = 1; ; attempt++) {
-            View<S> view = view(decider, streams, wanted);
-            List<E> made = List.of();
-            RuntimeException refusal = null;
+            CombinedState<S> view = load(decider, streams, wanted);
+            List<E> produced = List.of();
+            RuntimeException rejection = null;
             try {
-                made = decider.decide(view.state(), command);
+                produced = decider.decide(view.state(), command);
             } catch (RuntimeException e) {
-                refusal = e;
+                rejection = e;
             }
-            if (!made.isEmpty()) {
+            if (!produced.isEmpty()) {
                 try {
-                    return store(decider, view, made, writeTo, id, metadata);
+                    return store(decider, view, produced, writeTo, id, metadata);
                 } catch (ConflictException e) {
                     if (attempt == ATTEMPTS) {
                         throw e;
@@ -85,13 +85,13 @@ public final class Boundary<E> {
                 }
             }
             wanted = latest(lookup, streams);
-            if (made.isEmpty() && wanted.equals(view.versions())) {
+            if (produced.isEmpty() && wanted.equals(view.versions())) {
                 boolean isRepeated =
                         id != null
                                 && lookup.find(EventIds.derive(id, writeTo, key.hash(), 0))
                                         .isPresent();
-                if (refusal != null && !isRepeated) {
-                    throw refusal;
+                if (rejection != null && !isRepeated) {
+                    throw rejection;
                 }
                 return new Outcome<>(
                         view.state(), List.of(), lookup.lastVersion(writeTo), isRepeated);
@@ -100,16 +100,16 @@ public final class Boundary<E> {
     }
 
     /** A state, and the last version of each stream that it was built from (-1 if empty). */
-    private record View<S>(S state, Map<String, Long> versions) {}
+    private record CombinedState<S>(S state, Map<String, Long> versions) {}
 
     private void requireTag(String stream) {
-        if (!Append.keyOf(stream).equals(key)) {
+        if (!AppendRequest.keyOf(stream).equals(key)) {
             throw new IllegalArgumentException(
                     "stream %s does not have the tag {%s}".formatted(stream, tag));
         }
     }
 
-    private <S> View<S> view(
+    private <S> CombinedState<S> load(
             Decider<?, S, E> decider, List<String> streams, Map<String, Long> wanted) {
         Map<String, Long> versions = new LinkedHashMap<>();
         List<Recorded<E>> all = new ArrayList<>();
@@ -121,7 +121,7 @@ public final class Boundary<E> {
         for (Recorded<E> event : all) {
             state = decider.evolve(state, event.event());
         }
-        return new View<>(state, versions);
+        return new CombinedState<>(state, versions);
     }
 
     /**
@@ -137,20 +137,20 @@ public final class Boundary<E> {
                     all.add(event);
                     return count + 1;
                 };
-        Known<Integer> read =
-                new Replay<Integer, E>(
-                                from -> events.read(stream).from(from).pages(),
-                                calls,
+        VersionedState<Integer> read =
+                new StreamReplayer<Integer, E>(
+                                from -> events.read(stream).from(from).cursor(),
+                                dispatcher,
                                 stream,
                                 () -> before,
                                 add,
                                 unused -> null)
-                        .readOn(new Known<>(before, -1), version);
+                        .catchUp(new VersionedState<>(before, -1), version);
         all.subList(read.state(), all.size()).clear();
         return read.version();
     }
 
-    private static Map<String, Long> latest(Lookup lookup, List<String> streams) {
+    private static Map<String, Long> latest(EventLookup lookup, List<String> streams) {
         Map<String, Long> versions = new LinkedHashMap<>();
         streams.forEach(stream -> versions.put(stream, lookup.lastVersion(stream)));
         return versions;
@@ -158,8 +158,8 @@ public final class Boundary<E> {
 
     private <S> Outcome<S, E> store(
             Decider<?, S, E> decider,
-            View<S> view,
-            List<E> made,
+            CombinedState<S> view,
+            List<E> produced,
             String writeTo,
             @Nullable CommandId id,
             Metadata metadata) {
@@ -176,13 +176,13 @@ public final class Boundary<E> {
                 transaction.check(read.getKey(), same);
             }
         }
-        Appended appended = transaction.append(writeTo, expected, made, metadata).commit();
+        Appended appended = transaction.append(writeTo, expected, produced, metadata).commit();
         S state = view.state();
-        for (E event : made) {
+        for (E event : produced) {
             state = decider.evolve(state, event);
         }
         Long before = view.versions().get(writeTo);
-        boolean isRepeated = before != null && appended.lastVersion() != before + made.size();
-        return new Outcome<>(state, made, appended.lastVersion(), isRepeated);
+        boolean isRepeated = before != null && appended.lastVersion() != before + produced.size();
+        return new Outcome<>(state, produced, appended.lastVersion(), isRepeated);
     }
 }

@@ -1,13 +1,13 @@
 package io.sierra.client;
 
 import io.sierra.client.internal.Published;
-import io.sierra.client.internal.aggregate.Known;
-import io.sierra.client.internal.aggregate.Replay;
-import io.sierra.client.internal.aggregate.Snapshots;
-import io.sierra.client.internal.connection.Calls;
-import io.sierra.client.internal.request.Append;
+import io.sierra.client.internal.aggregate.SnapshotStore;
+import io.sierra.client.internal.aggregate.StreamReplayer;
+import io.sierra.client.internal.aggregate.VersionedState;
+import io.sierra.client.internal.connection.RetryingDispatcher;
+import io.sierra.client.internal.request.AppendRequest;
 import io.sierra.client.internal.request.EventIds;
-import io.sierra.client.internal.request.Lookup;
+import io.sierra.client.internal.request.EventLookup;
 import io.sierra.client.resp.StoredEvent;
 import io.sierra.protocol.version.ExpectedVersion;
 import java.util.ArrayList;
@@ -29,20 +29,20 @@ import org.jspecify.annotations.Nullable;
  */
 public final class CommandHandler<C, S, E> {
     private static final int DEFAULT_ATTEMPTS = 5;
-    private static final int KEPT_STATES = 1000;
+    private static final int CACHED_STATES = 1000;
 
     /** How long to omit {@code IF_EXISTS} before testing whether the server was upgraded. */
     private static final long OLDER_SERVER_NANOS = TimeUnit.SECONDS.toNanos(10);
 
     private final TypedEvents<E> events;
-    private final Calls calls;
+    private final RetryingDispatcher dispatcher;
     private final Decider<C, S, E> decider;
     private final int attempts;
-    private final @Nullable Snapshots<S> snapshots;
-    private final Map<String, Known<S>> states;
+    private final @Nullable SnapshotStore<S> snapshots;
+    private final Map<String, VersionedState<S>> states;
 
     /** Until this time, appends omit {@code IF_EXISTS}, because an older server rejected it. */
-    @Published private volatile long plainUntilNanos = System.nanoTime();
+    @Published private volatile long omitIfExistsUntilNanos = System.nanoTime();
 
     /**
      * The result of a command.
@@ -55,34 +55,34 @@ public final class CommandHandler<C, S, E> {
      */
     public record Outcome<S, E>(S state, List<E> events, long version, boolean repeated) {}
 
-    CommandHandler(TypedEvents<E> events, Calls calls, Decider<C, S, E> decider) {
-        this(events, calls, decider, DEFAULT_ATTEMPTS, /* snapshots= */ null);
+    CommandHandler(TypedEvents<E> events, RetryingDispatcher dispatcher, Decider<C, S, E> decider) {
+        this(events, dispatcher, decider, DEFAULT_ATTEMPTS, /* snapshots= */ null);
     }
 
     private CommandHandler(
             TypedEvents<E> events,
-            Calls calls,
+            RetryingDispatcher dispatcher,
             Decider<C, S, E> decider,
             int attempts,
-            @Nullable Snapshots<S> snapshots) {
+            @Nullable SnapshotStore<S> snapshots) {
         this.events = events;
-        this.calls = calls;
+        this.dispatcher = dispatcher;
         this.decider = decider;
         this.attempts = attempts;
         this.snapshots = snapshots;
-        this.states = Collections.synchronizedMap(new RecentStates<>());
+        this.states = Collections.synchronizedMap(new StateCache<>());
     }
 
-    private static final class RecentStates<S> extends LinkedHashMap<String, Known<S>> {
+    private static final class StateCache<S> extends LinkedHashMap<String, VersionedState<S>> {
         private static final long serialVersionUID = 1L;
 
-        private RecentStates() {
+        private StateCache() {
             super(16, 0.75f, /* accessOrder= */ true);
         }
 
         @Override
-        protected boolean removeEldestEntry(Map.Entry<String, Known<S>> eldest) {
-            return size() > KEPT_STATES;
+        protected boolean removeEldestEntry(Map.Entry<String, VersionedState<S>> eldest) {
+            return size() > CACHED_STATES;
         }
     }
 
@@ -92,7 +92,7 @@ public final class CommandHandler<C, S, E> {
             throw new IllegalArgumentException(
                     "attempts must be at least 1, but got " + newAttempts);
         }
-        return new CommandHandler<>(events, calls, decider, newAttempts, snapshots);
+        return new CommandHandler<>(events, dispatcher, decider, newAttempts, snapshots);
     }
 
     /**
@@ -108,12 +108,12 @@ public final class CommandHandler<C, S, E> {
     public CommandHandler<C, S, E> snapshots(int everyEvents, Class<S> state, int version) {
         return new CommandHandler<>(
                 events,
-                calls,
+                dispatcher,
                 decider,
                 attempts,
-                new Snapshots<>(
-                        calls,
-                        range -> new EventQuery<>(calls, EventTypes.raw(), range),
+                new SnapshotStore<>(
+                        dispatcher,
+                        range -> new EventQuery<>(dispatcher, EventTypes.raw(), range),
                         events.types().codec(),
                         events.types().versions(),
                         everyEvents,
@@ -136,16 +136,16 @@ public final class CommandHandler<C, S, E> {
      */
     public Outcome<S, E> handle(
             String stream, C command, @Nullable CommandId id, Metadata metadata) {
-        Known<S> known = states.get(stream);
+        VersionedState<S> known = states.get(stream);
         if (known == null) {
             known = load(stream);
         }
         int attempt = 1;
-        boolean wasEmptied = false;
+        boolean wasDeleted = false;
         while (true) {
             Decision<E> decision = decide(known, command);
             if (decision.events().isEmpty()) {
-                Known<S> newest = current(stream, known);
+                VersionedState<S> newest = current(stream, known);
                 if (newest.version() == known.version() && newest.isEmpty() == known.isEmpty()) {
                     return withoutEvents(stream, id, known, decision);
                 }
@@ -155,20 +155,20 @@ public final class CommandHandler<C, S, E> {
             try {
                 return append(stream, known, decision.events(), id, metadata);
             } catch (ConflictException e) {
-                if (!wasEmptied && e.isAboutMissingEvents()) {
-                    wasEmptied = true; // the stream was deleted; this does not count as an attempt
+                if (!wasDeleted && e.isStreamMissing()) {
+                    wasDeleted = true; // the stream was deleted; this does not count as an attempt
                 } else if (attempt++ == attempts) {
                     throw e;
                 }
-                known = readOn(stream, known, e.currentVersion());
+                known = catchUp(stream, known, e.currentVersion());
             }
         }
     }
 
     /** The decider's result: events, or the exception that rejects the command. */
-    private record Decision<E>(List<E> events, @Nullable RuntimeException refusal) {}
+    private record Decision<E>(List<E> events, @Nullable RuntimeException rejection) {}
 
-    private Decision<E> decide(Known<S> known, C command) {
+    private Decision<E> decide(VersionedState<S> known, C command) {
         try {
             return new Decision<>(decider.decide(known.state(), command), null);
         } catch (RuntimeException e) {
@@ -177,20 +177,20 @@ public final class CommandHandler<C, S, E> {
     }
 
     private Outcome<S, E> withoutEvents(
-            String stream, @Nullable CommandId id, Known<S> known, Decision<E> decision) {
-        Outcome<S, E> before = id == null ? null : carriedOut(stream, id, known);
+            String stream, @Nullable CommandId id, VersionedState<S> known, Decision<E> decision) {
+        Outcome<S, E> before = id == null ? null : findEarlierOutcome(stream, id, known);
         if (before != null) {
             return before;
         }
-        if (decision.refusal() != null) {
-            throw decision.refusal();
+        if (decision.rejection() != null) {
+            throw decision.rejection();
         }
         return new Outcome<>(known.state(), List.of(), known.version(), /* repeated= */ false);
     }
 
     private Outcome<S, E> append(
             String stream,
-            Known<S> known,
+            VersionedState<S> known,
             List<E> decided,
             @Nullable CommandId id,
             Metadata metadata) {
@@ -205,18 +205,19 @@ public final class CommandHandler<C, S, E> {
                 for (E event : decided) {
                     state = decider.evolve(state, event);
                 }
-                keep(stream, known.version(), new Known<>(state, version));
+                cache(stream, known.version(), new VersionedState<>(state, version));
                 return new Outcome<>(state, decided, version, /* repeated= */ false);
             }
-            if (!lookup().shows(stream, version) && lookup().life(stream).firstLeft() > version) {
+            if (!lookup().hasVersion(stream, version)
+                    && lookup().generation(stream).firstRetained() > version) {
                 // The command was already executed, and its events have expired.
-                Known<S> now = current(stream, known);
+                VersionedState<S> now = current(stream, known);
                 return new Outcome<>(now.state(), List.of(), now.version(), /* repeated= */ true);
             }
         } catch (IdConflictException e) {
             conflict = e;
         }
-        return before(stream, known, id, conflict);
+        return outcomeOfDuplicate(stream, known, id, conflict);
     }
 
     /**
@@ -225,7 +226,7 @@ public final class CommandHandler<C, S, E> {
      */
     private Appended store(
             String stream,
-            Known<S> known,
+            VersionedState<S> known,
             List<E> decided,
             @Nullable CommandId id,
             Metadata metadata) {
@@ -233,31 +234,31 @@ public final class CommandHandler<C, S, E> {
                 known.version() < 0 ? ExpectedVersion.empty() : ExpectedVersion.at(known.version());
         Transaction<E> transaction =
                 events.transaction(id).append(stream, expected, decided, metadata);
-        if (known.isEmpty() || System.nanoTime() - plainUntilNanos < 0) {
+        if (known.isEmpty() || System.nanoTime() - omitIfExistsUntilNanos < 0) {
             return transaction.commit();
         }
         try {
             return transaction.ifExists(true).commit();
         } catch (RefusedException e) {
             Appended appended = transaction.ifExists(false).commit();
-            plainUntilNanos = System.nanoTime() + OLDER_SERVER_NANOS;
+            omitIfExistsUntilNanos = System.nanoTime() + OLDER_SERVER_NANOS;
             return appended;
         }
     }
 
-    private Lookup lookup() {
-        return new Lookup(calls);
+    private EventLookup lookup() {
+        return new EventLookup(dispatcher);
     }
 
     /** Returns the outcome of a command that is already stored, perhaps with other events. */
-    private Outcome<S, E> before(
+    private Outcome<S, E> outcomeOfDuplicate(
             String stream,
-            Known<S> known,
+            VersionedState<S> known,
             @Nullable CommandId id,
             @Nullable IdConflictException conflict) {
         Outcome<S, E> before;
         try {
-            before = carriedOut(stream, id, current(stream, known));
+            before = findEarlierOutcome(stream, id, current(stream, known));
         } catch (UnavailableException e) {
             throw new OutcomeUnknownException(
                     "the events of the command were stored, but reading them back failed: "
@@ -273,28 +274,28 @@ public final class CommandHandler<C, S, E> {
     }
 
     /** Returns the outcome of an earlier execution of the command, or null if none is stored. */
-    private @Nullable Outcome<S, E> carriedOut(
-            String stream, @Nullable CommandId id, Known<S> known) {
+    private @Nullable Outcome<S, E> findEarlierOutcome(
+            String stream, @Nullable CommandId id, VersionedState<S> known) {
         if (id == null) {
             return null;
         }
-        int keyHash = Append.keyOf(stream).hash();
+        int keyHash = AppendRequest.keyOf(stream).hash();
         StoredEvent first = lookup().find(EventIds.derive(id, stream, keyHash, 0)).orElse(null);
         if (first == null) {
             return null;
         }
-        List<E> made = new ArrayList<>();
+        List<E> produced = new ArrayList<>();
         long last = first.version();
         for (Recorded<E> event : events.read(stream).from(first.version())) {
             int index = (int) (event.version() - first.version());
             if (!event.id().equals(EventIds.derive(id, stream, keyHash, index))) {
                 break;
             }
-            made.add(event.event());
+            produced.add(event.event());
             last = event.version();
         }
-        Known<S> current = readOn(stream, known, last);
-        return new Outcome<>(current.state(), made, current.version(), /* repeated= */ true);
+        VersionedState<S> current = catchUp(stream, known, last);
+        return new Outcome<>(current.state(), produced, current.version(), /* repeated= */ true);
     }
 
     /**
@@ -303,60 +304,65 @@ public final class CommandHandler<C, S, E> {
      * @throws ExpiredEventsException if events have expired that no snapshot covers
      */
     public S state(String stream) {
-        Known<S> known = states.get(stream);
+        VersionedState<S> known = states.get(stream);
         return current(stream, known == null ? load(stream) : known).state();
     }
 
     /** Updates a state to the last version on the stream's leader, because followers may lag. */
-    private Known<S> current(String stream, Known<S> known) {
-        CompletableFuture<Long> asked = lookup().askLastVersion(stream);
+    private VersionedState<S> current(String stream, VersionedState<S> known) {
+        CompletableFuture<Long> leaderVersion = lookup().lastVersionAsync(stream);
         // If the state's last event has expired, the state may be of an earlier generation.
-        boolean isAlive = known.isEmpty() || lookup().shows(stream, known.version());
-        long last = calls.await(asked);
+        boolean isAlive = known.isEmpty() || lookup().hasVersion(stream, known.version());
+        long last = dispatcher.await(leaderVersion);
         boolean isCurrent =
-                last == known.version() && (isAlive || lookup().life(stream).firstLeft() <= last);
-        return isCurrent ? known : readOn(stream, known, last);
+                last == known.version()
+                        && (isAlive || lookup().generation(stream).firstRetained() <= last);
+        return isCurrent ? known : catchUp(stream, known, last);
     }
 
-    private Known<S> load(String stream) {
-        return readOn(stream, start(stream), -1);
+    private VersionedState<S> load(String stream) {
+        return catchUp(stream, start(stream), -1);
     }
 
     /** Returns the newest snapshot, or the initial state if there is none. */
-    private Known<S> start(String stream) {
-        Known<S> snapshot = snapshots == null ? null : snapshots.newest(stream);
-        return snapshot == null ? new Known<>(decider.initial(), -1) : snapshot;
+    private VersionedState<S> start(String stream) {
+        VersionedState<S> snapshot = snapshots == null ? null : snapshots.newest(stream);
+        return snapshot == null ? new VersionedState<>(decider.initial(), -1) : snapshot;
     }
 
     /**
      * Applies the events after {@code known}, at least up to {@code version}, and caches the
      * result.
      */
-    private Known<S> readOn(String stream, Known<S> known, long version) {
-        Known<S> current = replay(stream).readOn(known, version);
-        keep(stream, known.version(), current);
+    private VersionedState<S> catchUp(String stream, VersionedState<S> known, long version) {
+        VersionedState<S> current = replay(stream).catchUp(known, version);
+        cache(stream, known.version(), current);
         return current;
     }
 
-    private Replay<S, E> replay(String stream) {
-        return new Replay<>(
-                from -> events.read(stream).from(from).pages(),
-                calls,
+    private StreamReplayer<S, E> replay(String stream) {
+        return new StreamReplayer<>(
+                from -> events.read(stream).from(from).cursor(),
+                dispatcher,
                 stream,
                 decider::initial,
                 (state, event) -> decider.evolve(state, event.event()),
                 version -> snapshots == null ? null : snapshots.covering(stream, version));
     }
 
-    private void keep(String stream, long before, Known<S> known) {
+    private void cache(String stream, long before, VersionedState<S> known) {
         if (known.version() < 0) {
             return; // an append would expect "empty", which also holds after a write and a deletion
         }
         // Emptiness is not cached, because deleting a stream does not change its version.
-        Known<S> kept = new Known<>(known.state(), known.version());
+        VersionedState<S> kept = new VersionedState<>(known.state(), known.version());
         states.merge(stream, kept, (old, now) -> old.version() > now.version() ? old : now);
         if (snapshots != null && !known.isEmpty()) {
-            snapshots.store(stream, before, known.version(), () -> stored(stream, known.version()));
+            snapshots.store(
+                    stream,
+                    before,
+                    known.version(),
+                    () -> rebuildFromStore(stream, known.version()));
         }
     }
 
@@ -364,7 +370,7 @@ public final class CommandHandler<C, S, E> {
      * Rebuilds the state for a snapshot from the store. The cached state may contain data of events
      * that were erased since, which a snapshot must not bring back.
      */
-    private Known<S> stored(String stream, long version) {
-        return replay(stream).readOn(start(stream), /* version= */ -1, /* lastVersion= */ version);
+    private VersionedState<S> rebuildFromStore(String stream, long version) {
+        return replay(stream).catchUp(start(stream), /* version= */ -1, /* lastVersion= */ version);
     }
 }

@@ -12,7 +12,7 @@ public final class ConflictException extends SierraException {
     }
 
     /** Returns true if the append expected the stream to exist, but the stream is empty. */
-    boolean isAboutMissingEvents() {
+    boolean isStreamMissing() {
         return String.valueOf(getMessage()).contains(" but expected exists for ");
     }
 

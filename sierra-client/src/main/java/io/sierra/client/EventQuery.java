@@ -1,10 +1,10 @@
 package io.sierra.client;
 
 import io.sierra.client.internal.aggregate.EventCursor;
-import io.sierra.client.internal.connection.Call;
-import io.sierra.client.internal.connection.Calls;
-import io.sierra.client.internal.request.Lookup;
-import io.sierra.client.internal.request.Range;
+import io.sierra.client.internal.connection.RemoteCall;
+import io.sierra.client.internal.connection.RetryingDispatcher;
+import io.sierra.client.internal.request.EventLookup;
+import io.sierra.client.internal.request.ScanTarget;
 import io.sierra.client.resp.RespConnection;
 import io.sierra.client.resp.RespReader;
 import io.sierra.client.resp.RespValue;
@@ -30,9 +30,9 @@ public final class EventQuery<E> implements Iterable<Recorded<E>> {
     private static final int PAGE_EVENTS = 1000;
     private static final Instant LAST_TIME = Instant.ofEpochMilli(Long.MAX_VALUE);
 
-    private final Calls calls;
+    private final RetryingDispatcher dispatcher;
     private final EventTypes<E> types;
-    private final Range range;
+    private final ScanTarget range;
 
     private @Nullable Long from;
     private boolean isBackwards;
@@ -40,24 +40,24 @@ public final class EventQuery<E> implements Iterable<Recorded<E>> {
     private @Nullable Instant until;
     private @Nullable Instant since;
     private List<String> names;
-    private @Nullable Appended seen;
+    private @Nullable Appended requiredAppend;
 
-    EventQuery(Calls calls, EventTypes<E> types, Range range) {
-        this.calls = calls;
+    EventQuery(RetryingDispatcher dispatcher, EventTypes<E> types, ScanTarget range) {
+        this.dispatcher = dispatcher;
         this.types = types;
         this.range = range;
         this.names = range.isStream() ? List.of() : types.names();
     }
 
     private EventQuery<E> with(Consumer<EventQuery<E>> change) {
-        EventQuery<E> copy = new EventQuery<>(calls, types, range);
+        EventQuery<E> copy = new EventQuery<>(dispatcher, types, range);
         copy.from = from;
         copy.isBackwards = isBackwards;
         copy.limit = limit;
         copy.until = until;
         copy.since = since;
         copy.names = names;
-        copy.seen = seen;
+        copy.requiredAppend = requiredAppend;
         change.accept(copy);
         return copy;
     }
@@ -100,7 +100,7 @@ public final class EventQuery<E> implements Iterable<Recorded<E>> {
      * an append through another client, or through this client before a failover.
      */
     public EventQuery<E> notBefore(Appended appended) {
-        return with(copy -> copy.seen = appended);
+        return with(copy -> copy.requiredAppend = appended);
     }
 
     /** Runs the query and returns the events lazily. The stream need not be closed. */
@@ -111,14 +111,14 @@ public final class EventQuery<E> implements Iterable<Recorded<E>> {
     /** Runs the query without blocking, and collects all events in a list. */
     public CompletableFuture<List<Recorded<E>>> listAsync() {
         List<Recorded<E>> events = new ArrayList<>();
-        return whenSeen()
+        return whenReadable()
                 .thenCompose(ready -> fetch(first(), limit))
                 .thenComposeAsync(page -> collect(page, events));
     }
 
     private CompletableFuture<List<Recorded<E>>> collect(Page page, List<Recorded<E>> events) {
         page.first(limit - events.size()).forEach(event -> events.add(types.read(event)));
-        CompletableFuture<Page> next = after(page, limit - events.size());
+        CompletableFuture<Page> next = fetchAfter(page, limit - events.size());
         return next == null
                 ? CompletableFuture.completedFuture(events)
                 : next.thenComposeAsync(further -> collect(further, events));
@@ -126,12 +126,12 @@ public final class EventQuery<E> implements Iterable<Recorded<E>> {
 
     @Override
     public Iterator<Recorded<E>> iterator() {
-        return pages();
+        return cursor();
     }
 
-    EventCursor<E> pages() {
-        calls.await(whenSeen());
-        return new Pages();
+    EventCursor<E> cursor() {
+        dispatcher.await(whenReadable());
+        return new PageCursor();
     }
 
     /**
@@ -154,31 +154,33 @@ public final class EventQuery<E> implements Iterable<Recorded<E>> {
     }
 
     /** Fetches the next page, or returns null at the end. Asks for a full page after filtering. */
-    private @Nullable CompletableFuture<Page> after(Page page, long left) {
+    private @Nullable CompletableFuture<Page> fetchAfter(Page page, long remaining) {
         String next = page.next();
-        return next == null || left <= 0 ? null : fetch(next, page.hasGaps() ? PAGE_EVENTS : left);
+        return next == null || remaining <= 0
+                ? null
+                : fetch(next, page.hasGaps() ? PAGE_EVENTS : remaining);
     }
 
-    private final class Pages implements EventCursor<E> {
+    private final class PageCursor implements EventCursor<E> {
         private Iterator<StoredEvent> page = List.<StoredEvent>of().iterator();
         private long lastVersion = -1;
         private long count;
         private @Nullable CompletableFuture<Page> nextPage =
                 limit == 0 ? null : fetch(first(), limit);
-        private long left = limit;
+        private long remaining = limit;
 
         @Override
         public boolean hasNext() {
-            CompletableFuture<Page> coming = nextPage;
-            while (!page.hasNext() && coming != null) {
-                Page come = calls.await(coming);
-                List<StoredEvent> events = come.first(left);
-                left -= events.size();
-                coming = after(come, left);
-                nextPage = coming;
+            CompletableFuture<Page> pending = nextPage;
+            while (!page.hasNext() && pending != null) {
+                Page fetched = dispatcher.await(pending);
+                List<StoredEvent> events = fetched.first(remaining);
+                remaining -= events.size();
+                pending = fetchAfter(fetched, remaining);
+                nextPage = pending;
                 page = events.iterator();
-                lastVersion = Math.max(lastVersion, come.lastVersion());
-                count += come.count();
+                lastVersion = Math.max(lastVersion, fetched.lastVersion());
+                count += fetched.count();
             }
             return page.hasNext();
         }
@@ -223,7 +225,8 @@ public final class EventQuery<E> implements Iterable<Recorded<E>> {
             words.addAll(List.of("NAMES", names.size()));
             words.addAll(names);
         }
-        return calls.start(new Call<>(RespConnection.encode(words), Call.READ, this::readPage));
+        return dispatcher.start(
+                new RemoteCall<>(RespConnection.encode(words), RemoteCall.READ, this::readPage));
     }
 
     /** Converts to epoch milliseconds, clamped to the range from 0 to {@code Long.MAX_VALUE}. */
@@ -246,11 +249,11 @@ public final class EventQuery<E> implements Iterable<Recorded<E>> {
             switch (in.text()) {
                 case "has_more" -> hasMore = in.read().equals(new RespValue.Bool(true));
                 case "events" -> {
-                    for (long left = in.number(); left > 0; left--) {
+                    for (long remaining = in.number(); remaining > 0; remaining--) {
                         StoredEvent event = StoredEvent.read(in);
                         last = range.numberOf(event);
                         count++;
-                        if (types.shows(event) && range.includes(event)) {
+                        if (types.isVisible(event) && range.includes(event)) {
                             events.add(event);
                         } else {
                             hasGaps = true;
@@ -272,10 +275,10 @@ public final class EventQuery<E> implements Iterable<Recorded<E>> {
         return null;
     }
 
-    private CompletableFuture<Boolean> whenSeen() {
-        Appended wanted = seen;
+    private CompletableFuture<Boolean> whenReadable() {
+        Appended wanted = requiredAppend;
         return wanted == null
                 ? CompletableFuture.completedFuture(true)
-                : new Lookup(calls).whenShown(wanted);
+                : new EventLookup(dispatcher).whenVisible(wanted);
     }
 }

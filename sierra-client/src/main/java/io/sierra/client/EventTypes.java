@@ -12,7 +12,7 @@ import java.util.function.Consumer;
  * Maps event classes to stored event names, and defines how payloads are serialized and upcast.
  * Pass an instance to {@link SierraClient#store}. Immutable.
  */
-public abstract sealed class EventTypes<E> permits EventClasses, RawEvents {
+public abstract sealed class EventTypes<E> permits SealedEventTypes, RawEventTypes {
     EventTypes() {}
 
     /**
@@ -21,12 +21,12 @@ public abstract sealed class EventTypes<E> permits EventClasses, RawEvents {
      * @throws IllegalArgumentException if a class has no name, or two classes have the same name
      */
     public static <E> EventTypes<E> of(Class<E> sealed, Codec codec) {
-        return EventClasses.below(sealed, codec);
+        return SealedEventTypes.forSealed(sealed, codec);
     }
 
     /** Returns types that accept events of any name and leave their payloads as bytes. */
     public static EventTypes<RawEvent> raw() {
-        return new RawEvents();
+        return new RawEventTypes();
     }
 
     /**
@@ -96,7 +96,7 @@ public abstract sealed class EventTypes<E> permits EventClasses, RawEvents {
     abstract E eventOf(StoredEvent stored, Metadata metadata);
 
     /** Returns false for an erased event, unless these are raw types. */
-    boolean shows(StoredEvent stored) {
+    boolean isVisible(StoredEvent stored) {
         return !stored.isErased() || names().isEmpty();
     }
 
@@ -114,6 +114,6 @@ public abstract sealed class EventTypes<E> permits EventClasses, RawEvents {
     }
 
     EventDecoder<E> decoder() {
-        return new EventDecoder<>(this::read, this::shows, this::isNewer);
+        return new EventDecoder<>(this::read, this::isVisible, this::isNewer);
     }
 }

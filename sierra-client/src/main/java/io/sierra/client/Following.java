@@ -1,9 +1,9 @@
 package io.sierra.client;
 
-import io.sierra.client.internal.request.Range;
-import io.sierra.client.internal.subscription.Follower;
-import io.sierra.client.internal.subscription.Home;
-import io.sierra.client.internal.subscription.Scope;
+import io.sierra.client.internal.request.ScanTarget;
+import io.sierra.client.internal.subscription.ClientContext;
+import io.sierra.client.internal.subscription.SubscriptionFilter;
+import io.sierra.client.internal.subscription.SubscriptionRunner;
 import java.util.Map;
 import java.util.Set;
 import java.util.function.Consumer;
@@ -17,10 +17,10 @@ import org.jspecify.annotations.Nullable;
 public final class Following<E> {
     private final SierraClient client;
     private final EventTypes<E> types;
-    private final Scope scope;
+    private final SubscriptionFilter scope;
 
     /** The partition or tag to subscribe to; null for all partitions. */
-    private final @Nullable Range range;
+    private final @Nullable ScanTarget range;
 
     private final Positions start;
     private final Consumer<Positions> onCaughtUp;
@@ -29,7 +29,7 @@ public final class Following<E> {
         this(
                 client,
                 types,
-                new Scope(null, 0, "", Set.of()),
+                new SubscriptionFilter(null, 0, "", Set.of()),
                 /* range= */ null,
                 Positions.START,
                 positions -> {});
@@ -38,8 +38,8 @@ public final class Following<E> {
     private Following(
             SierraClient client,
             EventTypes<E> types,
-            Scope scope,
-            @Nullable Range range,
+            SubscriptionFilter scope,
+            @Nullable ScanTarget range,
             Positions start,
             Consumer<Positions> onCaughtUp) {
         this.client = client;
@@ -55,7 +55,7 @@ public final class Following<E> {
         return new Following<>(
                 client,
                 types,
-                new Scope(stream, fromVersion, "", Set.of()),
+                new SubscriptionFilter(stream, fromVersion, "", Set.of()),
                 /* range= */ null,
                 start,
                 onCaughtUp);
@@ -64,12 +64,17 @@ public final class Following<E> {
     /** Selects the streams whose ids start with {@code prefix}. */
     public Following<E> streamsWithPrefix(String prefix) {
         return new Following<>(
-                client, types, new Scope(null, 0, prefix, Set.of()), range, start, onCaughtUp);
+                client,
+                types,
+                new SubscriptionFilter(null, 0, prefix, Set.of()),
+                range,
+                start,
+                onCaughtUp);
     }
 
     /** Selects the events of one partition. */
     public Following<E> partition(int partition) {
-        return within(Range.ofPartition(partition));
+        return within(ScanTarget.ofPartition(partition));
     }
 
     /**
@@ -78,14 +83,14 @@ public final class Following<E> {
      * @param tag the tag without its braces, such as {@code shop} for <code>{shop}:order-17</code>
      */
     public Following<E> tag(String tag) {
-        return within(Range.ofTag(tag));
+        return within(ScanTarget.ofTag(tag));
     }
 
-    private Following<E> within(Range newRange) {
+    private Following<E> within(ScanTarget newRange) {
         return new Following<>(
                 client,
                 types,
-                new Scope(null, 0, scope.prefix(), Set.of()),
+                new SubscriptionFilter(null, 0, scope.prefix(), Set.of()),
                 newRange,
                 start,
                 onCaughtUp);
@@ -115,19 +120,20 @@ public final class Following<E> {
                     "a stream subscription cannot start from partition positions: resume it at the"
                             + " version of the last event plus 1");
         }
-        Home home = client.home();
-        Positions positions = start.isLatest() ? home.calls().await(home.ends()) : start;
-        Scope followed = scope;
+        ClientContext context = client.context();
+        Positions positions =
+                start.isLatest() ? context.dispatcher().await(context.endPositions()) : start;
+        SubscriptionFilter followed = scope;
         if (range != null) {
             int partition = range.partitionIn(client::partitionOf);
-            followed = new Scope(null, 0, scope.prefix(), Set.of(partition));
+            followed = new SubscriptionFilter(null, 0, scope.prefix(), Set.of(partition));
             positions =
                     new Positions(Map.of(partition, positions.next().getOrDefault(partition, 0L)));
         }
-        Follower follower =
-                new Follower(
+        SubscriptionRunner runner =
+                new SubscriptionRunner(
                         "the subscription to " + followed,
-                        home,
+                        context,
                         followed,
                         types.names(),
                         positions,
@@ -137,6 +143,6 @@ public final class Following<E> {
                             }
                         },
                         onCaughtUp);
-        return new SubscriptionHandle(follower.begin());
+        return new SubscriptionHandle(runner.begin());
     }
 }

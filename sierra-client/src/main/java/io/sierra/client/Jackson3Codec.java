@@ -1,7 +1,7 @@
 package io.sierra.client;
 
 import com.fasterxml.jackson.annotation.JsonFormat;
-import io.sierra.client.internal.codec.RenamedField;
+import io.sierra.client.internal.codec.RenamedFieldDetector;
 import java.sql.Timestamp;
 import java.time.Month;
 import java.util.Calendar;
@@ -34,10 +34,10 @@ public final class Jackson3Codec implements Codec {
     private final ObjectReader reader;
 
     /** Ignores unknown fields. */
-    private final ObjectReader passing;
+    private final ObjectReader lenientReader;
 
     /** Ignores unknown fields, but fails on missing fields. */
-    private final ObjectReader whole;
+    private final ObjectReader completeReader;
 
     /** Creates a codec with the {@link #usualMapper}. */
     public Jackson3Codec() {
@@ -54,8 +54,9 @@ public final class Jackson3Codec implements Codec {
                 mapper.reader()
                         .with(DeserializationFeature.USE_BIG_DECIMAL_FOR_FLOATS)
                         .without(DeserializationFeature.FAIL_ON_NULL_FOR_PRIMITIVES);
-        passing = reader.without(DeserializationFeature.FAIL_ON_UNKNOWN_PROPERTIES);
-        whole = passing.with(DeserializationFeature.FAIL_ON_MISSING_CREATOR_PROPERTIES);
+        lenientReader = reader.without(DeserializationFeature.FAIL_ON_UNKNOWN_PROPERTIES);
+        completeReader =
+                lenientReader.with(DeserializationFeature.FAIL_ON_MISSING_CREATOR_PROPERTIES);
     }
 
     /**
@@ -113,17 +114,17 @@ public final class Jackson3Codec implements Codec {
         try {
             return reader.forType(type).readValue(bytes);
         } catch (UnrecognizedPropertyException e) {
-            return readPassing(bytes, type);
+            return readLeniently(bytes, type);
         }
     }
 
-    private <T> T readPassing(byte[] bytes, Class<T> type) {
+    private <T> T readLeniently(byte[] bytes, Class<T> type) {
         try {
-            return whole.forType(type).readValue(bytes);
+            return completeReader.forType(type).readValue(bytes);
         } catch (MismatchedInputException missing) {
-            T value = passing.forType(type).readValue(bytes);
+            T value = lenientReader.forType(type).readValue(bytes);
 
-            if (RenamedField.isBetween(
+            if (RenamedFieldDetector.isRenamedBetween(
                     shapeOf(reader.readTree(bytes)), shapeOf(reader.readTree(encode(value))))) {
                 throw missing;
             }

@@ -10,7 +10,7 @@ import com.fasterxml.jackson.databind.ObjectReader;
 import com.fasterxml.jackson.databind.ObjectWriter;
 import com.fasterxml.jackson.databind.exc.MismatchedInputException;
 import com.fasterxml.jackson.databind.exc.UnrecognizedPropertyException;
-import io.sierra.client.internal.codec.RenamedField;
+import io.sierra.client.internal.codec.RenamedFieldDetector;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.util.HashMap;
@@ -29,10 +29,10 @@ public final class JacksonCodec implements Codec {
     private final ObjectReader reader;
 
     /** Ignores unknown fields. */
-    private final ObjectReader passing;
+    private final ObjectReader lenientReader;
 
     /** Ignores unknown fields, but fails on missing fields. */
-    private final ObjectReader whole;
+    private final ObjectReader completeReader;
 
     /**
      * Creates a codec that uses {@code mapper} with two overrides: decimals in maps keep their
@@ -43,8 +43,9 @@ public final class JacksonCodec implements Codec {
     public JacksonCodec(ObjectMapper mapper) {
         writer = mapper.writer();
         reader = mapper.reader().with(DeserializationFeature.USE_BIG_DECIMAL_FOR_FLOATS);
-        passing = reader.without(DeserializationFeature.FAIL_ON_UNKNOWN_PROPERTIES);
-        whole = passing.with(DeserializationFeature.FAIL_ON_MISSING_CREATOR_PROPERTIES);
+        lenientReader = reader.without(DeserializationFeature.FAIL_ON_UNKNOWN_PROPERTIES);
+        completeReader =
+                lenientReader.with(DeserializationFeature.FAIL_ON_MISSING_CREATOR_PROPERTIES);
     }
 
     @Override
@@ -82,17 +83,17 @@ public final class JacksonCodec implements Codec {
         try {
             return reader.forType(type).readValue(bytes);
         } catch (UnrecognizedPropertyException e) {
-            return readPassing(bytes, type);
+            return readLeniently(bytes, type);
         }
     }
 
-    private <T> T readPassing(byte[] bytes, Class<T> type) throws IOException {
+    private <T> T readLeniently(byte[] bytes, Class<T> type) throws IOException {
         try {
-            return whole.forType(type).readValue(bytes);
+            return completeReader.forType(type).readValue(bytes);
         } catch (MismatchedInputException missing) {
-            T value = passing.forType(type).readValue(bytes);
+            T value = lenientReader.forType(type).readValue(bytes);
 
-            if (RenamedField.isBetween(
+            if (RenamedFieldDetector.isRenamedBetween(
                     shapeOf(reader.readTree(bytes)), shapeOf(reader.readTree(encode(value))))) {
                 throw missing;
             }

@@ -1,6 +1,6 @@
 package io.sierra.client;
 
-import io.sierra.client.internal.Text;
+import io.sierra.client.internal.Utf8;
 import io.sierra.client.internal.codec.FlatJson;
 import java.util.Collections;
 import java.util.LinkedHashMap;
@@ -32,7 +32,7 @@ public final class Metadata {
     }
 
     private Metadata(byte[] stored) {
-        this.source = () -> Collections.unmodifiableMap(FlatJson.read(Text.of(stored)));
+        this.source = () -> Collections.unmodifiableMap(FlatJson.read(Utf8.of(stored)));
     }
 
     /** Wraps stored metadata, which is parsed lazily because few handlers read it. */
@@ -82,7 +82,7 @@ public final class Metadata {
     }
 
     byte[] toBytes() {
-        return entries().isEmpty() ? new byte[0] : Text.bytes(FlatJson.write(entries()));
+        return entries().isEmpty() ? new byte[0] : Utf8.bytes(FlatJson.write(entries()));
     }
 
     @Override

@@ -1,6 +1,6 @@
 package io.sierra.client;
 
-import io.sierra.client.internal.projection.ProcessorStore;
+import io.sierra.client.internal.projection.CheckpointStore;
 import java.util.List;
 import java.util.UUID;
 import org.jspecify.annotations.Nullable;
@@ -11,9 +11,9 @@ import org.jspecify.annotations.Nullable;
  */
 public final class ParkedEvents {
 
-    private final ProcessorStore store;
+    private final CheckpointStore store;
 
-    ParkedEvents(ProcessorStore store) {
+    ParkedEvents(CheckpointStore store) {
         this.store = store;
     }
 
@@ -29,7 +29,7 @@ public final class ParkedEvents {
 
     /** Returns all parked events, ordered by partition and sequence. */
     public List<Entry> list() {
-        return transact(ProcessorStore.Changes::parked);
+        return transact(CheckpointStore.Operations::parked);
     }
 
     /**
@@ -60,7 +60,7 @@ public final class ParkedEvents {
         });
     }
 
-    private <T> T transact(ProcessorStore.Transaction<T> transaction) {
+    private <T> T transact(CheckpointStore.Transaction<T> transaction) {
         try {
             return store.transact(transaction);
         } catch (Exception e) {

@@ -1,22 +1,22 @@
 package io.sierra.client;
 
-import io.sierra.client.internal.connection.Calls;
-import io.sierra.client.internal.projection.EventWorker;
-import io.sierra.client.internal.projection.FileStore;
-import io.sierra.client.internal.projection.Lanes;
-import io.sierra.client.internal.projection.Leases;
-import io.sierra.client.internal.projection.ProcessorStore;
-import io.sierra.client.internal.projection.Registration;
-import io.sierra.client.internal.projection.RunningProcessor;
-import io.sierra.client.internal.projection.Selection;
-import io.sierra.client.internal.projection.Share;
-import io.sierra.client.internal.projection.SqlStore;
-import io.sierra.client.internal.projection.SqlWorker;
-import io.sierra.client.internal.projection.StreamStore;
-import io.sierra.client.internal.projection.Worker;
-import io.sierra.client.internal.projection.Worker.Retries;
-import io.sierra.client.internal.request.Lookup;
-import io.sierra.client.internal.sql.TimeLimit;
+import io.sierra.client.internal.connection.RetryingDispatcher;
+import io.sierra.client.internal.projection.CheckpointStore;
+import io.sierra.client.internal.projection.EventSelection;
+import io.sierra.client.internal.projection.FileCheckpointStore;
+import io.sierra.client.internal.projection.KeyedExecutor;
+import io.sierra.client.internal.projection.LeasePartitionAssignor;
+import io.sierra.client.internal.projection.PartitionAssignor;
+import io.sierra.client.internal.projection.ProcessorRunner;
+import io.sierra.client.internal.projection.ProcessorWorker;
+import io.sierra.client.internal.projection.ProcessorWorker.RetryPolicy;
+import io.sierra.client.internal.projection.SelectionRegistrar;
+import io.sierra.client.internal.projection.SingleEventWorker;
+import io.sierra.client.internal.projection.SqlBatchWorker;
+import io.sierra.client.internal.projection.SqlCheckpointStore;
+import io.sierra.client.internal.projection.StreamCheckpointStore;
+import io.sierra.client.internal.request.EventLookup;
+import io.sierra.client.internal.sql.AdaptiveTimeout;
 import java.nio.file.Path;
 import java.sql.Connection;
 import java.time.Duration;
@@ -41,22 +41,22 @@ import org.jspecify.annotations.Nullable;
  */
 public final class Processor<E> {
     private static final int MAX_NAME = 180;
-    private static final int STREAMS_AT_A_TIME = 4;
+    private static final int DEFAULT_CONCURRENT_STREAMS = 4;
 
     private final SierraClient client;
-    private final Calls calls;
+    private final RetryingDispatcher dispatcher;
     private final EventTypes<E> types;
     private final String name;
 
     private String prefix = "";
     private Map<String, Integer> versions;
     private int parallel;
-    private Share share;
+    private PartitionAssignor share;
     private @Nullable DataSource leases;
-    private Duration timeLimit = TimeLimit.DEFAULT;
+    private Duration timeLimit = AdaptiveTimeout.DEFAULT;
     private int isolation = Transactions.USUAL_ISOLATION;
     private MissedEvents missed = MissedEvents.FAIL;
-    private Retries retries = new Retries(5, Duration.ofSeconds(1));
+    private RetryPolicy retries = new RetryPolicy(5, Duration.ofSeconds(1));
 
     /** Updates a read model inside a database transaction. */
     @FunctionalInterface
@@ -76,23 +76,28 @@ public final class Processor<E> {
         void handle(Recorded<E> event) throws Exception;
     }
 
-    Processor(SierraClient client, Calls calls, EventTypes<E> types, String name, int version) {
+    Processor(
+            SierraClient client,
+            RetryingDispatcher dispatcher,
+            EventTypes<E> types,
+            String name,
+            int version) {
         if (name.isBlank() || name.length() > MAX_NAME || version < 1) {
             throw new IllegalArgumentException(
                     "a processor needs a name of 1 to %d characters and a version of at least 1, but got \"%s\" and %d"
                             .formatted(MAX_NAME, name, version));
         }
         this.client = client;
-        this.calls = calls;
+        this.dispatcher = dispatcher;
         this.types = types;
         this.name = name + "-" + version;
         this.versions = types.versionsByName();
-        this.share = Share.of(calls::partitions, 0, 1);
+        this.share = PartitionAssignor.of(dispatcher::partitions, 0, 1);
     }
 
     private Processor(Processor<E> other) {
         client = other.client;
-        calls = other.calls;
+        dispatcher = other.dispatcher;
         types = other.types;
         name = other.name;
         prefix = other.prefix;
@@ -128,8 +133,8 @@ public final class Processor<E> {
     }
 
     /** Sets how to treat events that an earlier release skipped. The default is to fail. */
-    public Processor<E> missedEvents(MissedEvents choice) {
-        return with(copy -> copy.missed = choice);
+    public Processor<E> missedEvents(MissedEvents policy) {
+        return with(copy -> copy.missed = policy);
     }
 
     /**
@@ -157,7 +162,7 @@ public final class Processor<E> {
                     "the instance index must be from 0 to the instance count minus 1, but got %d of %d"
                             .formatted(index, of));
         }
-        return with(copy -> copy.share = Share.of(calls::partitions, index, of));
+        return with(copy -> copy.share = PartitionAssignor.of(dispatcher::partitions, index, of));
     }
 
     /**
@@ -176,7 +181,8 @@ public final class Processor<E> {
      * @param limit from 1 second to 1 hour
      */
     public Processor<E> timeLimit(Duration limit) {
-        if (limit.compareTo(Duration.ofSeconds(1)) < 0 || limit.compareTo(TimeLimit.MAX) > 0) {
+        if (limit.compareTo(Duration.ofSeconds(1)) < 0
+                || limit.compareTo(AdaptiveTimeout.MAX) > 0) {
             throw new IllegalArgumentException(
                     "the time limit must be between 1 second and 1 hour, but got " + limit);
         }
@@ -212,7 +218,7 @@ public final class Processor<E> {
                     "the retry count and the retry pause must not be negative, but got %d and %s"
                             .formatted(times, firstPause));
         }
-        return with(copy -> copy.retries = new Retries(times, firstPause));
+        return with(copy -> copy.retries = new RetryPolicy(times, firstPause));
     }
 
     /**
@@ -221,7 +227,7 @@ public final class Processor<E> {
      * sierra_positions}, {@code sierra_selections} and {@code sierra_parked} if they are missing.
      */
     public Subscription intoSql(DataSource database, SqlHandler<E> handler) {
-        return intoSql(new SqlStore(database, timeLimit, name).prepared(), handler);
+        return intoSql(new SqlCheckpointStore(database, timeLimit, name).withTables(), handler);
     }
 
     /**
@@ -229,18 +235,18 @@ public final class Processor<E> {
      * which may abort a transaction after the {@link #timeLimit}.
      */
     public Subscription intoSql(Transactions transactions, SqlHandler<E> handler) {
-        return intoSql(new SqlStore(transactions, timeLimit, name).prepared(), handler);
+        return intoSql(new SqlCheckpointStore(transactions, timeLimit, name).withTables(), handler);
     }
 
-    private Subscription intoSql(SqlStore store, SqlHandler<E> handler) {
+    private Subscription intoSql(SqlCheckpointStore store, SqlHandler<E> handler) {
         return start(
                 store,
-                new SqlWorker<>(
+                new SqlBatchWorker<>(
                         store,
-                        lanes(1),
+                        executor(1),
                         types.decoder(),
                         selection(),
-                        new Lookup(calls),
+                        new EventLookup(dispatcher),
                         retries,
                         handler,
                         /* isParallel= */ parallel > 1,
@@ -254,7 +260,7 @@ public final class Processor<E> {
      * @param positions the database for checkpoints, with the same tables as for {@code intoSql}
      */
     public Subscription forEach(DataSource positions, EventHandler<E> handler) {
-        return forEach(new SqlStore(positions, timeLimit, name).prepared(), handler);
+        return forEach(new SqlCheckpointStore(positions, timeLimit, name).withTables(), handler);
     }
 
     /**
@@ -270,7 +276,7 @@ public final class Processor<E> {
                             + " not in "
                             + positions);
         }
-        return forEach(new FileStore(positions, name), handler);
+        return forEach(new FileCheckpointStore(positions, name), handler);
     }
 
     /**
@@ -279,60 +285,66 @@ public final class Processor<E> {
      * redelivered. Use {@link #share} to run several instances.
      */
     public Subscription forEach(EventHandler<E> handler) {
-        return forEach(inStream(), handler);
+        return forEach(streamStore(), handler);
     }
 
-    private StreamStore inStream() {
-        return new StreamStore(
-                client.store(EventTypes.raw()), client::trimming, name, StreamStore.SAVE_NANOS);
+    private StreamCheckpointStore streamStore() {
+        return new StreamCheckpointStore(
+                client.store(EventTypes.raw()),
+                client::trimmer,
+                name,
+                StreamCheckpointStore.SAVE_NANOS);
     }
 
-    private Subscription forEach(ProcessorStore store, EventHandler<E> handler) {
+    private Subscription forEach(CheckpointStore store, EventHandler<E> handler) {
         return start(
                 store,
-                new EventWorker<>(
+                new SingleEventWorker<>(
                         store,
-                        lanes(STREAMS_AT_A_TIME),
+                        executor(DEFAULT_CONCURRENT_STREAMS),
                         types.decoder(),
                         selection(),
-                        new Lookup(calls),
+                        new EventLookup(dispatcher),
                         retries,
                         handler));
     }
 
-    private Lanes lanes(int normally) {
-        return new Lanes(parallel > 0 ? parallel : normally, name);
+    private KeyedExecutor executor(int defaultCount) {
+        return new KeyedExecutor(parallel > 0 ? parallel : defaultCount, name);
     }
 
-    private Selection selection() {
-        return new Selection(prefix, versions);
+    private EventSelection selection() {
+        return new EventSelection(prefix, versions);
     }
 
-    private Subscription start(ProcessorStore store, Worker<E> worker) {
-        RunningProcessor processor =
-                new RunningProcessor(
-                        client.home(),
-                        new Registration(client.home(), store, name, selection(), missed),
+    private Subscription start(CheckpointStore store, ProcessorWorker<E> worker) {
+        ProcessorRunner processor =
+                new ProcessorRunner(
+                        client.context(),
+                        new SelectionRegistrar(client.context(), store, name, selection(), missed),
                         leases == null
                                 ? share
-                                : new Leases(leases, timeLimit, name, calls::partitions).prepared(),
+                                : new LeasePartitionAssignor(
+                                                leases, timeLimit, name, dispatcher::partitions)
+                                        .withTables(),
                         worker);
-        boolean canRegister = !(store instanceof StreamStore) || calls.hasConnected();
+        boolean canRegister =
+                !(store instanceof StreamCheckpointStore) || dispatcher.hasConnected();
         return new SubscriptionHandle(processor.begin(canRegister));
     }
 
     /** Returns the parked events of a processor that keeps its checkpoints in this database. */
     public ParkedEvents parked(DataSource positions) {
-        return new ParkedEvents(new SqlStore(positions, timeLimit, name));
+        return new ParkedEvents(new SqlCheckpointStore(positions, timeLimit, name));
     }
 
     /** Returns the parked events of a processor that keeps its checkpoints in the event store. */
     public ParkedEvents parked() {
-        return new ParkedEvents(inStream());
+        return new ParkedEvents(streamStore());
     }
 
     /** Returns the parked events of a processor that keeps its checkpoints in this directory. */
     public ParkedEvents parked(Path positions) {
-        return new ParkedEvents(new FileStore(positions, name));
+        return new ParkedEvents(new FileCheckpointStore(positions, name));
     }
 }

@@ -6,7 +6,7 @@ import io.micrometer.core.instrument.MeterRegistry;
 import io.micrometer.core.instrument.Tags;
 import io.micrometer.core.instrument.TimeGauge;
 import io.micrometer.core.instrument.binder.MeterBinder;
-import io.sierra.client.internal.projection.RunningProcessor;
+import io.sierra.client.internal.projection.ProcessorRunner;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
 
@@ -23,7 +23,7 @@ public final class ProcessorMetrics implements MeterBinder {
                     "sierra.processor.parked",
                     "sierra.processor.running");
 
-    private final RunningProcessor processor;
+    private final ProcessorRunner processor;
 
     /**
      * Creates the metrics of a processor.
@@ -33,7 +33,7 @@ public final class ProcessorMetrics implements MeterBinder {
      */
     public ProcessorMetrics(Subscription processor) {
         if (!(processor instanceof SubscriptionHandle handle
-                && handle.task instanceof RunningProcessor running)) {
+                && handle.task instanceof ProcessorRunner running)) {
             throw new IllegalArgumentException("metrics are available only for processors");
         }
         this.processor = running;
@@ -46,7 +46,7 @@ public final class ProcessorMetrics implements MeterBinder {
         for (String name : NAMES) {
             List.copyOf(registry.find(name).tags(tags).meters()).forEach(registry::remove);
         }
-        Gauge.builder("sierra.processor.lag.events", processor, RunningProcessor::lagEvents)
+        Gauge.builder("sierra.processor.lag.events", processor, ProcessorRunner::lagEvents)
                 .description("Events that are stored but not yet handled")
                 .tags(tags)
                 .register(registry);
@@ -54,15 +54,15 @@ public final class ProcessorMetrics implements MeterBinder {
                         "sierra.processor.lag",
                         processor,
                         TimeUnit.MILLISECONDS,
-                        RunningProcessor::lagMillis)
+                        ProcessorRunner::lagMillis)
                 .description("Age of the oldest event that is waiting to be handled")
                 .tags(tags)
                 .register(registry);
-        FunctionCounter.builder("sierra.processor.retries", processor, RunningProcessor::retries)
+        FunctionCounter.builder("sierra.processor.retries", processor, ProcessorRunner::retries)
                 .description("Retries of event handlers")
                 .tags(tags)
                 .register(registry);
-        Gauge.builder("sierra.processor.parked", processor, RunningProcessor::parked)
+        Gauge.builder("sierra.processor.parked", processor, ProcessorRunner::parked)
                 .description("Parked events across all instances")
                 .tags(tags)
                 .register(registry);

@@ -1,17 +1,17 @@
 package io.sierra.client;
 
-import io.sierra.client.internal.aggregate.Snapshots;
-import io.sierra.client.internal.connection.Call;
-import io.sierra.client.internal.connection.Calls;
-import io.sierra.client.internal.connection.Connector;
+import io.sierra.client.internal.aggregate.SnapshotStore;
 import io.sierra.client.internal.connection.NodeAddress;
-import io.sierra.client.internal.connection.Trust;
-import io.sierra.client.internal.connection.Unreachable;
-import io.sierra.client.internal.projection.StreamStore;
-import io.sierra.client.internal.request.Append;
-import io.sierra.client.internal.request.Erasing;
-import io.sierra.client.internal.request.Trimming;
-import io.sierra.client.internal.subscription.Home;
+import io.sierra.client.internal.connection.NodeConnector;
+import io.sierra.client.internal.connection.RemoteCall;
+import io.sierra.client.internal.connection.RetryingDispatcher;
+import io.sierra.client.internal.connection.SslContextFactory;
+import io.sierra.client.internal.connection.UnreachableNodeTracker;
+import io.sierra.client.internal.projection.StreamCheckpointStore;
+import io.sierra.client.internal.request.AppendRequest;
+import io.sierra.client.internal.request.StreamEraser;
+import io.sierra.client.internal.request.StreamTrimmer;
+import io.sierra.client.internal.subscription.ClientContext;
 import io.sierra.client.internal.subscription.SubscriptionTask;
 import io.sierra.client.resp.RespConnection;
 import io.sierra.client.resp.RespReader;
@@ -40,8 +40,8 @@ import org.jspecify.annotations.Nullable;
  * <pre>{@code
  * try (SierraClient client = SierraClient.builder().nodes("localhost:9090").connect()) {
  *     TypedEvents<OrderEvent> orders = client.store(EventTypes.of(OrderEvent.class, codec));
- *     orders.append("order-17", ExpectedVersion.empty(), new OrderPlaced("c-9"));
- *     orders.read("order-17").forEach(System.out::println);
+ *     orders.append("candidates-17", ExpectedVersion.empty(), new OrderPlaced("c-9"));
+ *     orders.read("candidates-17").forEach(System.out::println);
  * }
  * }</pre>
  *
@@ -49,7 +49,7 @@ import org.jspecify.annotations.Nullable;
  * UnavailableException} if nothing was stored, and {@link OutcomeUnknownException} otherwise.
  */
 public final class SierraClient implements AutoCloseable {
-    private static final Set<String> OF_A_CONNECTION =
+    private static final Set<String> CONNECTION_STATE_COMMANDS =
             Set.of(
                     "MULTI",
                     "EXEC",
@@ -66,24 +66,26 @@ public final class SierraClient implements AutoCloseable {
                     "EPREAD");
 
     /** Commands that are idempotent only if they carry an event id. */
-    private static final Set<String> WITH_ID =
+    private static final Set<String> NEEDS_EVENT_ID =
             Set.of("EAPPEND", "EMAPPEND", "EERASE", "ETRIM", "XTRIM");
 
-    private final Home home;
-    private final Calls calls;
+    private final ClientContext context;
+    private final RetryingDispatcher dispatcher;
     private final Runnable onClose;
 
     private SierraClient(
             List<NodeAddress> nodes,
-            Connector connector,
+            NodeConnector connector,
             int partitions,
-            Duration patience,
+            Duration timeout,
             Runnable onClose) {
 
         this.onClose = onClose;
-        this.calls =
-                new Calls(nodes, connector, new DefaultExceptionFactory(), patience, partitions);
-        this.home = new Home(nodes, connector, calls, ConcurrentHashMap.newKeySet());
+        this.dispatcher =
+                new RetryingDispatcher(
+                        nodes, connector, new DefaultExceptionFactory(), timeout, partitions);
+        this.context =
+                new ClientContext(nodes, connector, dispatcher, ConcurrentHashMap.newKeySet());
     }
 
     /** Returns a builder for a new client. */
@@ -97,11 +99,11 @@ public final class SierraClient implements AutoCloseable {
      * @throws IllegalArgumentException if an earlier version of an event class has no upcaster
      */
     public <E> TypedEvents<E> store(EventTypes<E> types) {
-        return new TypedEvents<>(this, calls, types, UnaryOperator.identity());
+        return new TypedEvents<>(this, dispatcher, types, UnaryOperator.identity());
     }
 
     /**
-     * Sends a raw command, such as {@code command("ESVER", "order-17")}. Like every call, the
+     * Sends a raw command, such as {@code command("ESVER", "candidates-17")}. Like every call, the
      * command is resent after a lost connection, so give an {@code EAPPEND} an {@code EVENT_ID}.
      *
      * @param arguments byte arrays, or objects that are sent as their {@code toString()}
@@ -109,7 +111,7 @@ public final class SierraClient implements AutoCloseable {
      *     which all calls share
      */
     public CompletableFuture<RespValue> command(String name, Object... arguments) {
-        if (OF_A_CONNECTION.contains(name.toUpperCase(Locale.ROOT))) {
+        if (CONNECTION_STATE_COMMANDS.contains(name.toUpperCase(Locale.ROOT))) {
             throw new IllegalArgumentException(
                     name
                             + " is not allowed: it changes the state of a connection, and this"
@@ -118,9 +120,11 @@ public final class SierraClient implements AutoCloseable {
         List<Object> words = new ArrayList<>(List.of(name));
         words.addAll(Arrays.asList(arguments));
         int keyHash =
-                WITH_ID.contains(name.toUpperCase(Locale.ROOT)) ? Call.UNKNOWN : Call.REPEATABLE;
-        return calls.startAsync(
-                new Call<>(RespConnection.encode(words), keyHash, RespReader::read),
+                NEEDS_EVENT_ID.contains(name.toUpperCase(Locale.ROOT))
+                        ? RemoteCall.UNKNOWN
+                        : RemoteCall.REPEATABLE;
+        return dispatcher.startAsync(
+                new RemoteCall<>(RespConnection.encode(words), keyHash, RespReader::read),
                 reply -> reply);
     }
 
@@ -145,14 +149,15 @@ public final class SierraClient implements AutoCloseable {
      * @throws RefusedException if the user lacks permission
      */
     public Erased erase(String stream, long firstVersion, long lastVersion, CommandId id) {
-        Erasing erasing = new Erasing(calls, Append.keyOf(stream), id);
+        StreamEraser eraser = new StreamEraser(dispatcher, AppendRequest.keyOf(stream), id);
         long last =
                 Math.min(
                         lastVersion,
-                        StreamStore.lastToErase(store(EventTypes.raw()), this::trimming, stream));
-        Erased erased = erasing.erase(stream, firstVersion, last);
-        if (Snapshots.arePossible(stream)) {
-            var unused = erasing.erase(stream + Snapshots.SUFFIX, 0, Long.MAX_VALUE);
+                        StreamCheckpointStore.lastErasableVersion(
+                                store(EventTypes.raw()), this::trimmer, stream));
+        Erased erased = eraser.erase(stream, firstVersion, last);
+        if (SnapshotStore.supports(stream)) {
+            var unused = eraser.erase(stream + SnapshotStore.SUFFIX, 0, Long.MAX_VALUE);
         }
         return erased;
     }
@@ -162,9 +167,9 @@ public final class SierraClient implements AutoCloseable {
      * nodes, which takes about an hour. {@code command("EERASED", stream)} reports the progress.
      */
     public boolean isErasedFromFiles(String stream) {
-        return Erasing.isDone(calls, stream)
-                && (!Snapshots.arePossible(stream)
-                        || Erasing.isDone(calls, stream + Snapshots.SUFFIX));
+        return StreamEraser.isDone(dispatcher, stream)
+                && (!SnapshotStore.supports(stream)
+                        || StreamEraser.isDone(dispatcher, stream + SnapshotStore.SUFFIX));
     }
 
     /**
@@ -175,7 +180,7 @@ public final class SierraClient implements AutoCloseable {
      * @throws RefusedException if the user lacks permission
      */
     public Trimmed trim(String stream, long keep) {
-        return trim(stream, Trimming.newId(), "KEEP", notNegative("keep", keep));
+        return trim(stream, StreamTrimmer.newId(), "KEEP", requireNonNegative("keep", keep));
     }
 
     /**
@@ -184,7 +189,8 @@ public final class SierraClient implements AutoCloseable {
      * @param version the first version to keep
      */
     public Trimmed trimBefore(String stream, long version) {
-        return trim(stream, Trimming.newId(), "BEFORE", notNegative("version", version));
+        return trim(
+                stream, StreamTrimmer.newId(), "BEFORE", requireNonNegative("version", version));
     }
 
     /**
@@ -199,10 +205,10 @@ public final class SierraClient implements AutoCloseable {
     }
 
     private Trimmed trim(String stream, CommandId id, Object... extent) {
-        return calls.await(trimming(stream).start(id, extent));
+        return dispatcher.await(trimmer(stream).start(id, extent));
     }
 
-    private static long notNegative(String name, long number) {
+    private static long requireNonNegative(String name, long number) {
         if (number < 0) {
             throw new IllegalArgumentException(name + " must not be negative, but got " + number);
         }
@@ -215,40 +221,40 @@ public final class SierraClient implements AutoCloseable {
      * @throws UnavailableException if the client has never connected and cannot do so in time
      */
     public int partitions() {
-        if (!calls.hasConnected()) {
-            var unused = calls.await(calls.ping());
+        if (!dispatcher.hasConnected()) {
+            var unused = dispatcher.await(dispatcher.ping());
         }
-        return calls.partitions();
+        return dispatcher.partitions();
     }
 
     /** Returns the partition of a stream, or of all streams with a tag like <code>{shop}</code>. */
     public int partitionOf(String stream) {
-        return partitionOf(Append.keyOf(stream));
+        return partitionOf(AppendRequest.keyOf(stream));
     }
 
     int partitionOf(PartitionKey key) {
         return key.hash() % partitions();
     }
 
-    Trimming trimming(String stream) {
-        return new Trimming(calls, stream, Append.keyOf(stream));
+    StreamTrimmer trimmer(String stream) {
+        return new StreamTrimmer(dispatcher, stream, AppendRequest.keyOf(stream));
     }
 
-    Home home() {
-        return home;
+    ClientContext context() {
+        return context;
     }
 
     /** Closes all subscriptions and connections. Calls in flight fail. */
     @Override
     public void close() {
-        home.subscriptions().forEach(SubscriptionTask::close);
-        calls.close();
+        context.subscriptions().forEach(SubscriptionTask::close);
+        dispatcher.close();
         onClose.run();
     }
 
     /** Configures and connects a {@link SierraClient}. */
     public static final class Builder {
-        private static final Duration PATIENCE = Duration.ofSeconds(15);
+        private static final Duration DEFAULT_TIMEOUT = Duration.ofSeconds(15);
         private static final long PAUSE_MILLIS = 100;
 
         private List<NodeAddress> nodes = List.of(NodeAddress.parse("127.0.0.1"));
@@ -256,7 +262,7 @@ public final class SierraClient implements AutoCloseable {
         private String password = "";
         private @Nullable SSLContext tls;
         private String name = "";
-        private Duration patience = PATIENCE;
+        private Duration timeout = DEFAULT_TIMEOUT;
         private Runnable onClose = () -> {};
         private boolean isLazy;
 
@@ -288,7 +294,7 @@ public final class SierraClient implements AutoCloseable {
          * @param authorities PEM files; if there are none, the JVM's default trust store is used
          */
         public Builder tls(Path... authorities) {
-            return tls(Trust.in(authorities));
+            return tls(SslContextFactory.in(authorities));
         }
 
         /** Enables TLS with a custom context, for example one with a client certificate. */
@@ -307,12 +313,12 @@ public final class SierraClient implements AutoCloseable {
          * Sets the timeout of {@link #connect} and of each call, including retries and
          * reconnection. The default is 15 seconds.
          */
-        public Builder patience(Duration newPatience) {
-            if (newPatience.isNegative() || newPatience.isZero()) {
+        public Builder patience(Duration newTimeout) {
+            if (newTimeout.isNegative() || newTimeout.isZero()) {
                 throw new IllegalArgumentException(
-                        "patience must be positive, but got " + newPatience);
+                        "patience must be positive, but got " + newTimeout);
             }
-            patience = newPatience;
+            timeout = newTimeout;
             return this;
         }
 
@@ -339,36 +345,37 @@ public final class SierraClient implements AutoCloseable {
          * @throws RefusedException if all nodes reject the login
          */
         public SierraClient connect() {
-            Connector connector = new Connector(tls, user, password, name, nodes);
-            List<NodeAddress> order = new ArrayList<>(nodes);
-            Collections.rotate(order, ThreadLocalRandom.current().nextInt(order.size()));
+            NodeConnector connector = new NodeConnector(tls, user, password, name, nodes);
+            List<NodeAddress> candidates = new ArrayList<>(nodes);
+            Collections.rotate(candidates, ThreadLocalRandom.current().nextInt(candidates.size()));
             if (isLazy) {
                 SierraClient client =
-                        new SierraClient(order, connector, /* partitions= */ 0, patience, onClose);
-                var unused = client.calls.ping(); // connects in the background
+                        new SierraClient(
+                                candidates, connector, /* partitions= */ 0, timeout, onClose);
+                var unused = client.dispatcher.ping(); // connects in the background
                 return client;
             }
             long startNanos = System.nanoTime();
             while (true) {
-                NodeAddress node = order.get(0);
+                NodeAddress node = candidates.get(0);
                 try {
-                    Connector.Opened opened = connector.open(node);
+                    NodeConnector.OpenedConnection opened = connector.open(node);
                     opened.connection().close();
                     return new SierraClient(
-                            order, connector, opened.partitions(), patience, onClose);
+                            candidates, connector, opened.partitions(), timeout, onClose);
                 } catch (IOException e) {
-                    if (connector.unreachable().isLoginRefused()) {
+                    if (connector.unreachable().isLoginRejected()) {
                         throw new RefusedException(e.getMessage() + " (" + node + ")");
                     }
                 }
-                Collections.rotate(order, -1);
+                Collections.rotate(candidates, -1);
                 pauseAfter(connector.unreachable(), startNanos);
             }
         }
 
-        private void pauseAfter(Unreachable nodes, long startNanos) {
+        private void pauseAfter(UnreachableNodeTracker nodes, long startNanos) {
             try {
-                if (System.nanoTime() - startNanos < patience.toNanos()) {
+                if (System.nanoTime() - startNanos < timeout.toNanos()) {
                     Thread.sleep(PAUSE_MILLIS);
                     return;
                 }

@@ -38,7 +38,7 @@ public abstract class Subscription implements AutoCloseable {
      *
      * @return false if the wait timed out or was interrupted, or if the subscription ended first
      */
-    public abstract boolean awaitPast(Appended appended, Duration patience);
+    public abstract boolean awaitPast(Appended appended, Duration timeout);
 
     /** Waits until the subscription ends, and rethrows the failure that ended it, if any. */
     public abstract void join();

@@ -1,8 +1,8 @@
 package io.sierra.client;
 
-import io.sierra.client.internal.connection.Calls;
-import io.sierra.client.internal.request.Append;
-import io.sierra.client.internal.request.Lookup;
+import io.sierra.client.internal.connection.RetryingDispatcher;
+import io.sierra.client.internal.request.AppendRequest;
+import io.sierra.client.internal.request.EventLookup;
 import io.sierra.client.resp.StoredEvent;
 import io.sierra.protocol.id.KeyRule;
 import io.sierra.protocol.id.PartitionKey;
@@ -23,28 +23,28 @@ import org.jspecify.annotations.Nullable;
  * TypedEvents#transaction()}. Not thread-safe.
  */
 public final class Transaction<E> {
-    private final Calls calls;
+    private final RetryingDispatcher dispatcher;
     private final EventTypes<E> types;
     private final @Nullable CommandId command;
-    private final UnaryOperator<Metadata> completion;
+    private final UnaryOperator<Metadata> metadataEnricher;
 
     /** True if the caller chose the event ids, so an earlier call may have stored the events. */
-    private boolean mayBeRepeated;
+    private boolean mayBeRetry;
 
-    private @Nullable Append append;
+    private @Nullable AppendRequest append;
     private @Nullable PartitionKey key;
     private String firstStream = "";
 
     Transaction(
-            Calls calls,
+            RetryingDispatcher dispatcher,
             EventTypes<E> types,
             @Nullable CommandId command,
-            UnaryOperator<Metadata> completion) {
-        this.calls = calls;
+            UnaryOperator<Metadata> metadataEnricher) {
+        this.dispatcher = dispatcher;
         this.types = types;
         this.command = command;
-        this.completion = completion;
-        this.mayBeRepeated = command != null;
+        this.metadataEnricher = metadataEnricher;
+        this.mayBeRetry = command != null;
     }
 
     /** Adds an event without metadata to the transaction. */
@@ -60,8 +60,8 @@ public final class Transaction<E> {
      */
     public Transaction<E> append(
             String stream, ExpectedVersion expected, List<? extends E> events, Metadata metadata) {
-        Append request = appendTo(stream);
-        Metadata completed = completion.apply(metadata);
+        AppendRequest request = appendTo(stream);
+        Metadata completed = metadataEnricher.apply(metadata);
         ExpectedVersion next = expected;
         for (E event : events) {
             request.add(
@@ -70,12 +70,12 @@ public final class Transaction<E> {
                     next,
                     types.payloadOf(event),
                     types.metadataOf(event, completed).toBytes());
-            next = behind(next);
+            next = successorOf(next);
         }
         return this;
     }
 
-    private static ExpectedVersion behind(ExpectedVersion expected) {
+    private static ExpectedVersion successorOf(ExpectedVersion expected) {
         if (expected instanceof ExpectedVersion.Exactly exactly) {
             return ExpectedVersion.at(exactly.streamVersion() + 1);
         }
@@ -97,10 +97,10 @@ public final class Transaction<E> {
             Metadata metadata,
             UUID id,
             Instant time) {
-        byte[] completed = types.metadataOf(event, completion.apply(metadata)).toBytes();
+        byte[] completed = types.metadataOf(event, metadataEnricher.apply(metadata)).toBytes();
         appendTo(stream)
                 .add(
-                        new Append.Write(
+                        new AppendRequest.Write(
                                 stream,
                                 id,
                                 time,
@@ -108,7 +108,7 @@ public final class Transaction<E> {
                                 expected,
                                 types.payloadOf(event),
                                 completed));
-        mayBeRepeated = true;
+        mayBeRetry = true;
         return this;
     }
 
@@ -128,19 +128,21 @@ public final class Transaction<E> {
     }
 
     /** Sets whether the stream must already have events. Event ids are not affected. */
-    Transaction<E> ifExists(boolean isNeeded) {
-        complete().setIfExists(isNeeded);
+    Transaction<E> ifExists(boolean isRequired) {
+        requireEvents().setIfExists(isRequired);
         return this;
     }
 
     /** Returns the request. The first call fixes the partition key that all streams must share. */
-    Append appendTo(String stream) {
+    AppendRequest appendTo(String stream) {
         StreamId id = StreamId.of(stream);
         PartitionKey ofStream = KeyRule.TAG.keyOf(id);
-        Append begun = append;
-        if (begun == null) {
-            begun = new Append(ofStream, !ofStream.equals(id.defaultPartitionKey()), command);
-            append = begun;
+        AppendRequest current = append;
+        if (current == null) {
+            current =
+                    new AppendRequest(
+                            ofStream, !ofStream.equals(id.defaultPartitionKey()), command);
+            append = current;
             key = ofStream;
             firstStream = stream;
         } else if (!ofStream.equals(key)) {
@@ -148,7 +150,7 @@ public final class Transaction<E> {
                     "streams %s and %s must share a tag to be in one transaction, like {a} and {a}:b"
                             .formatted(firstStream, stream));
         }
-        return begun;
+        return current;
     }
 
     /**
@@ -157,23 +159,24 @@ public final class Transaction<E> {
      * @throws ConflictException if a stream does not have the expected version
      */
     public Appended commit() {
-        Append complete = complete();
-        return complete.last(store(complete));
+        AppendRequest request = requireEvents();
+        return request.last(store(request));
     }
 
     /** Like {@link #commit}, but returns the position of the last event of each stream. */
     public Map<String, Appended> commitByStream() {
-        Append complete = complete();
-        return complete.byStream(store(complete));
+        AppendRequest request = requireEvents();
+        return request.byStream(store(request));
     }
 
-    private Append.Answer store(Append complete) {
+    private AppendRequest.Result store(AppendRequest request) {
         try {
-            return calls.call(complete.toCall());
+            return dispatcher.call(request.toCall());
         } catch (IdConflictException e) {
-            return new Lookup(calls).firstAnswerTo(complete, this::isSameAfterUpcast, e);
+            return new EventLookup(dispatcher)
+                    .originalResultOf(request, this::isSameAfterUpcast, e);
         } catch (ConflictException e) {
-            Append renumbered = complete.renumbered(e);
+            AppendRequest renumbered = request.renumbered(e);
             if (renumbered == null) {
                 throw e;
             }
@@ -183,33 +186,31 @@ public final class Transaction<E> {
 
     /** Like {@link #commit}, but does not wait for the reply. */
     public CompletableFuture<Appended> commitAsync() {
-        return storeAsync(complete());
+        return storeAsync(requireEvents());
     }
 
-    private CompletableFuture<Appended> storeAsync(Append complete) {
-        CompletableFuture<Appended> answer = calls.startAsync(complete.toCall(), complete::last);
-        return mayBeRepeated || complete.writes().size() > 1
-                ? answer.exceptionallyCompose(failure -> after(failure, complete))
+    private CompletableFuture<Appended> storeAsync(AppendRequest request) {
+        CompletableFuture<Appended> answer = dispatcher.startAsync(request.toCall(), request::last);
+        return mayBeRetry || request.writes().size() > 1
+                ? answer.exceptionallyCompose(failure -> recover(failure, request))
                 : answer;
     }
 
-    private CompletableFuture<Appended> after(Throwable failure, Append complete) {
-        if (mayBeRepeated && failure instanceof IdConflictException conflict) {
+    private CompletableFuture<Appended> recover(Throwable failure, AppendRequest request) {
+        if (mayBeRetry && failure instanceof IdConflictException conflict) {
             return CompletableFuture.supplyAsync(() ->
-                    complete.last(
-                            new Lookup(calls)
-                                    .firstAnswerTo(complete, this::isSameAfterUpcast, conflict)));
+                    request.last(
+                            new EventLookup(dispatcher)
+                                    .originalResultOf(request, this::isSameAfterUpcast, conflict)));
         }
-        Append renumbered =
-                failure instanceof ConflictException conflict
-                        ? complete.renumbered(conflict)
-                        : null;
+        AppendRequest renumbered =
+                failure instanceof ConflictException conflict ? request.renumbered(conflict) : null;
         return renumbered == null
                 ? CompletableFuture.failedFuture(failure)
                 : storeAsync(renumbered);
     }
 
-    private Append complete() {
+    private AppendRequest requireEvents() {
         if (append == null || append.writes().isEmpty()) {
             throw new IllegalArgumentException("the transaction has no events to append");
         }
@@ -219,7 +220,7 @@ public final class Transaction<E> {
     /**
      * Returns true if an event stored by another application release re-encodes to {@code write}.
      */
-    private boolean isSameAfterUpcast(StoredEvent stored, Append.Write write) {
+    private boolean isSameAfterUpcast(StoredEvent stored, AppendRequest.Write write) {
         try {
             E event = types.read(stored).event();
             return types.nameOf(event).equals(write.name())

@@ -1,9 +1,9 @@
 package io.sierra.client;
 
-import io.sierra.client.internal.connection.Calls;
-import io.sierra.client.internal.group.WorkerSettings;
-import io.sierra.client.internal.request.Append;
-import io.sierra.client.internal.request.Range;
+import io.sierra.client.internal.connection.RetryingDispatcher;
+import io.sierra.client.internal.group.ConsumerGroupSettings;
+import io.sierra.client.internal.request.AppendRequest;
+import io.sierra.client.internal.request.ScanTarget;
 import io.sierra.protocol.version.ExpectedVersion;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -16,18 +16,18 @@ import org.jspecify.annotations.Nullable;
  */
 public final class TypedEvents<E> {
     private final SierraClient client;
-    private final Calls calls;
+    private final RetryingDispatcher dispatcher;
     private final EventTypes<E> types;
-    private final UnaryOperator<Metadata> completion;
+    private final UnaryOperator<Metadata> metadataEnricher;
 
     TypedEvents(
             SierraClient client,
-            Calls calls,
+            RetryingDispatcher dispatcher,
             EventTypes<E> types,
-            UnaryOperator<Metadata> completion) {
-        this.completion = completion;
+            UnaryOperator<Metadata> metadataEnricher) {
+        this.metadataEnricher = metadataEnricher;
         this.client = client;
-        this.calls = calls;
+        this.dispatcher = dispatcher;
         this.types = types;
         types.requireUpcasts();
     }
@@ -39,7 +39,7 @@ public final class TypedEvents<E> {
      */
     public TypedEvents<E> withMetadata(UnaryOperator<Metadata> more) {
         return new TypedEvents<>(
-                client, calls, types, given -> more.apply(completion.apply(given)));
+                client, dispatcher, types, given -> more.apply(metadataEnricher.apply(given)));
     }
 
     /**
@@ -93,7 +93,7 @@ public final class TypedEvents<E> {
 
     /** Starts an idempotent transaction: a retry with the same id returns the original result. */
     public Transaction<E> transaction(@Nullable CommandId id) {
-        return new Transaction<>(calls, types, id, completion);
+        return new Transaction<>(dispatcher, types, id, metadataEnricher);
     }
 
     /**
@@ -102,17 +102,18 @@ public final class TypedEvents<E> {
      * @param tag the tag without its braces, such as {@code shop} for <code>{shop}:order-17</code>
      */
     public Boundary<E> within(String tag) {
-        return new Boundary<>(this, calls, tag);
+        return new Boundary<>(this, dispatcher, tag);
     }
 
     /** Returns a query for the events of a stream, in version order. */
     public EventQuery<E> read(String stream) {
-        return new EventQuery<>(calls, types, Range.ofStream(stream, Append.keyOf(stream)));
+        return new EventQuery<>(
+                dispatcher, types, ScanTarget.ofStream(stream, AppendRequest.keyOf(stream)));
     }
 
     /** Returns a query for the events of these types in a partition, in sequence order. */
     public EventQuery<E> readPartition(int partition) {
-        return new EventQuery<>(calls, types, Range.ofPartition(partition));
+        return new EventQuery<>(dispatcher, types, ScanTarget.ofPartition(partition));
     }
 
     /**
@@ -122,7 +123,7 @@ public final class TypedEvents<E> {
      * @param tag the tag without its braces, such as {@code shop} for <code>{shop}:order-17</code>
      */
     public EventQuery<E> readTag(String tag) {
-        return new EventQuery<>(calls, types, Range.ofTag(tag));
+        return new EventQuery<>(dispatcher, types, ScanTarget.ofTag(tag));
     }
 
     /**
@@ -140,17 +141,18 @@ public final class TypedEvents<E> {
      *     and can run alongside the old version
      */
     public Processor<E> processor(String name, int version) {
-        return new Processor<>(client, calls, types, name, version);
+        return new Processor<>(client, dispatcher, types, name, version);
     }
 
     /** Returns a builder for workers that share a stream's events as this consumer group. */
     public Workers<E> workers(String group) {
-        return new Workers<>(client.home(), types, this::transaction, new WorkerSettings(group));
+        return new Workers<>(
+                client.context(), types, this::transaction, new ConsumerGroupSettings(group));
     }
 
     /** Creates a command handler for the aggregates that {@code decider} defines. */
     public <C, S> CommandHandler<C, S, E> handler(Decider<C, S, E> decider) {
-        return new CommandHandler<>(this, calls, decider);
+        return new CommandHandler<>(this, dispatcher, decider);
     }
 
     EventTypes<E> types() {

@@ -1,9 +1,9 @@
 package io.sierra.client;
 
-import io.sierra.client.internal.group.RunningWorkers;
-import io.sierra.client.internal.group.WorkerSettings;
-import io.sierra.client.internal.request.Append;
-import io.sierra.client.internal.subscription.Home;
+import io.sierra.client.internal.group.ConsumerGroupSettings;
+import io.sierra.client.internal.group.GroupConsumerPool;
+import io.sierra.client.internal.request.AppendRequest;
+import io.sierra.client.internal.subscription.ClientContext;
 import io.sierra.client.resp.StoredEvent;
 import io.sierra.protocol.id.StreamId;
 import java.time.Duration;
@@ -17,10 +17,10 @@ import java.util.function.Function;
  * order. Created by {@link TypedEvents#workers}. Immutable: each option returns a new builder.
  */
 public final class Workers<E> {
-    private final Home home;
+    private final ClientContext context;
     private final EventTypes<E> types;
     private final Function<CommandId, Transaction<E>> transactions;
-    private final WorkerSettings settings;
+    private final ConsumerGroupSettings settings;
 
     /** Handles the events delivered to a worker. */
     @FunctionalInterface
@@ -43,20 +43,20 @@ public final class Workers<E> {
     }
 
     Workers(
-            Home home,
+            ClientContext context,
             EventTypes<E> types,
             Function<CommandId, Transaction<E>> transactions,
-            WorkerSettings settings) {
-        this.home = home;
+            ConsumerGroupSettings settings) {
+        this.context = context;
         this.types = types;
         this.transactions = transactions;
         this.settings = settings;
     }
 
-    private Workers<E> with(Consumer<WorkerSettings> change) {
-        WorkerSettings copy = settings.copy();
+    private Workers<E> with(Consumer<ConsumerGroupSettings> change) {
+        ConsumerGroupSettings copy = settings.copy();
         change.accept(copy);
-        return new Workers<>(home, types, transactions, copy);
+        return new Workers<>(context, types, transactions, copy);
     }
 
     /** Sets the stream to consume, which need not exist yet. Required. */
@@ -132,18 +132,19 @@ public final class Workers<E> {
                             + " has no stream: set one, for example with stream(\"orders\")");
         }
         return new SubscriptionHandle(
-                new RunningWorkers(home, settings, stored -> resultOf(stored, handler)).begin());
+                new GroupConsumerPool(context, settings, stored -> resultOf(stored, handler))
+                        .begin());
     }
 
     private List<byte[]> resultOf(StoredEvent stored, ResultHandler<E> handler) throws Exception {
         List<String> names = types.names();
-        if (!types.shows(stored) || !(names.isEmpty() || names.contains(stored.name()))) {
+        if (!types.isVisible(stored) || !(names.isEmpty() || names.contains(stored.name()))) {
             return List.of();
         }
         Recorded<E> event = types.read(stored);
         Transaction<E> result =
                 transactions.apply(CommandId.causedBy("\0workers " + settings.group, event));
-        Append append = result.appendTo(settings.stream);
+        AppendRequest append = result.appendTo(settings.stream);
         handler.handle(event, result);
         return append.writes().isEmpty() ? List.of() : append.queued();
     }

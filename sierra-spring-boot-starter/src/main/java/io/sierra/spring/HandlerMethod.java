@@ -34,7 +34,7 @@ final class HandlerMethod {
             Pattern.compile(
                     "(org.springframework|io.micrometer|com.zaxxer|tools.jackson|jakarta|io.sierra.client)\\.");
 
-    private static final Set<Integer> LEAVING =
+    private static final Set<Integer> SUSPENDING_PROPAGATIONS =
             Set.of(
                     Propagation.REQUIRES_NEW.value(),
                     Propagation.NOT_SUPPORTED.value(),
@@ -71,11 +71,11 @@ final class HandlerMethod {
         type = takesBatch ? type.getGeneric(0) : type;
         takesRecorded = type.toClass() == Recorded.class;
         eventType = (takesRecorded ? type.getGeneric(0) : type).toClass();
-        refuse(
+        rejectIf(
                 eventType == Object.class,
                 "does not declare its event type",
                 "Declare the type, as in Recorded<OrderEvent>");
-        refuse(
+        rejectIf(
                 takesBatch && !isProjection,
                 "takes a batch of events",
                 "Take a single event: reactions are retried and parked individually");
@@ -105,13 +105,13 @@ final class HandlerMethod {
                                     annotated.getKey(),
                                     kind == Projection.class,
                                     annotated.getValue());
-                    handler.refuse(
+                    handler.rejectIf(
                             !beans.isSingleton(name) || handler.bean instanceof ScopedObject,
                             "belongs to a scoped bean",
                             "Make the bean a singleton: handlers run for the lifetime of the"
                                     + " application");
                     HandlerMethod other = found.put(handler.name(), handler);
-                    handler.refuse(
+                    handler.rejectIf(
                             other != null,
                             "has the same name, \"%s\", as %s".formatted(handler.name(), other),
                             "Give each handler a unique name, or handle all events in one method");
@@ -123,34 +123,34 @@ final class HandlerMethod {
 
     private void requireCallable() {
         String atReturn = ": the checkpoint advances when the method returns";
-        refuse(
+        rejectIf(
                 KotlinDetector.isSuspendingFunction(method),
                 "is a suspending function",
                 "Remove suspend, and use runBlocking" + atReturn);
-        refuse(
+        rejectIf(
                 method.getReturnType() != void.class,
                 "returns a value",
                 "Change the return type to void" + atReturn);
-        refuse(isAnnotated("Async"), "is @Async", "Remove @Async" + atReturn);
-        refuse(
+        rejectIf(isAnnotated("Async"), "is @Async", "Remove @Async" + atReturn);
+        rejectIf(
                 method.getParameterCount() != 1,
                 "has %d parameters".formatted(method.getParameterCount()),
                 "Declare exactly one parameter, such as Recorded<OrderEvent>");
-        refuse(
+        rejectIf(
                 isProjection && isAnnotated("Retryable"),
                 "is @Retryable",
                 "Remove @Retryable: the processor rolls back and retries the handler itself");
-        refuse(
-                LEAVING.contains(transaction.getPropagationBehavior())
+        rejectIf(
+                SUSPENDING_PROPAGATIONS.contains(transaction.getPropagationBehavior())
                         || StringUtils.hasText(transaction.getQualifier()),
                 "is @Transactional with its own propagation or transaction manager",
                 "Remove that attribute: the handler must run in the transaction that updates its"
                         + " checkpoint");
-        int hiding =
+        int forbiddenModifiers =
                 Modifier.STATIC
                         | (AopUtils.isCglibProxy(bean) ? Modifier.PRIVATE | Modifier.FINAL : 0);
-        refuse(
-                (method.getModifiers() & hiding) != 0
+        rejectIf(
+                (method.getModifiers() & forbiddenModifiers) != 0
                         || ReflectionUtils.findMethod(
                                         bean.getClass(),
                                         method.getName(),
@@ -171,8 +171,8 @@ final class HandlerMethod {
                 .anyMatch(annotation -> annotation.getType().getSimpleName().equals(name));
     }
 
-    private void refuse(boolean isWrong, String problem, String action) {
-        if (isWrong) {
+    private void rejectIf(boolean isInvalid, String problem, String action) {
+        if (isInvalid) {
             throw new SierraSetupException(this + " " + problem, action);
         }
     }

@@ -17,31 +17,31 @@ import org.springframework.transaction.PlatformTransactionManager;
 /** Starts a client {@link Processor} for each annotated handler method. */
 final class ProcessorFactory {
     private final BeanFactory beans;
-    private final TypedBeans typed;
+    private final TypedBeanFactory typed;
     private final Processing settings;
 
-    record Started(Subscription subscription, ParkedEvents parked) {}
+    record StartedProcessor(Subscription subscription, ParkedEvents parked) {}
 
     /** Is notified of each started processor. */
     interface Listener extends Consumer<Subscription> {}
 
     /** The Micrometer observation context of one handler call. */
-    static final class Call extends Observation.Context {
+    static final class HandlerCallContext extends Observation.Context {
         final List<Recorded<Object>> events;
 
-        private Call(List<Recorded<Object>> events) {
+        private HandlerCallContext(List<Recorded<Object>> events) {
             this.events = events;
         }
     }
 
-    ProcessorFactory(BeanFactory beans, TypedBeans typed, Processing settings) {
+    ProcessorFactory(BeanFactory beans, TypedBeanFactory typed, Processing settings) {
         this.beans = beans;
         this.typed = typed;
         this.settings = settings;
     }
 
-    Started start(HandlerMethod handler) {
-        Started started;
+    StartedProcessor start(HandlerMethod handler) {
+        StartedProcessor started;
         try {
             started = start(handler, describe(handler));
         } catch (IllegalArgumentException | IllegalStateException e) {
@@ -67,13 +67,13 @@ final class ProcessorFactory {
                 .timeLimit(settings.timeLimit());
     }
 
-    private Started start(HandlerMethod handler, Processor<Object> processor) {
+    private StartedProcessor start(HandlerMethod handler, Processor<Object> processor) {
         ObservationRegistry registry =
                 beans.getBeanProvider(ObservationRegistry.class)
                         .getIfUnique(() -> ObservationRegistry.NOOP);
         Processor.EventHandler<Object> single = event -> handle(handler, List.of(event), registry);
         if (!handler.isProjection && settings.reactionsWithoutDatabase()) {
-            return new Started(processor.forEach(single), processor.parked());
+            return new StartedProcessor(processor.forEach(single), processor.parked());
         }
         DataSource database =
                 uniqueBean(
@@ -85,7 +85,7 @@ final class ProcessorFactory {
                                         + " sierra.processors.reactions-without-database=true");
         Processor<Object> shared = processor.shareBy(database);
         if (!handler.isProjection) {
-            return new Started(shared.forEach(database, single), shared.parked(database));
+            return new StartedProcessor(shared.forEach(database, single), shared.parked(database));
         }
         Transactions transactions =
                 beans.getBeanProvider(Transactions.class)
@@ -93,7 +93,7 @@ final class ProcessorFactory {
                                 new SpringTransactions(
                                         database,
                                         uniqueBean(PlatformTransactionManager.class, handler, "")));
-        return new Started(
+        return new StartedProcessor(
                 shared.intoSql(
                         transactions, (connection, events) -> handle(handler, events, registry)),
                 shared.parked(database));
@@ -117,7 +117,8 @@ final class ProcessorFactory {
         int step = handler.takesBatch ? events.size() : 1;
         for (int first = 0; first < events.size(); first += step) {
             List<Recorded<Object>> part = events.subList(first, first + step);
-            Observation.createNotStarted("sierra.handler", () -> new Call(part), registry)
+            Observation.createNotStarted(
+                            "sierra.handler", () -> new HandlerCallContext(part), registry)
                     .contextualName(handler.name())
                     .lowCardinalityKeyValue(
                             "processor", handler.name() + "-" + handler.attributes.get("version"))

@@ -5,7 +5,7 @@ import io.sierra.client.EventTypes;
 import io.sierra.client.ParkedEvents;
 import io.sierra.client.SierraClient;
 import io.sierra.client.Subscription;
-import io.sierra.spring.ProcessorFactory.Started;
+import io.sierra.spring.ProcessorFactory.StartedProcessor;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
@@ -26,7 +26,7 @@ public final class Processors implements SmartInitializingSingleton, SmartLifecy
     private final ConfigurableListableBeanFactory beans;
     private final ProcessorFactory factory;
     private final boolean isEnabled;
-    private final Map<String, Started> started = new ConcurrentSkipListMap<>();
+    private final Map<String, StartedProcessor> started = new ConcurrentSkipListMap<>();
     private Map<String, HandlerMethod> handlers = Map.of();
     private volatile boolean isRunning;
 
@@ -53,7 +53,7 @@ public final class Processors implements SmartInitializingSingleton, SmartLifecy
     @Override
     public void stop() {
         started.values().forEach(processor -> processor.subscription().close());
-        for (Started processor : started.values()) {
+        for (StartedProcessor processor : started.values()) {
             try {
                 processor.subscription().join();
             } catch (RuntimeException e) {
@@ -94,12 +94,12 @@ public final class Processors implements SmartInitializingSingleton, SmartLifecy
     }
 
     /** Waits until any instance has handled or parked the appended events; false on timeout. */
-    public boolean awaitPast(String name, Appended appended, Duration patience) {
-        return find(name).subscription().awaitPast(appended, patience);
+    public boolean awaitPast(String name, Appended appended, Duration timeout) {
+        return find(name).subscription().awaitPast(appended, timeout);
     }
 
     /** Waits until a stream's current last event is handled; false on timeout or if it is empty. */
-    public boolean awaitPast(String name, String stream, Duration patience) {
+    public boolean awaitPast(String name, String stream, Duration timeout) {
         Subscription subscription = find(name).subscription();
         return beans
                 .getBean(SierraClient.class)
@@ -115,11 +115,11 @@ public final class Processors implements SmartInitializingSingleton, SmartLifecy
                                 last.partition(),
                                 last.sequence(),
                                 List.of(last.id())))
-                .anyMatch(last -> subscription.awaitPast(last, patience));
+                .anyMatch(last -> subscription.awaitPast(last, timeout));
     }
 
-    private Started find(String name) {
-        Started processor = started.get(name);
+    private StartedProcessor find(String name) {
+        StartedProcessor processor = started.get(name);
         if (processor == null) {
             throw new IllegalArgumentException(
                     "processor \"%s\" is not running in this application; the running processors are %s"

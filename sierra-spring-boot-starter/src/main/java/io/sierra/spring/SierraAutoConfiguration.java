@@ -117,16 +117,16 @@ public final class SierraAutoConfiguration {
     }
 
     @Bean
-    TypedBeans sierraTypedBeans(ConfigurableListableBeanFactory beans) {
-        return new TypedBeans(beans);
+    TypedBeanFactory sierraTypedBeans(ConfigurableListableBeanFactory beans) {
+        return new TypedBeanFactory(beans);
     }
 
     /** Satisfies every {@code TypedEvents<E>} injection point that has no specific bean. */
-    @Bean(TypedBeans.ANY_EVENTS)
+    @Bean(TypedBeanFactory.ANY_EVENTS)
     @Fallback
     @Scope(BeanDefinition.SCOPE_PROTOTYPE)
     @SuppressWarnings("unchecked")
-    <E> TypedEvents<E> sierraEvents(TypedBeans typed, InjectionPoint place) {
+    <E> TypedEvents<E> sierraEvents(TypedBeanFactory typed, InjectionPoint place) {
         return (TypedEvents<E>)
                 typed.open(
                         ((DependencyDescriptor) place).getResolvableType().getGeneric(0).toClass());
@@ -139,14 +139,17 @@ public final class SierraAutoConfiguration {
     @Fallback
     @Scope(BeanDefinition.SCOPE_PROTOTYPE)
     @SuppressWarnings("unchecked")
-    <C, S, E> CommandHandler<C, S, E> sierraCommandHandler(TypedBeans typed, InjectionPoint place) {
+    <C, S, E> CommandHandler<C, S, E> sierraCommandHandler(
+            TypedBeanFactory typed, InjectionPoint place) {
         return (CommandHandler<C, S, E>)
                 typed.handler(((DependencyDescriptor) place).getResolvableType());
     }
 
     @Bean
     Processors sierraProcessors(
-            ConfigurableListableBeanFactory beans, TypedBeans typed, SierraProperties properties) {
+            ConfigurableListableBeanFactory beans,
+            TypedBeanFactory typed,
+            SierraProperties properties) {
         var settings = properties.processors();
         return new Processors(
                 beans, new ProcessorFactory(beans, typed, settings), settings.enabled());
@@ -167,8 +170,8 @@ public final class SierraAutoConfiguration {
         @Bean
         @ConditionalOnBean(Tracer.class)
         @Order(0) // precedes the default handler, which accepts every observation
-        LinkedTraces sierraTraces(Tracer tracer) {
-            return new LinkedTraces(tracer);
+        TraceLinkingHandler sierraTraces(Tracer tracer) {
+            return new TraceLinkingHandler(tracer);
         }
     }
 

@@ -11,7 +11,7 @@ import org.springframework.boot.health.contributor.HealthIndicator;
 /** Reports down if no node responds or a processor has ended. A waiting processor counts as up. */
 record SierraHealthIndicator(SierraClient client, Processors processors)
         implements HealthIndicator {
-    private static final int PATIENCE_SECONDS = 2;
+    private static final int TIMEOUT_SECONDS = 2;
 
     @Override
     public Health health() {
@@ -21,7 +21,7 @@ record SierraHealthIndicator(SierraClient client, Processors processors)
             health.down();
         }
         try {
-            client.command("PING").get(PATIENCE_SECONDS, TimeUnit.SECONDS);
+            client.command("PING").get(TIMEOUT_SECONDS, TimeUnit.SECONDS);
         } catch (ExecutionException e) {
             health.down().withDetail("error", String.valueOf(e.getCause()));
         } catch (TimeoutException e) {

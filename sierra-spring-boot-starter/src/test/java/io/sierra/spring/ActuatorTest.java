@@ -36,9 +36,13 @@ import org.springframework.boot.test.web.server.LocalServerPort;
 import org.springframework.context.annotation.Bean;
 import org.springframework.test.annotation.DirtiesContext;
 
-/** The example as its operators see it, with requests on virtual threads. */
+/** Tests the Actuator endpoints, metrics and traces of the example, on virtual threads. */
 @SpringBootTest(
-        classes = {AccountsApplication.class, ActuatorTest.Beans.class, ActuatorTest.Picky.class},
+        classes = {
+            AccountsApplication.class,
+            ActuatorTest.TestBeans.class,
+            ActuatorTest.MinimumAmountProjection.class
+        },
         webEnvironment = WebEnvironment.RANDOM_PORT,
         properties = {
             "server.address=127.0.0.1",
@@ -51,7 +55,7 @@ import org.springframework.test.annotation.DirtiesContext;
         })
 @DirtiesContext
 class ActuatorTest {
-    private static final Duration PATIENCE = StarterTest.PATIENCE;
+    private static final Duration TIMEOUT = AbstractStarterTest.TIMEOUT;
     private static final String TRACE = "0af7651916cd43dd8448eb211c80319c";
 
     @AutoClose private final HttpClient http = HttpClient.newHttpClient();
@@ -59,10 +63,10 @@ class ActuatorTest {
     @Autowired SierraClient client;
     @Autowired TypedEvents<ShopEvent> shop;
     @Autowired Processors processors;
-    @Autowired Picky picky;
+    @Autowired MinimumAmountProjection picky;
     @Autowired InMemorySpanExporter spans;
 
-    static class Beans {
+    static class TestBeans {
         @Bean
         SierraClient store() {
             return TestStore.open();
@@ -74,7 +78,7 @@ class ActuatorTest {
         }
     }
 
-    static class Picky {
+    static class MinimumAmountProjection {
         final List<Integer> handled = new CopyOnWriteArrayList<>();
         volatile int least = 10;
 
@@ -103,12 +107,12 @@ class ActuatorTest {
     }
 
     @Test
-    void parkedEvents_areListed_skipped_andTriedAgain() throws Exception {
+    void endpoint_listsSkipsAndRetriesParkedEvents() throws Exception {
         shop.append(
                 "order-客户",
                 ExpectedVersion.empty(),
                 List.of(new Placed("c", 1), new Placed("c", 2)));
-        assertThat(processors.awaitPast("picky", "order-客户", PATIENCE)).isTrue();
+        assertThat(processors.awaitPast("picky", "order-客户", TIMEOUT)).isTrue();
         assertThat(get("/actuator/sierra"))
                 .contains("\"parkedCount\":2", "\"stream\":\"order-客户\"", "too little");
         assertThat(send("POST", "/actuator/sierra/picky", "{\"stream\":\"other\"}").statusCode())
@@ -125,11 +129,11 @@ class ActuatorTest {
                                         "{\"stream\":\"order-客户\",\"skipFirst\":true}")
                                 .statusCode())
                 .isEqualTo(204);
-        await().atMost(PATIENCE)
+        await().atMost(TIMEOUT)
                 .until(() -> processors.parked("picky").list().getFirst().reason() != null);
         picky.least = 0;
         send("POST", "/actuator/sierra/picky", "{\"stream\":\"order-客户\"}");
-        await().atMost(PATIENCE).until(() -> processors.parked("picky").list().isEmpty());
+        await().atMost(TIMEOUT).until(() -> processors.parked("picky").list().isEmpty());
         assertThat(picky.handled).containsExactly(2);
     }
 
@@ -138,16 +142,16 @@ class ActuatorTest {
         processors.stop();
         assertThat(get("/actuator/health/sierra")).contains("\"status\":\"DOWN\"", "ENDED");
         processors.start();
-        await().atMost(PATIENCE)
+        await().atMost(TIMEOUT)
                 .untilAsserted(() ->
                         assertThat(get("/actuator/health/sierra"))
                                 .contains("\"status\":\"UP\"", "balances", "RUNNING"));
     }
 
     @Test
-    void dashboard_asksForMetricsThatAreThere() throws Exception {
+    void dashboard_usesOnlyExportedMetrics() throws Exception {
         send("PUT", "/accounts/m/deposits/1", "{\"cents\":1}");
-        assertThat(processors.awaitPast("balances", "account-m", PATIENCE)).isTrue();
+        assertThat(processors.awaitPast("balances", "account-m", TIMEOUT)).isTrue();
         String dashboard = Files.readString(Path.of("../deploy/grafana/applications.json"));
         List<String> names =
                 Pattern.compile("sierra_\\w+")
@@ -165,13 +169,13 @@ class ActuatorTest {
     }
 
     @Test
-    void spansOfHandlers_linkToTheRequest_andBeginTracesOfTheirOwn() throws Exception {
+    void handlerSpans_startNewTraces_linkedToRequest() throws Exception {
         send("PUT", "/accounts/t/deposits/1", "{\"cents\":10000}");
-        await().atMost(PATIENCE).until(() -> !linkedToTheRequest("bonus").isEmpty());
+        await().atMost(TIMEOUT).until(() -> !linkedToTheRequest("bonus").isEmpty());
         SpanData reaction = linkedToTheRequest("bonus").getLast();
         assertThat(reaction.getTraceId()).isNotEqualTo(TRACE);
         assertThat(reaction.getParentSpanContext().isValid()).isFalse();
-        assertThat(processors.awaitPast("bonus", "account-t", PATIENCE)).isTrue();
+        assertThat(processors.awaitPast("bonus", "account-t", TIMEOUT)).isTrue();
         List<String> parents =
                 client.store(EventTypes.raw()).read("account-t").stream()
                         .map(Recorded::metadata)
@@ -182,7 +186,7 @@ class ActuatorTest {
                 .first()
                 .asString()
                 .matches("00-" + TRACE + "-[0-9a-f]{16}-01");
-        await().atMost(PATIENCE)
+        await().atMost(TIMEOUT)
                 .until(() ->
                         linkedToTheRequest("bonus").stream()
                                 .anyMatch(span -> parents.getLast().contains(span.getSpanId())));

@@ -18,20 +18,21 @@ import org.springframework.boot.ssl.SslBundle;
 import org.springframework.boot.ssl.jks.JksSslStoreBundle;
 import org.springframework.boot.ssl.jks.JksSslStoreDetails;
 
-class ConnectionTest extends StarterTest {
-    private static final InetAddress HERE = InetAddress.getLoopbackAddress();
+class ConnectionTest extends AbstractStarterTest {
+    private static final InetAddress LOOPBACK = InetAddress.getLoopbackAddress();
 
     @Test
-    void storeThatIsAway_keepsOnlyAnApplicationFromStartingThatIsNotLazy() throws IOException {
-        try (ServerSocket silent = new ServerSocket(0, 50, HERE)) {
-            var away =
+    void unavailableStore_failsStartupOnlyIfNotLazy() throws IOException {
+        try (ServerSocket silent = new ServerSocket(0, 50, LOOPBACK)) {
+            var unavailable =
                     application.withPropertyValues(
                             "sierra.nodes=127.0.0.1:" + silent.getLocalPort(),
                             "sierra.patience=100ms");
-            away.run(context ->
+            unavailable.run(context ->
                     assertThat(context.getBean(SierraHealthIndicator.class).health().getStatus())
                             .isEqualTo(Status.DOWN));
-            away.withPropertyValues("sierra.lazy=false")
+            unavailable
+                    .withPropertyValues("sierra.lazy=false")
                     .run(context ->
                             assertThat(context)
                                     .getFailure()
@@ -62,15 +63,15 @@ class ConnectionTest extends StarterTest {
                 SslBundle.of(
                         new JksSslStoreBundle(
                                 JksSslStoreDetails.forLocation(keys).withPassword("secret"), null));
-        try (ServerSocket entrance =
+        try (ServerSocket listener =
                 ofServer.createSslContext()
                         .getServerSocketFactory()
-                        .createServerSocket(0, 50, HERE)) {
-            Thread.startVirtualThread(() -> forward(entrance));
+                        .createServerSocket(0, 50, LOOPBACK)) {
+            Thread.startVirtualThread(() -> forward(listener));
             application
                     .withConfiguration(AutoConfigurations.of(SslAutoConfiguration.class))
                     .withPropertyValues(
-                            "sierra.nodes=127.0.0.1:" + entrance.getLocalPort(),
+                            "sierra.nodes=127.0.0.1:" + listener.getLocalPort(),
                             "sierra.ssl-bundle=store",
                             "spring.ssl.bundle.jks.store.truststore.location=" + keys,
                             "spring.ssl.bundle.jks.store.truststore.password=secret")
@@ -80,11 +81,12 @@ class ConnectionTest extends StarterTest {
         }
     }
 
-    private void forward(ServerSocket entrance) {
+    private void forward(ServerSocket listener) {
         try {
             while (true) {
-                Socket secured = entrance.accept();
-                Socket plain = new Socket(HERE, Integer.parseInt(node.address().split(":", -1)[1]));
+                Socket secured = listener.accept();
+                Socket plain =
+                        new Socket(LOOPBACK, Integer.parseInt(node.address().split(":", -1)[1]));
                 Thread.startVirtualThread(() -> copy(secured, plain));
                 Thread.startVirtualThread(() -> copy(plain, secured));
             }

@@ -44,7 +44,7 @@ import org.springframework.transaction.annotation.Isolation;
 import org.springframework.transaction.annotation.Transactional;
 
 @SystemTest
-class ProjectionTest extends StarterTest {
+class ProjectionTest extends AbstractStarterTest {
     private final DataSource database = TestDatabases.open("PostgreSQL");
     private final JdbcClient sql = JdbcClient.create(database);
     private final ApplicationContextRunner withJdbc =
@@ -63,14 +63,14 @@ class ProjectionTest extends StarterTest {
         @Id String stream = "";
     }
 
-    /** Writes in three ways, and fails after that at first. */
-    static class Everywhere {
+    /** Writes through JPA, JdbcClient and jOOQ, and then fails on its first two calls. */
+    static class MultiLibraryProjection {
         private final AtomicInteger calls = new AtomicInteger();
         private final EntityManager entities;
         private final JdbcClient jdbc;
         private final DSLContext jooq;
 
-        Everywhere(EntityManager entities, JdbcClient jdbc, DSLContext jooq) {
+        MultiLibraryProjection(EntityManager entities, JdbcClient jdbc, DSLContext jooq) {
             this.entities = entities;
             this.jdbc = jdbc;
             this.jooq = jooq;
@@ -92,11 +92,11 @@ class ProjectionTest extends StarterTest {
         }
     }
 
-    static class Orders {
+    static class OrdersProjection {
         final Set<String> streams = ConcurrentHashMap.newKeySet();
         private final JdbcClient jdbc;
 
-        Orders(JdbcClient jdbc) {
+        OrdersProjection(JdbcClient jdbc) {
             this.jdbc = jdbc;
         }
 
@@ -116,7 +116,7 @@ class ProjectionTest extends StarterTest {
         }
     }
 
-    static class Batches {
+    static class BatchProjection {
         final List<Integer> sizes = new CopyOnWriteArrayList<>();
 
         @Projection(name = "batches")
@@ -153,7 +153,7 @@ class ProjectionTest extends StarterTest {
                 .withBean(
                         PersistenceManagedTypes.class,
                         () -> PersistenceManagedTypes.of(Sale.class.getName()))
-                .withUserConfiguration(Everywhere.class)
+                .withUserConfiguration(MultiLibraryProjection.class)
                 .run(context -> awaitPast(context, "客户", append("größe", new Placed("c", 1))));
         assertThat(sql.sql("SELECT stream FROM sales").query(String.class).list())
                 .containsExactlyInAnyOrder("größe", "serializable", "jOOQ");
@@ -161,14 +161,14 @@ class ProjectionTest extends StarterTest {
 
     @Test
     void twoInstances_shareTheWork() {
-        var instance = withJdbc.withUserConfiguration(Orders.class);
+        var instance = withJdbc.withUserConfiguration(OrdersProjection.class);
         AtomicInteger placed = new AtomicInteger();
         instance.run(one ->
                 instance.run(two -> {
-                    await().atMost(PATIENCE)
+                    await().atMost(TIMEOUT)
                             .until(() -> {
-                                Set<String> ofOne = one.getBean(Orders.class).streams;
-                                Set<String> ofTwo = two.getBean(Orders.class).streams;
+                                Set<String> ofOne = one.getBean(OrdersProjection.class).streams;
+                                Set<String> ofTwo = two.getBean(OrdersProjection.class).streams;
                                 ofOne.clear();
                                 ofTwo.clear();
                                 place(8).forEach(appended -> awaitPast(two, "orders", appended));
@@ -182,8 +182,8 @@ class ProjectionTest extends StarterTest {
     }
 
     @Test
-    void newVersion_fillsItsOwnTableFromTheBeginning_besideTheOldRelease() {
-        withJdbc.withUserConfiguration(Orders.class)
+    void newVersion_replaysIntoItsOwnTable_alongsideOldRelease() {
+        withJdbc.withUserConfiguration(OrdersProjection.class)
                 .run(oldRelease -> {
                     place(5).forEach(appended -> awaitPast(oldRelease, "orders", appended));
                     withJdbc.withUserConfiguration(OrdersWithAmounts.class)
@@ -199,19 +199,19 @@ class ProjectionTest extends StarterTest {
     }
 
     @Test
-    void methodWithAList_getsBatches_andGoesOnAfterItsContextWasStopped() {
+    void listParameter_receivesBatches_andResumesAfterContextRestart() {
         ShopEvent[] many =
                 IntStream.range(0, 1_200)
                         .mapToObj(i -> new Placed("c", i))
                         .toArray(ShopEvent[]::new);
-        withJdbc.withUserConfiguration(Batches.class)
+        withJdbc.withUserConfiguration(BatchProjection.class)
                 .run(context -> {
                     context.stop();
                     assertThat(statusOf(context, "batches")).isEqualTo(Status.ENDED);
                     Appended last = append("a", many);
                     context.start();
                     awaitPast(context, "batches", last);
-                    List<Integer> sizes = context.getBean(Batches.class).sizes;
+                    List<Integer> sizes = context.getBean(BatchProjection.class).sizes;
                     assertThat(sizes.stream().mapToInt(size -> size).sum()).isEqualTo(1_200);
                     assertThat(sizes).anyMatch(size -> size > 1);
                     assertThat(context.getBean(Processors.class).getPhase())
@@ -224,7 +224,7 @@ class ProjectionTest extends StarterTest {
                 .status();
     }
 
-    record Slow(JdbcClient jdbc) {
+    record SlowProjection(JdbcClient jdbc) {
         @Projection(name = "slow")
         void on(ShopEvent event) throws InterruptedException {
             Thread.sleep(1_100);
@@ -233,12 +233,12 @@ class ProjectionTest extends StarterTest {
     }
 
     @Test
-    void defaultTimeoutOfSpring_parksNothing() {
+    void springDefaultTransactionTimeout_parksNothing() {
         withJdbc.withPropertyValues("spring.transaction.default-timeout=1s")
                 .withConfiguration(
                         AutoConfigurations.of(
                                 TransactionManagerCustomizationAutoConfiguration.class))
-                .withUserConfiguration(Slow.class)
+                .withUserConfiguration(SlowProjection.class)
                 .run(context -> {
                     assertThat(context.getBean(JdbcTransactionManager.class).getDefaultTimeout())
                             .isOne();
@@ -248,11 +248,11 @@ class ProjectionTest extends StarterTest {
     }
 
     @Test
-    void managerOfAnotherDatabase_isRefused() {
+    void transactionManagerOfOtherDatabase_isRejected() {
         withJdbc.withBean(
                         JdbcTransactionManager.class,
                         () -> new JdbcTransactionManager(new DelegatingDataSource(database)))
-                .withUserConfiguration(Batches.class)
+                .withUserConfiguration(BatchProjection.class)
                 .run(context ->
                         assertThat(context)
                                 .getFailure()

@@ -30,7 +30,7 @@ class ServiceConnectionTest {
         ServiceConnectionAutoConfiguration.class,
         SierraAutoConfiguration.class
     })
-    static class InAContainer {
+    static class ContainerConfig {
         @Bean
         @ServiceConnection
         SierraContainer sierra() {

@@ -11,12 +11,12 @@ import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
-/** The examples of the Spring pages are parts of sources that run in tests. */
+/** Checks that each example in the Spring pages is part of a tested source file. */
 class SpringManualTest {
     private static final Pattern EXAMPLE = Pattern.compile("(?ms)^```java\n(.*?)^```$");
 
     @Test
-    void examples_areInTheExampleOrInTests() throws IOException {
+    void documentedExamples_appearInTestedSources() throws IOException {
         StringBuilder sources = new StringBuilder();
         for (String folder : List.of("../examples/spring/src", "src/test/java")) {
             try (Stream<Path> files = Files.walk(Path.of(folder))) {

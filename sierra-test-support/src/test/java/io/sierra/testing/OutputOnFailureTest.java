@@ -14,7 +14,7 @@ import org.junit.platform.testkit.engine.EngineTestKit;
 final class OutputOnFailureTest {
     private static final ByteArrayOutputStream CONSOLE = new ByteArrayOutputStream();
 
-    /** Surefire does not run static nested classes. */
+    /** Tests for the extension to observe. Surefire does not run static nested classes itself. */
     static class Example {
         @RegisterExtension
         static final OutputOnFailure EXTENSION =
@@ -52,7 +52,7 @@ final class OutputOnFailureTest {
     }
 
     @Test
-    void console_showsFailuresWithTheEndOfTheirOutput_andMissingPrograms() {
+    void console_showsOutputTailOfFailedTests_andSkipReasons() {
         EngineTestKit.engine("junit-jupiter")
                 .selectors(selectClass(Example.class), selectClass(SkippedInConstructor.class))
                 .execute()

@@ -14,7 +14,7 @@ import java.util.List;
 import java.util.regex.Pattern;
 import org.testcontainers.DockerClientFactory;
 
-/** The image of {@code docker/Dockerfile} with the program from this build. */
+/** Builds the image of {@code docker/Dockerfile} from this build's archive. */
 public final class BuiltImage {
     private static final String NAME = "sierradb-test";
     private static final Path DOCKER = Path.of("..", "docker");
@@ -30,7 +30,7 @@ public final class BuiltImage {
                 "there is no " + archive + "; ./mvnw package makes it");
         require(isEngineUsable(), "there is no Docker engine that Testcontainers can use");
         for (String image : baseImages()) {
-            require(isThere(image), "the engine has no image " + image + " and cannot pull it");
+            require(isAvailable(image), "the engine has no image " + image + " and cannot pull it");
         }
         // Testcontainers would use Docker's old builder, which has no caches.
         Process build =
@@ -43,7 +43,9 @@ public final class BuiltImage {
         return NAME;
     }
 
-    /** Whether Testcontainers can run: it needs its own images, which an offline engine lacks. */
+    /**
+     * Returns true if Testcontainers can run. It needs helper images, which may be missing offline.
+     */
     private static boolean isEngineUsable() {
         try {
             DockerClientFactory engine = DockerClientFactory.instance();
@@ -61,7 +63,7 @@ public final class BuiltImage {
                 .toList();
     }
 
-    private static boolean isThere(String image) throws InterruptedException {
+    private static boolean isAvailable(String image) throws InterruptedException {
         DockerClient client = DockerClientFactory.instance().client();
         try {
             client.inspectImageCmd(image).exec();

@@ -55,7 +55,7 @@ class SierraContainerTest {
     }
 
     @Test
-    void start_hasAnArchiveOfClassesThatFits() {
+    void start_usesClassDataSharingArchive() {
         try (SierraContainer container = new SierraContainer(image)) {
             container.withEnv("SIERRA_JAVA_OPTS", "-Xshare:on -Xlog:class+load").start();
 
@@ -75,7 +75,7 @@ class SierraContainerTest {
     }
 
     @Test
-    void tooLittleMemory_isRefusedInOneLine() throws Exception {
+    void tooLittleMemory_failsWithOneLineMessage() throws Exception {
         Process run =
                 new ProcessBuilder("docker", "run", "--rm", "-m", "64m", image)
                         .redirectErrorStream(true)
@@ -89,7 +89,7 @@ class SierraContainerTest {
     }
 
     @Test
-    void readOnlyFileSystem_isEnough() throws Exception {
+    void server_runsOnReadOnlyRootFileSystem() throws Exception {
         try (SierraContainer container = new SierraContainer(image)) {
             container.withTmpFs(Map.of("/tmp", "rw", "/app/data", "rw"));
             container.withCreateContainerCmdModifier(

@@ -1,4 +1,4 @@
-/** Tests of the image, as programs use it with Testcontainers. */
+/** Tests of the Docker image through Testcontainers. */
 @NullMarked
 package io.sierra.testcontainers;
 

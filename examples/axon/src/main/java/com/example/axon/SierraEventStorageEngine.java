@@ -44,14 +44,14 @@ import org.axonframework.messaging.eventstreaming.Tag;
  */
 public final class SierraEventStorageEngine implements EventStorageEngine, AutoCloseable {
     private final TypedEvents<RawEvent> events;
-    private final StoredEvents mapping;
-    private final Feed feed;
+    private final EventMapping mapping;
+    private final EventFeed feed;
 
     /** Creates an engine. Closing the engine does not close the client. */
     public SierraEventStorageEngine(SierraClient client, EventConverter converter, String context) {
         events = client.store(EventTypes.raw());
-        mapping = new StoredEvents(context, converter);
-        feed = new Feed(events, context, client.partitionOf(mapping.prefix()));
+        mapping = new EventMapping(context, converter);
+        feed = new EventFeed(events, context, client.partitionOf(mapping.prefix()));
     }
 
     @Override
@@ -64,7 +64,8 @@ public final class SierraEventStorageEngine implements EventStorageEngine, AutoC
             return CompletableFuture.completedFuture(
                     messages.isEmpty()
                             ? EmptyAppendTransaction.INSTANCE
-                            : new Commit(events.transaction(), mapping, feed, condition, messages));
+                            : new BufferedAppendTransaction(
+                                    events.transaction(), mapping, feed, condition, messages));
         } catch (RuntimeException e) {
             return CompletableFuture.failedFuture(e);
         }
@@ -105,7 +106,7 @@ public final class SierraEventStorageEngine implements EventStorageEngine, AutoC
                         .flatMap(criterion -> criterion.tags().stream())
                         .distinct()
                         .toList();
-        Commit.requireOwnIdentifiers(aggregates);
+        BufferedAppendTransaction.requireOwnIdentifiers(aggregates);
         return aggregates;
     }
 
@@ -115,7 +116,7 @@ public final class SierraEventStorageEngine implements EventStorageEngine, AutoC
         return MessageStream.fromStream(
                         events.read(mapping.streamOf(aggregate)).from(first).stream()
                                 .peek(event -> last.set(event.version()))
-                                .filter(mapping::shows),
+                                .filter(mapping::isVisible),
                         mapping::read,
                         mapping::resourcesOf)
                 .onComplete(() ->
@@ -127,7 +128,7 @@ public final class SierraEventStorageEngine implements EventStorageEngine, AutoC
     @Override
     public MessageStream<EventMessage> stream(
             StreamingCondition condition, ProcessingContext context) {
-        Feed.Cursor cursor =
+        EventFeed.Cursor cursor =
                 feed
                 .new Cursor(
                         sequenceAfter(condition.position()), event -> matches(condition, event));
@@ -144,7 +145,7 @@ public final class SierraEventStorageEngine implements EventStorageEngine, AutoC
     }
 
     private boolean matches(StreamingCondition condition, Recorded<RawEvent> event) {
-        return mapping.shows(event)
+        return mapping.isVisible(event)
                 && condition.matches(
                         new QualifiedName(event.event().name()),
                         mapping.aggregateOf(event).map(Set::of).orElse(Set.of()));

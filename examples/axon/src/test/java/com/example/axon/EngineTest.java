@@ -72,7 +72,7 @@ class EngineTest {
     }
 
     @Test
-    void decision_fails_ifAnAggregateThatWasOnlyReadHasChanged() {
+    void append_aggregateThatWasOnlyReadHasChanged_isRejected() {
         append(AppendCondition.none(), event(CUSTOMER));
         AppendCondition both =
                 source(EventCriteria.havingTags(CUSTOMER).or(EventCriteria.havingTags(ORDER)));
@@ -82,7 +82,7 @@ class EngineTest {
     }
 
     @Test
-    void twoTypesWithOneIdentifier_areRefused() {
+    void twoTypesWithOneIdentifier_areRejected() {
         Tag invoice = new Tag("Invoice", "17");
         assertThatThrownBy(() -> append(AppendCondition.none(), event(ORDER), event(invoice)))
                 .hasMessageContaining("Order and Invoice both have the identifier 17");
@@ -112,15 +112,16 @@ class EngineTest {
     }
 
     @Test
-    void readerWhoseNodeIsBehind_isWokenWithoutFurtherNews() {
-        try (Feed feed =
-                new Feed(client.store(EventTypes.raw()), context, client.partitionOf(context))) {
+    void readerOnLaggingNode_isWokenByPolling() {
+        try (EventFeed feed =
+                new EventFeed(
+                        client.store(EventTypes.raw()), context, client.partitionOf(context))) {
             long next = feed.end();
             feed.onStored(next); // simulates a notification from a node that is ahead
-            AtomicInteger wakings = new AtomicInteger();
-            feed.listen(wakings::incrementAndGet);
+            AtomicInteger wakeUps = new AtomicInteger();
+            feed.listen(wakeUps::incrementAndGet);
             assertThat(feed.new Cursor(next, event -> true).read()).isEqualTo(List.of());
-            await().atMost(Duration.ofMinutes(1)).until(() -> wakings.get() > 0);
+            await().atMost(Duration.ofMinutes(1)).until(() -> wakeUps.get() > 0);
         }
     }
 }

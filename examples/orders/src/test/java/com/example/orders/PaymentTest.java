@@ -20,7 +20,7 @@ class PaymentTest {
             Scenario.of(Payment.RULES, ShopEvent.TYPES);
 
     @Test
-    void noMoreThanWasAskedFor() {
+    void paymentAboveOpenAmount_isRejected() {
         payment.given(new PaymentAsked(TEN))
                 .when(new Pay("p-1", TEN))
                 .then(new PaymentReceived("p-1", TEN));

@@ -53,8 +53,8 @@ class AccountController {
         return ResponseEntity.of(balances.findById(account).map(row -> new Amount(row.cents)));
     }
 
-    @ExceptionHandler({AccountRules.Refusal.class, IllegalArgumentException.class})
-    ProblemDetail refused(RuntimeException refusal) {
-        return ProblemDetail.forStatusAndDetail(HttpStatus.BAD_REQUEST, refusal.getMessage());
+    @ExceptionHandler({AccountRules.RejectedException.class, IllegalArgumentException.class})
+    ProblemDetail rejected(RuntimeException rejection) {
+        return ProblemDetail.forStatusAndDetail(HttpStatus.BAD_REQUEST, rejection.getMessage());
     }
 }

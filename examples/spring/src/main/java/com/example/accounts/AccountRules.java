@@ -16,8 +16,8 @@ class AccountRules implements Decider<AccountCommand, Account, AccountEvent> {
     private static final long MAX_CENTS = 100_000_000;
 
     /** Thrown for a command that the business rules do not allow. */
-    static class Refusal extends RuntimeException {
-        Refusal(String reason) {
+    static class RejectedException extends RuntimeException {
+        RejectedException(String reason) {
             super(reason);
         }
     }
@@ -41,7 +41,8 @@ class AccountRules implements Decider<AccountCommand, Account, AccountEvent> {
 
     private static long upTo(long most, long cents) {
         if (cents < 1 || cents > most) {
-            throw new Refusal("cents must be at least 1 and at most " + most + ", not " + cents);
+            throw new RejectedException(
+                    "cents must be at least 1 and at most " + most + ", not " + cents);
         }
         return cents;
     }

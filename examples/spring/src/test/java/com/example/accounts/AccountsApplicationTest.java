@@ -41,7 +41,7 @@ class AccountsApplicationTest {
     }
 
     @Test
-    void repeatedRequest_countsOnce() {
+    void retriedRequest_isAppliedOnce() {
         put("/accounts/客户/deposits/1", 70);
         assertThat(put("/accounts/客户/deposits/1", 70)).hasBodyTextEqualTo("{\"cents\":70}");
         assertThat(put("/accounts/客户/withdrawals/1", 71)).hasStatus(400);

@@ -2,8 +2,8 @@ package io.sierra.client.test;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import io.sierra.client.test.MemoryStore.CommandException;
 import io.sierra.client.test.MemoryStore.NewEvent;
-import io.sierra.client.test.MemoryStore.Refusal;
 import io.sierra.protocol.id.EventId;
 import io.sierra.protocol.id.OwnEvents;
 import io.sierra.protocol.id.PartitionKey;
@@ -29,9 +29,9 @@ record MemoryAppend(
                     "PAYLOAD",
                     "METADATA");
 
-    static MemoryAppend of(String command, Words words) throws Refusal {
+    static MemoryAppend of(String command, ArgumentParser words) throws CommandException {
         if (command.equals("EAPPEND")) {
-            Draft event = new Draft(words, /* isSingle= */ true);
+            EventBuilder event = new EventBuilder(words, /* isSingle= */ true);
             words.requireEnd();
             PartitionKey key = MemoryStore.keyOf(event.stream, event.key);
             return new MemoryAppend(
@@ -41,10 +41,10 @@ record MemoryAppend(
         List<NewEvent> events = new ArrayList<>();
         Set<UUID> ids = new HashSet<>();
         do {
-            Draft draft = new Draft(words, /* isSingle= */ false);
+            EventBuilder draft = new EventBuilder(words, /* isSingle= */ false);
             NewEvent event = draft.toEvent(MemoryStore.keyOf(draft.stream, key));
             if (!ids.add(event.id())) {
-                throw new Refusal(
+                throw new CommandException(
                         "INVALIDARG event id " + event.id() + " occurs twice in one transaction");
             }
             events.add(event);
@@ -55,7 +55,7 @@ record MemoryAppend(
                 key, events, /* isSingle= */ false, words.hasNext() ? List.of(exists) : List.of());
     }
 
-    static ExpectedVersion expectedIn(Words words) throws Refusal {
+    static ExpectedVersion expectedIn(ArgumentParser words) throws CommandException {
         if (words.skipIf("ANY")) {
             return ExpectedVersion.any();
         } else if (words.skipIf("EXISTS")) {
@@ -67,7 +67,7 @@ record MemoryAppend(
     }
 
     /** Collects the arguments of one event during parsing. */
-    private static final class Draft {
+    private static final class EventBuilder {
         private final String stream;
         private final String name;
         private final Set<String> given = new HashSet<>();
@@ -78,7 +78,7 @@ record MemoryAppend(
         private byte[] payload = {};
         private byte[] metadata = {};
 
-        private Draft(Words words, boolean isSingle) throws Refusal {
+        private EventBuilder(ArgumentParser words, boolean isSingle) throws CommandException {
             stream = words.next("stream id");
             name = words.eventName();
             if (isSingle && words.hasNext() && OPTIONS.stream().noneMatch(words::isNext)) {
@@ -87,20 +87,20 @@ record MemoryAppend(
             }
             for (String option = take(words); !option.isEmpty(); option = take(words)) {
                 if (!given.add(option)) {
-                    throw new Refusal("INVALIDARG " + option + " already specified");
+                    throw new CommandException("INVALIDARG " + option + " already specified");
                 }
                 if (option.equals("PARTITION_KEY") && !isSingle) {
-                    throw new Refusal("INVALIDARG EMAPPEND has no PARTITION_KEY option");
+                    throw new CommandException("INVALIDARG EMAPPEND has no PARTITION_KEY option");
                 }
                 read(option, words);
             }
         }
 
-        private static String take(Words words) {
+        private static String take(ArgumentParser words) {
             return OPTIONS.stream().filter(words::skipIf).findFirst().orElse("");
         }
 
-        private void read(String option, Words words) throws Refusal {
+        private void read(String option, ArgumentParser words) throws CommandException {
             switch (option) {
                 case "EVENT_ID" -> id = words.uuid("event id");
                 case "PARTITION_KEY" -> key = words.key();
@@ -111,7 +111,7 @@ record MemoryAppend(
             }
         }
 
-        private NewEvent toEvent(PartitionKey streamKey) throws Refusal {
+        private NewEvent toEvent(PartitionKey streamKey) throws CommandException {
             requireAllowed(streamKey);
             UUID chosen =
                     id == null
@@ -125,7 +125,7 @@ record MemoryAppend(
         }
 
         /** Rejects events that only the server may write. */
-        private void requireAllowed(PartitionKey streamKey) throws Refusal {
+        private void requireAllowed(PartitionKey streamKey) throws CommandException {
             String problem =
                     OwnEvents.problemWith(
                             StreamId.of(stream),
@@ -135,7 +135,7 @@ record MemoryAppend(
                             metadata,
                             /* isCopy= */ id != null && timestampMillis != NewEvent.NOW);
             if (problem != null) {
-                throw new Refusal("INVALIDARG " + problem);
+                throw new CommandException("INVALIDARG " + problem);
             }
         }
     }

@@ -3,8 +3,8 @@ package io.sierra.client.test;
 import io.sierra.client.resp.RespReader;
 import io.sierra.client.resp.RespValue;
 import io.sierra.client.test.MemoryStore.Check;
+import io.sierra.client.test.MemoryStore.CommandException;
 import io.sierra.client.test.MemoryStore.NewEvent;
-import io.sierra.client.test.MemoryStore.Refusal;
 import io.sierra.protocol.id.PartitionKey;
 import java.io.IOException;
 import java.io.OutputStream;
@@ -21,10 +21,10 @@ import org.jspecify.annotations.Nullable;
 /** Executes the commands of one client connection against the in-memory store. */
 final class MemoryConnection {
     private final MemoryStore store;
-    private final MemoryReads reads;
+    private final MemoryReadHandler reads;
     private final RespReader in;
     private final OutputStream out;
-    private final Map<String, MemoryFeed> feeds = new ConcurrentHashMap<>();
+    private final Map<String, MemorySubscription> subscriptions = new ConcurrentHashMap<>();
 
     /** The transaction opened by {@code MULTI}, or null. */
     private @Nullable Transaction open;
@@ -33,12 +33,12 @@ final class MemoryConnection {
     private static final class Transaction {
         private final List<Check> checks = new ArrayList<>();
         private final List<MemoryAppend> appends = new ArrayList<>();
-        private @Nullable Refusal refusal;
+        private @Nullable CommandException firstError;
     }
 
     MemoryConnection(MemoryStore store, Socket client) throws IOException {
         this.store = store;
-        this.reads = new MemoryReads(store);
+        this.reads = new MemoryReadHandler(store);
         this.in = new RespReader(client.getInputStream());
         this.out = client.getOutputStream();
     }
@@ -49,14 +49,14 @@ final class MemoryConnection {
             while (in.read() instanceof RespValue.Array command) {
                 RespWriter reply = new RespWriter();
                 try {
-                    answer(new Words(command), reply);
+                    answer(new ArgumentParser(command), reply);
                     send(reply);
-                } catch (Refusal e) {
+                } catch (CommandException e) {
                     send(new RespWriter().error(String.valueOf(e.getMessage())));
                 }
             }
         } finally {
-            feeds.values().forEach(MemoryFeed::end);
+            subscriptions.values().forEach(MemorySubscription::end);
         }
     }
 
@@ -68,14 +68,14 @@ final class MemoryConnection {
         }
     }
 
-    private void answer(Words words, RespWriter out) throws Refusal {
+    private void answer(ArgumentParser words, RespWriter out) throws CommandException {
         String command = words.next("command").toUpperCase(Locale.ROOT);
         Transaction begun = open;
         if (begun != null && !command.equals("EXEC")) {
             try {
                 queue(command, words, begun);
-            } catch (Refusal e) {
-                begun.refusal = e;
+            } catch (CommandException e) {
+                begun.firstError = e;
                 throw e;
             }
             out.simple("QUEUED");
@@ -100,29 +100,31 @@ final class MemoryConnection {
             case "ETRIM" -> trim(words, out);
             case "EERASED" -> {
                 String stream = words.hasNext() ? words.next("stream") : null;
-                long waiting = store.ask(() -> store.waitingErasures(stream));
+                long waiting = store.call(() -> store.pendingErasures(stream));
                 out.array(1).map(5).simple("node").number(0).simple("waiting").number(waiting);
                 out.simple("segments_left").number(0).simple("oldest").nothing();
                 out.simple("waits_for").bulk("");
             }
-            case "EPSUB", "ESUB" -> subscribe(MemoryFeed.of(command, words, store, this), out);
+            case "EPSUB", "ESUB" ->
+                    subscribe(MemorySubscription.of(command, words, store, this), out);
             case "EACK" -> {
-                MemoryFeed feed = feeds.get(words.next("subscription"));
-                if (feed == null) {
-                    throw new Refusal("NOTFOUND subscription not found");
+                MemorySubscription subscription = subscriptions.get(words.next("subscription"));
+                if (subscription == null) {
+                    throw new CommandException("NOTFOUND subscription not found");
                 }
-                feed.acknowledge(words.number("cursor"));
+                subscription.acknowledge(words.number("cursor"));
                 out.simple("OK");
             }
             default ->
-                    store.ask(() -> {
+                    store.call(() -> {
                         reads.answer(command, words, out);
                         return out;
                     });
         }
     }
 
-    private static void queue(String command, Words words, Transaction transaction) throws Refusal {
+    private static void queue(String command, ArgumentParser words, Transaction transaction)
+            throws CommandException {
         switch (command) {
             case "ECHECK" -> {
                 String stream = words.next("stream id");
@@ -131,14 +133,14 @@ final class MemoryConnection {
             case "EAPPEND", "EMAPPEND" -> {
                 MemoryAppend append = MemoryAppend.of(command, words);
                 if (!append.checks().isEmpty()) {
-                    throw new Refusal(
+                    throw new CommandException(
                             "INVALIDARG IF_EXISTS is not allowed inside MULTI: use ECHECK"
                                     + " <stream_id> exists");
                 }
                 transaction.appends.add(append);
             }
             default ->
-                    throw new Refusal(
+                    throw new CommandException(
                             "ERR "
                                     + command
                                     + " is not supported in a transaction by the in-memory store");
@@ -146,15 +148,15 @@ final class MemoryConnection {
     }
 
     /** Stores the events of all queued commands, if the preconditions hold. */
-    private void execute(Transaction transaction, RespWriter out) throws Refusal {
+    private void execute(Transaction transaction, RespWriter out) throws CommandException {
         List<NewEvent> events = new ArrayList<>();
         transaction.appends.forEach(append -> events.addAll(append.events()));
         try {
-            if (transaction.refusal != null) {
-                throw transaction.refusal;
+            if (transaction.firstError != null) {
+                throw transaction.firstError;
             }
             if (events.isEmpty()) {
-                throw new Refusal(
+                throw new CommandException(
                         "ERR the in-memory store requires at least one append before EXEC");
             }
             PartitionKey key = transaction.appends.get(0).key();
@@ -167,46 +169,46 @@ final class MemoryConnection {
                 append.answer(stored.subList(next, end), out);
                 next = end;
             }
-        } catch (Refusal e) {
-            throw new Refusal("EXECABORT " + e.getMessage());
+        } catch (CommandException e) {
+            throw new CommandException("EXECABORT " + e.getMessage());
         }
     }
 
-    private void subscribe(MemoryFeed feed, RespWriter out) {
-        feeds.put(feed.id(), feed);
-        out.simple(feed.id());
-        feed.start();
+    private void subscribe(MemorySubscription subscription, RespWriter out) {
+        subscriptions.put(subscription.id(), subscription);
+        out.simple(subscription.id());
+        subscription.start();
     }
 
     /** Executes {@code EERASE stream start end [PARTITION_KEY uuid] [EVENT_ID uuid]}. */
-    private void erase(Words words, RespWriter out) throws Refusal {
+    private void erase(ArgumentParser words, RespWriter out) throws CommandException {
         String stream = words.next("stream id");
         long first = words.skipIf("-") ? 0 : words.number("first version (- or number)");
         long last = words.skipIf("+") ? Long.MAX_VALUE : words.number("last version (+ or number)");
-        order(stream, words, out, (key, id) -> store.erase(stream, key, first, last, id));
+        delete(stream, words, out, (key, id) -> store.erase(stream, key, first, last, id));
     }
 
     /**
      * Executes {@code ETRIM stream KEEP n|BEFORE version|ALL [PARTITION_KEY ...] [EVENT_ID ...]}.
      */
-    private void trim(Words words, RespWriter out) throws Refusal {
+    private void trim(ArgumentParser words, RespWriter out) throws CommandException {
         String stream = words.next("stream id");
         if (words.skipIf("ALL")) {
-            order(
+            delete(
                     stream,
                     words,
                     out,
                     (key, id) -> store.trim(stream, key, Long.MAX_VALUE, /* isAll= */ true, id));
         } else if (words.skipIf("BEFORE")) {
             long version = words.number("version after BEFORE");
-            order(
+            delete(
                     stream,
                     words,
                     out,
                     (key, id) -> store.trim(stream, key, version, /* isAll= */ false, id));
         } else if (words.skipIf("KEEP")) {
             long keep = words.number("number after KEEP");
-            order(
+            delete(
                     stream,
                     words,
                     out,
@@ -223,24 +225,25 @@ final class MemoryConnection {
     }
 
     /** Erases or trims on the store's thread. Returns null if there is nothing to delete. */
-    private interface Order {
-        @Nullable MemoryErasure give(PartitionKey key, UUID id) throws Refusal;
+    private interface Deletion {
+        @Nullable MemoryTombstone run(PartitionKey key, UUID id) throws CommandException;
     }
 
     /** Parses the options shared by erase and trim, runs the deletion, and writes the reply. */
-    private void order(String stream, Words words, RespWriter out, Order order) throws Refusal {
+    private void delete(String stream, ArgumentParser words, RespWriter out, Deletion deletion)
+            throws CommandException {
         PartitionKey named = words.skipIf("PARTITION_KEY") ? words.key() : null;
         UUID id = words.skipIf("EVENT_ID") ? words.uuid("event id") : UUID.randomUUID();
         words.requireEnd();
         PartitionKey key = MemoryStore.keyOf(stream, named);
-        if (MemoryErasure.OWN_STREAMS.contains(stream)) {
-            throw new Refusal(
+        if (MemoryTombstone.SYSTEM_STREAMS.contains(stream)) {
+            throw new CommandException(
                     "INVALIDARG stream "
                             + stream
                             + " is a system stream and cannot be erased or trimmed");
         }
-        MemoryErasure erasure =
-                store.ask(() -> Optional.ofNullable(order.give(key, id)))
+        MemoryTombstone erasure =
+                store.call(() -> Optional.ofNullable(deletion.run(key, id)))
                         .filter(given -> given.firstVersion() <= given.lastVersion())
                         .orElse(null);
         out.map(erasure == null ? 2 : 7).simple("stream_id").bulk(stream);
@@ -252,7 +255,7 @@ final class MemoryConnection {
         out.simple("first_version").number(erasure.firstVersion());
         out.simple("last_version").number(erasure.lastVersion());
         out.simple("event_id").simple(id);
-        out.simple("partition_id").number(erasure.order().partition());
-        out.simple("partition_sequence").number(erasure.order().sequence());
+        out.simple("partition_id").number(erasure.tombstone().partition());
+        out.simple("partition_sequence").number(erasure.tombstone().sequence());
     }
 }

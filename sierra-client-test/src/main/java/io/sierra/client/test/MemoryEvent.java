@@ -32,14 +32,14 @@ record MemoryEvent(
                 version,
                 timestampMillis,
                 stream,
-                MemoryErasure.ERASED_NAME,
+                MemoryTombstone.ERASED_NAME,
                 NOTHING,
                 NOTHING,
                 formerName == null ? name : formerName);
     }
 
     /** Returns true if this event holds the checkpoints of a processor. */
-    boolean hasPositions() {
+    boolean hasCheckpoints() {
         return stream.startsWith("$processor-") && name.equals("ProcessorChanged");
     }
 

@@ -9,7 +9,7 @@ import org.jspecify.annotations.Nullable;
 final class MemoryLog {
     private final NavigableMap<Long, MemoryEvent> events = new TreeMap<>();
     private long end;
-    private long lifeStart;
+    private long generationStart;
     private long latestRemovedMillis = -1;
     private long lastTrim = -1;
 
@@ -19,12 +19,12 @@ final class MemoryLog {
     }
 
     /** Returns the first version of the stream's current generation. */
-    long lifeStart() {
-        return lifeStart;
+    long generationStart() {
+        return generationStart;
     }
 
-    void endLife() {
-        lifeStart = end;
+    void endGeneration() {
+        generationStart = end;
     }
 
     /** Returns the latest timestamp of all events trimmed from this stream, or -1. */

@@ -1,6 +1,6 @@
 package io.sierra.client.test;
 
-import io.sierra.client.test.MemoryStore.Refusal;
+import io.sierra.client.test.MemoryStore.CommandException;
 import io.sierra.protocol.id.PartitionKey;
 import java.util.ArrayList;
 import java.util.List;
@@ -26,7 +26,7 @@ final class MemoryScan {
     private int previewBytes = -1;
     private boolean isSelective;
 
-    MemoryScan(Words words, boolean ofStream) throws Refusal {
+    MemoryScan(ArgumentParser words, boolean ofStream) throws CommandException {
         this.ofStream = ofStream;
         boolean fromOldest = words.isNext("-");
         boolean fromNewest = words.isNext("+");
@@ -35,13 +35,13 @@ final class MemoryScan {
         boolean toNewest = words.isNext("+");
         long end = end(words);
         if ((fromOldest && toOldest) || (fromNewest && toNewest)) {
-            throw new Refusal("INVALIDARG the start and the end of the range must differ");
+            throw new CommandException("INVALIDARG the start and the end of the range must differ");
         }
         isBackwards = fromNewest || toOldest;
         while (words.hasNext()) {
             if (words.skipIf("REV")) {
                 if (fromOldest || toNewest) {
-                    throw new Refusal(
+                    throw new CommandException(
                             "INVALIDARG with REV, the range must go from newest to oldest, such as"
                                     + " + - REV or 100 50 REV");
                 }
@@ -51,20 +51,20 @@ final class MemoryScan {
             }
         }
         if (count == 0 && isSelective) {
-            throw new Refusal("INVALIDARG number 0 must not be less than 1");
+            throw new CommandException("INVALIDARG number 0 must not be less than 1");
         }
         first = isBackwards ? end : start;
         last = isBackwards ? start : end;
     }
 
-    private static long end(Words words) throws Refusal {
+    private static long end(ArgumentParser words) throws CommandException {
         if (words.skipIf("-")) {
             return 0;
         }
         return words.skipIf("+") ? Long.MAX_VALUE : words.number("range value (-, +, or number)");
     }
 
-    private void readOption(Words words) throws Refusal {
+    private void readOption(ArgumentParser words) throws CommandException {
         if (words.skipIf("COUNT")) {
             count = words.number("number after COUNT");
         } else if (ofStream && words.skipIf("PARTITION_KEY")) {

@@ -23,7 +23,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * An in-memory event store with the server's semantics. A single thread owns the state. Other
- * threads may call {@link #append}, and must go through {@link #ask} or {@link #tell} for the rest.
+ * threads may call {@link #append}, and must go through {@link #call} or {@link #submit} for the
+ * rest.
  */
 class MemoryStore {
     static final int PARTITIONS = 32;
@@ -35,30 +36,30 @@ class MemoryStore {
     private final Map<StreamKey, MemoryLog> streams = new HashMap<>();
 
     /** Partition keys by stream. Within a partition, a stream's first event fixes its key. */
-    private final Map<Place<String>, PartitionKey> keys = new HashMap<>();
+    private final Map<PartitionScoped<String>, PartitionKey> keys = new HashMap<>();
 
-    private final Map<Place<UUID>, MemoryEvent> byId = new HashMap<>();
-    private final Map<UUID, MemoryErasure> erasures = new HashMap<>();
+    private final Map<PartitionScoped<UUID>, MemoryEvent> byId = new HashMap<>();
+    private final Map<UUID, MemoryTombstone> erasures = new HashMap<>();
 
     /** The owner thread, which exits when idle, so that the store needs no closing. */
     private final Executor owner =
             new ThreadPoolExecutor(
                     0, 1, 1, TimeUnit.SECONDS, new LinkedBlockingQueue<>(), MemoryStore::newThread);
 
-    private CompletableFuture<Void> news = new CompletableFuture<>();
+    private CompletableFuture<Void> nextAppend = new CompletableFuture<>();
 
     /** True once any stream has been trimmed. */
     private boolean canExpire;
 
     @FunctionalInterface
-    interface Question<T> {
-        T answer() throws Refusal;
+    interface StoreTask<T> {
+        T answer() throws CommandException;
     }
 
     private record StreamKey(String stream, PartitionKey key) {}
 
     /** A stream id or event id, which is unique only within its partition. */
-    private record Place<T>(int partition, T id) {}
+    private record PartitionScoped<T>(int partition, T id) {}
 
     /** An event to store. A timestamp of {@link #NOW} stands for the time of the append. */
     record NewEvent(
@@ -76,10 +77,10 @@ class MemoryStore {
     record Check(String stream, ExpectedVersion expected) {}
 
     /** Rejects a command. The message is sent as the error reply. */
-    static final class Refusal extends Exception {
+    static final class CommandException extends Exception {
         private static final long serialVersionUID = 1L;
 
-        Refusal(String message) {
+        CommandException(String message) {
             super(message);
         }
     }
@@ -97,14 +98,14 @@ class MemoryStore {
     }
 
     /** Queues a task for the owner thread. */
-    void tell(Runnable message) {
+    void submit(Runnable message) {
         owner.execute(message);
     }
 
     /** Runs a task on the owner thread and waits for its result. */
-    <T> T ask(Question<T> question) throws Refusal {
+    <T> T call(StoreTask<T> question) throws CommandException {
         CompletableFuture<T> answer = new CompletableFuture<>();
-        tell(() -> {
+        submit(() -> {
             try {
                 answer.complete(question.answer());
             } catch (Throwable e) { // rethrown in the calling thread
@@ -114,7 +115,7 @@ class MemoryStore {
         try {
             return answer.join();
         } catch (CompletionException e) {
-            if (e.getCause() instanceof Refusal refusal) {
+            if (e.getCause() instanceof CommandException refusal) {
                 throw refusal;
             }
             throw e;
@@ -122,16 +123,16 @@ class MemoryStore {
     }
 
     /** Returns a stream's partition key. If the stream has a tag, {@code named} must match it. */
-    static PartitionKey keyOf(String stream, @Nullable PartitionKey named) throws Refusal {
+    static PartitionKey keyOf(String stream, @Nullable PartitionKey named) throws CommandException {
         try {
             StreamId id = StreamId.of(stream);
             String problem = named == null ? null : KeyRule.TAG.problemWith(id, named);
             if (problem != null) {
-                throw new Refusal("INVALIDARG " + problem);
+                throw new CommandException("INVALIDARG " + problem);
             }
             return named == null ? KeyRule.TAG.keyOf(id) : named;
         } catch (IllegalArgumentException e) {
-            throw new Refusal("INVALIDARG " + e.getMessage());
+            throw new CommandException("INVALIDARG " + e.getMessage());
         }
     }
 
@@ -143,15 +144,15 @@ class MemoryStore {
      * Stores events atomically. A retry with the same ids and contents returns the stored events.
      */
     List<MemoryEvent> append(PartitionKey key, List<Check> checks, List<NewEvent> events)
-            throws Refusal {
-        return ask(() -> appendAlone(key, checks, events));
+            throws CommandException {
+        return call(() -> appendAlone(key, checks, events));
     }
 
     private List<MemoryEvent> appendAlone(
-            PartitionKey key, List<Check> checks, List<NewEvent> events) throws Refusal {
+            PartitionKey key, List<Check> checks, List<NewEvent> events) throws CommandException {
         List<MemoryEvent> known = new ArrayList<>();
         for (NewEvent event : events) {
-            MemoryEvent stored = byId.get(new Place<>(partitionOf(key), event.id()));
+            MemoryEvent stored = byId.get(new PartitionScoped<>(partitionOf(key), event.id()));
             if (stored != null && stored.isSameAs(event)) {
                 known.add(stored);
             } else if (stored != null) {
@@ -175,29 +176,29 @@ class MemoryStore {
         for (NewEvent event : events) {
             known.add(store(key, event, transaction, now));
         }
-        announceNews();
+        signalAppend();
         return known;
     }
 
-    private static Refusal conflict(MemoryEvent stored) {
-        return new Refusal(
+    private static CommandException conflict(MemoryEvent stored) {
+        return new CommandException(
                 "IDCONFLICT event %s already exists in stream %s at version %d with other content"
                         .formatted(stored.id(), stored.stream(), stored.version()));
     }
 
-    private void requireKey(PartitionKey key, List<NewEvent> events) throws Refusal {
+    private void requireKey(PartitionKey key, List<NewEvent> events) throws CommandException {
         for (NewEvent event : events) {
             PartitionKey first =
-                    keys.getOrDefault(new Place<>(partitionOf(key), event.stream()), key);
+                    keys.getOrDefault(new PartitionScoped<>(partitionOf(key), event.stream()), key);
             if (!first.equals(key)) {
-                throw new Refusal(
+                throw new CommandException(
                         "DBOPFAILED database operation failed: partition key must be the same for all events in a stream: expected %s, got %s"
                                 .formatted(first, key));
             }
         }
     }
 
-    private void requireVersions(PartitionKey key, List<NewEvent> events) throws Refusal {
+    private void requireVersions(PartitionKey key, List<NewEvent> events) throws CommandException {
         Map<String, Long> versions = new HashMap<>();
         for (NewEvent event : events) {
             MemoryLog log = log(event.stream(), key);
@@ -214,14 +215,14 @@ class MemoryStore {
             ExpectedVersion expected,
             long version,
             boolean isEmpty)
-            throws Refusal {
+            throws CommandException {
         // The last assigned version still matches after all of a stream's events have expired.
         CurrentVersion current =
                 isEmpty && !expected.equals(ExpectedVersion.at(version))
                         ? CurrentVersion.EMPTY
                         : new CurrentVersion(version);
         if (!expected.isMetBy(current)) {
-            throw new Refusal(
+            throw new CommandException(
                     "WRONGVER current stream version is %s but expected %s for partition key %s and stream id %s"
                             .formatted(current, expected, key, stream));
         }
@@ -247,24 +248,24 @@ class MemoryStore {
                         event.payload(),
                         /* formerName= */ null);
         put(stored);
-        keys.put(new Place<>(partition, stored.stream()), key);
+        keys.put(new PartitionScoped<>(partition, stored.stream()), key);
 
         return stored;
     }
 
     /** Erases an inclusive range of versions, idempotently by id. Returns null if it is empty. */
-    @Nullable MemoryErasure erase(
+    @Nullable MemoryTombstone erase(
             String stream, PartitionKey key, long firstVersion, long lastVersion, UUID id)
-            throws Refusal {
-        MemoryErasure earlier = earlier(id, stream, MemoryErasure.EVENT_NAME);
+            throws CommandException {
+        MemoryTombstone earlier = earlier(id, stream, MemoryTombstone.EVENT_NAME);
         if (earlier != null) {
             return earlier;
         }
         List<MemoryEvent> all = stream(stream, key);
-        boolean hasPositions = hasPositions(all);
-        long end = log(stream, key).end() - (hasPositions ? 1 : 0);
-        if (hasPositions && firstVersion == end && lastVersion >= end) {
-            throw new Refusal(
+        boolean hasCheckpoints = hasCheckpoints(all);
+        long end = log(stream, key).end() - (hasCheckpoints ? 1 : 0);
+        if (hasCheckpoints && firstVersion == end && lastVersion >= end) {
+            throw new CommandException(
                     "INVALIDARG event %d of stream %s has its latest positions and stays; those before it can be erased"
                             .formatted(end, stream));
         }
@@ -281,9 +282,10 @@ class MemoryStore {
         events.forEach(event -> put(event.erased()));
         MemoryEvent first = events.get(0);
         MemoryEvent last = events.get(events.size() - 1);
-        MemoryEvent order =
-                storeOrder(key, id, MemoryErasure.EVENT_NAME, MemoryErasure.payload(first, last));
-        return note(new MemoryErasure(stream, first.version(), last.version(), order));
+        MemoryEvent tombstone =
+                storeTombstone(
+                        key, id, MemoryTombstone.EVENT_NAME, MemoryTombstone.payload(first, last));
+        return note(new MemoryTombstone(stream, first.version(), last.version(), tombstone));
     }
 
     /**
@@ -291,31 +293,31 @@ class MemoryStore {
      *
      * @param isAll true to delete the stream, which ends its generation and removes its snapshots
      */
-    @Nullable MemoryErasure trim(
+    @Nullable MemoryTombstone trim(
             String stream, PartitionKey key, long beforeVersion, boolean isAll, UUID id)
-            throws Refusal {
-        MemoryErasure earlier = earlier(id, stream, MemoryErasure.TRIM_NAME);
+            throws CommandException {
+        MemoryTombstone earlier = earlier(id, stream, MemoryTombstone.TRIM_NAME);
         if (earlier != null) {
             return earlier;
         }
         MemoryLog log = log(stream, key);
-        boolean hasPositions = hasPositions(log.events());
-        if (hasPositions && isAll) {
-            throw new Refusal(
+        boolean hasCheckpoints = hasCheckpoints(log.events());
+        if (hasCheckpoints && isAll) {
+            throw new CommandException(
                     "INVALIDARG event %d of stream %s has its latest positions and stays; KEEP 1 trims those before it"
                             .formatted(log.end() - 1, stream));
         }
-        long end = Math.min(beforeVersion, log.end() - (hasPositions ? 1 : 0));
+        long end = Math.min(beforeVersion, log.end() - (hasCheckpoints ? 1 : 0));
         List<MemoryEvent> events =
                 log.events().stream().filter(event -> event.version() < end).toList();
         List<MemoryEvent> snapshots = isAll ? stream(stream + "~", key) : List.of();
-        if (events.isEmpty() && snapshots.isEmpty() && (!isAll || log.lifeStart() == end)) {
+        if (events.isEmpty() && snapshots.isEmpty() && (!isAll || log.generationStart() == end)) {
             return null;
         }
         events.forEach(this::remove);
         snapshots.forEach(this::remove);
         if (isAll) {
-            log.endLife();
+            log.endGeneration();
         }
         canExpire = true;
         long watermark = partitions.get(partitionOf(key)).end();
@@ -324,41 +326,43 @@ class MemoryStore {
                         .mapToLong(MemoryEvent::timestampMillis)
                         .reduce(log.latestRemovedMillis(), Math::max);
         String fields =
-                MemoryErasure.trimFields(
+                MemoryTombstone.trimFields(
                         isAll, snapshots.isEmpty() ? -1 : watermark, latestMillis, log.lastTrim());
-        byte[] payload = MemoryErasure.trimPayload(stream, key, events, end, watermark, fields);
-        MemoryEvent order = storeOrder(key, id, MemoryErasure.TRIM_NAME, payload);
-        log.onTrim(order.version(), latestMillis);
-        return note(new MemoryErasure(stream, end - events.size(), end - 1, order));
+        byte[] payload = MemoryTombstone.trimPayload(stream, key, events, end, watermark, fields);
+        MemoryEvent tombstone = storeTombstone(key, id, MemoryTombstone.TRIM_NAME, payload);
+        log.onTrim(tombstone.version(), latestMillis);
+        return note(new MemoryTombstone(stream, end - events.size(), end - 1, tombstone));
     }
 
     boolean canExpire() {
         return canExpire;
     }
 
-    private static boolean hasPositions(List<MemoryEvent> stream) {
-        return !stream.isEmpty() && stream.get(stream.size() - 1).hasPositions();
+    private static boolean hasCheckpoints(List<MemoryEvent> stream) {
+        return !stream.isEmpty() && stream.get(stream.size() - 1).hasCheckpoints();
     }
 
     /** Returns the existing tombstone with this id, or null if the id is unused. */
-    private @Nullable MemoryErasure earlier(UUID id, String stream, String eventName)
-            throws Refusal {
-        MemoryErasure earlier = erasures.get(id);
+    private @Nullable MemoryTombstone earlier(UUID id, String stream, String eventName)
+            throws CommandException {
+        MemoryTombstone earlier = erasures.get(id);
         if (earlier != null
                 && earlier.stream().equals(stream)
-                && earlier.order().name().equals(eventName)) {
+                && earlier.tombstone().name().equals(eventName)) {
             return earlier;
         }
         if (find(id) != null) {
-            throw new Refusal("IDCONFLICT event " + id + " already exists with other content");
+            throw new CommandException(
+                    "IDCONFLICT event " + id + " already exists with other content");
         }
         return null;
     }
 
-    private MemoryEvent storeOrder(PartitionKey key, UUID id, String eventName, byte[] payload) {
-        NewEvent order =
+    private MemoryEvent storeTombstone(
+            PartitionKey key, UUID id, String eventName, byte[] payload) {
+        NewEvent tombstone =
                 new NewEvent(
-                        MemoryErasure.STREAM,
+                        MemoryTombstone.STREAM,
                         eventName,
                         id,
                         ExpectedVersion.any(),
@@ -366,19 +370,19 @@ class MemoryStore {
                         payload,
                         new byte[0]);
         PartitionKey keyOfOrders = OwnStreams.keyOfOrders(partitionOf(key));
-        return store(keyOfOrders, order, UUID.randomUUID(), System.currentTimeMillis());
+        return store(keyOfOrders, tombstone, UUID.randomUUID(), System.currentTimeMillis());
     }
 
-    private MemoryErasure note(MemoryErasure erasure) {
-        erasures.put(erasure.order().id(), erasure);
-        announceNews();
+    private MemoryTombstone note(MemoryTombstone erasure) {
+        erasures.put(erasure.tombstone().id(), erasure);
+        signalAppend();
         return erasure;
     }
 
     private void put(MemoryEvent event) {
         partitions.get(event.partition()).put(event.sequence(), event);
         log(event.stream(), event.key()).put(event.version(), event);
-        byId.put(new Place<>(event.partition(), event.id()), event);
+        byId.put(new PartitionScoped<>(event.partition(), event.id()), event);
     }
 
     /** Removes an event but keeps its id for deduplication, as a server does for an hour. */
@@ -388,11 +392,11 @@ class MemoryStore {
     }
 
     /** Counts the tombstones not yet reported as compacted, for one stream or (null) for all. */
-    long waitingErasures(@Nullable String stream) {
+    long pendingErasures(@Nullable String stream) {
         long end = System.currentTimeMillis() - ERASE_MILLIS;
         return erasures.values().stream()
                 .filter(erasure -> stream == null || erasure.stream().equals(stream))
-                .filter(erasure -> erasure.order().timestampMillis() > end)
+                .filter(erasure -> erasure.tombstone().timestampMillis() > end)
                 .count();
     }
 
@@ -422,7 +426,7 @@ class MemoryStore {
     @Nullable MemoryEvent find(UUID id) {
         int named = EventId.of(id).hash() % PARTITIONS;
         return IntStream.range(0, PARTITIONS)
-                .mapToObj(i -> byId.get(new Place<>((named + i) % PARTITIONS, id)))
+                .mapToObj(i -> byId.get(new PartitionScoped<>((named + i) % PARTITIONS, id)))
                 .filter(event ->
                         event != null && partition(event.partition()).at(event.sequence()) != null)
                 .findFirst()
@@ -439,12 +443,12 @@ class MemoryStore {
     }
 
     /** Completes when the next event is stored. */
-    CompletableFuture<Void> news() {
-        return news;
+    CompletableFuture<Void> nextAppend() {
+        return nextAppend;
     }
 
-    private void announceNews() {
-        news.complete(null);
-        news = new CompletableFuture<>();
+    private void signalAppend() {
+        nextAppend.complete(null);
+        nextAppend = new CompletableFuture<>();
     }
 }

@@ -14,12 +14,12 @@ import org.jspecify.annotations.Nullable;
 @SuppressWarnings("varargs") // arrays are only read
 public final class Scenario<C, S, E> {
     private final Decider<C, S, E> decider;
-    private final UnaryOperator<E> storage;
+    private final UnaryOperator<E> roundTrip;
     private final List<E> given;
 
-    private Scenario(Decider<C, S, E> decider, UnaryOperator<E> storage, List<E> given) {
+    private Scenario(Decider<C, S, E> decider, UnaryOperator<E> roundTrip, List<E> given) {
         this.decider = decider;
-        this.storage = storage;
+        this.roundTrip = roundTrip;
         this.given = given;
     }
 
@@ -36,20 +36,21 @@ public final class Scenario<C, S, E> {
     /** Returns a scenario with these past events. */
     @SafeVarargs
     public final Scenario<C, S, E> given(E... events) {
-        return new Scenario<>(decider, storage, List.of(events));
+        return new Scenario<>(decider, roundTrip, List.of(events));
     }
 
     /** Executes the command against the state built from the past events. */
     public When<E> when(C command) {
         S state = decider.initial();
         for (E event : given) {
-            state = decider.evolve(state, storage.apply(event));
+            state = decider.evolve(state, roundTrip.apply(event));
         }
         try {
             List<E> events = decider.decide(state, command);
-            return new When<>(command, events.stream().map(storage).toList(), /* refusal= */ null);
-        } catch (RuntimeException refusal) {
-            return new When<>(command, List.of(), refusal);
+            return new When<>(
+                    command, events.stream().map(roundTrip).toList(), /* rejection= */ null);
+        } catch (RuntimeException rejection) {
+            return new When<>(command, List.of(), rejection);
         }
     }
 
@@ -57,22 +58,22 @@ public final class Scenario<C, S, E> {
     public static final class When<E> {
         private final Object command;
         private final List<E> events;
-        private final @Nullable RuntimeException refusal;
+        private final @Nullable RuntimeException rejection;
 
-        private When(Object command, List<E> events, @Nullable RuntimeException refusal) {
+        private When(Object command, List<E> events, @Nullable RuntimeException rejection) {
             this.command = command;
             this.events = events;
-            this.refusal = refusal;
+            this.rejection = rejection;
         }
 
         /** Asserts that the command produced exactly these events. */
         @SafeVarargs
         public final void then(E... expected) {
-            if (refusal != null) {
+            if (rejection != null) {
                 throw new AssertionError(
                         "expected %s, but %s was refused"
                                 .formatted(Arrays.asList(expected), command),
-                        refusal);
+                        rejection);
             }
             if (!events.equals(List.of(expected))) {
                 throw new AssertionError(
@@ -91,13 +92,14 @@ public final class Scenario<C, S, E> {
          * text.
          */
         public void thenRefused(Class<? extends RuntimeException> type, String text) {
-            if (refusal == null) {
+            if (rejection == null) {
                 throw new AssertionError(
                         "expected that %s is refused, but got %s".formatted(command, events));
             }
-            if (!type.isInstance(refusal) || !String.valueOf(refusal.getMessage()).contains(text)) {
+            if (!type.isInstance(rejection)
+                    || !String.valueOf(rejection.getMessage()).contains(text)) {
                 throw new AssertionError(
-                        "expected %s with \"%s\"".formatted(type.getSimpleName(), text), refusal);
+                        "expected %s with \"%s\"".formatted(type.getSimpleName(), text), rejection);
             }
         }
     }

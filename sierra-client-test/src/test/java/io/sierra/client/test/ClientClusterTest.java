@@ -19,17 +19,17 @@ import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** The client and three nodes, to each of which it sends what that node leads. */
+/** Tests leader routing against a three-node cluster. */
 @SystemTest
 class ClientClusterTest {
     private static final int NODES = 3;
     private static final int STREAMS = 20;
-    private static final long PATIENCE_NANOS = TimeUnit.MINUTES.toNanos(1);
+    private static final long TIMEOUT_NANOS = TimeUnit.MINUTES.toNanos(1);
     private static final Orders.Event PLACED = new Orders.Placed("c", BigDecimal.TEN, "EUR");
 
     @TempDir Path directory;
 
-    /** Appends to all streams, several under way in each; all have to be stored in their order. */
+    /** Pipelines appends to all streams, and asserts that each stream keeps their order. */
     private static void append(TypedEvents<Orders.Event> orders, int from, int to) {
         List<CompletableFuture<Appended>> answers = new ArrayList<>();
         for (int version = from; version < to; version++) {
@@ -59,7 +59,7 @@ class ClientClusterTest {
     }
 
     @Test
-    void appends_goToTheLeaders_andOnWithoutOneOfThem() throws Exception {
+    void appends_areRoutedToLeaders_andSurviveNodeRestart() throws Exception {
         try (RealCluster cluster = new RealCluster(directory, NODES, NODES)) {
             cluster.startAll();
             try (SierraClient client =
@@ -69,9 +69,9 @@ class ClientClusterTest {
                             .connect()) {
                 TypedEvents<Orders.Event> orders = client.store(Orders.TYPES);
                 int version = 0;
-                long deadline = System.nanoTime() + PATIENCE_NANOS;
+                long deadline = System.nanoTime() + TIMEOUT_NANOS;
                 for (int node = 0; node < NODES; node++) {
-                    while (!isConnectedTo(cluster, node)) { // it leads nothing yet, or is not known
+                    while (!isConnectedTo(cluster, node)) { // not yet known as a leader
                         assertThat(System.nanoTime()).isLessThan(deadline);
                         append(orders, version, version + 5);
                         version += 5;
@@ -79,7 +79,7 @@ class ClientClusterTest {
                     }
                 }
                 cluster.stop(1);
-                appendOneByOne(orders, version, version + 5); // repeated ones may overtake others
+                appendOneByOne(orders, version, version + 5); // retries may be reordered
                 cluster.start(1);
                 appendOneByOne(orders, version + 5, version + 50);
             }

@@ -40,14 +40,11 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/**
- * A store that is away for a while, or that only some ways lead to; and what the client tells of
- * it.
- */
+/** Tests reconnection, and what the client logs and reports while the store is unreachable. */
 @IntegrationTest
 class ClientConnectionsTest {
     private static final Orders.Event PLACED = new Orders.Placed("c", BigDecimal.TEN, "EUR");
-    private static final Duration PATIENCE = Duration.ofSeconds(30);
+    private static final Duration TIMEOUT = Duration.ofSeconds(30);
 
     private static final Logger LOG = Logger.getLogger("io.sierra.client");
 
@@ -69,48 +66,48 @@ class ClientConnectionsTest {
             };
 
     private RealServer server;
-    private Wire wire;
+    private FaultyProxy proxy;
 
     @BeforeEach
     void open() throws IOException {
         server = new RealServer();
-        wire = new Wire(server.address());
+        proxy = new FaultyProxy(server.address());
         LOG.addHandler(listener);
     }
 
     @AfterEach
     void close() throws IOException {
         LOG.removeHandler(listener);
-        wire.close();
+        proxy.close();
         server.close();
     }
 
     private SierraClient.Builder builder() {
-        return SierraClient.builder().nodes(wire.address());
+        return SierraClient.builder().nodes(proxy.address());
     }
 
     @Test
-    void connectionsThatFallSilent_areReplacedLongBeforePatienceEnds() {
-        try (SierraClient client = builder().patience(PATIENCE).connect()) {
+    void silentConnections_areReplacedWellBeforeTimeout() {
+        try (SierraClient client = builder().patience(TIMEOUT).connect()) {
             TypedEvents<Orders.Event> orders = client.store(Orders.TYPES);
             for (int i = 0; i < 3; i++) {
                 orders.append("s", ExpectedVersion.any(), PLACED);
                 assertThat(orders.read("s")).hasSize(2 * i + 1);
-                wire.silence();
+                proxy.silence();
                 long start = System.nanoTime();
                 assertThat(orders.append("s", ExpectedVersion.any(), PLACED).lastVersion())
                         .isEqualTo(2 * i + 1);
-                wire.silence();
+                proxy.silence();
                 assertThat(orders.read("s")).hasSize(2 * i + 2);
                 assertThat(Duration.ofNanos(System.nanoTime() - start))
-                        .isLessThan(PATIENCE.dividedBy(3));
+                        .isLessThan(TIMEOUT.dividedBy(3));
             }
         }
     }
 
     @Test
-    void lazyClient_startsSubscriptionsAndProcessors_whileTheStoreIsAway(@TempDir Path folder) {
-        wire.isAway = true;
+    void lazyClient_storeUnavailable_startsSubscriptionsAndProcessors(@TempDir Path folder) {
+        proxy.isDown = true;
         List<String> seen = new CopyOnWriteArrayList<>();
         try (SierraClient client = builder().patience(Duration.ofSeconds(3)).lazy().connect()) {
             TypedEvents<Orders.Event> orders = client.store(Orders.TYPES);
@@ -119,36 +116,36 @@ class ClientConnectionsTest {
                     orders.processor("p", 1).forEach(folder, event -> seen.add("processed"));
             assertThatThrownBy(() -> orders.append("s", ExpectedVersion.any(), PLACED))
                     .isInstanceOf(UnavailableException.class)
-                    .hasMessageContaining(wire.address());
+                    .hasMessageContaining(proxy.address());
             assertThat(followed.state().status()).isEqualTo(Status.WAITING);
-            assertThat(followed.state().reason()).contains(wire.address());
-            ProcessorTest.await(() -> processed.state().reason().contains(wire.address()));
+            assertThat(followed.state().reason()).contains(proxy.address());
+            ProcessorTest.await(() -> processed.state().reason().contains(proxy.address()));
 
-            wire.isAway = false;
+            proxy.isDown = false;
             ProcessorTest.await(() -> followed.state().status() == Status.RUNNING);
             ProcessorTest.await(() -> processed.state().status() == Status.RUNNING);
             Appended placed = orders.append("s", ExpectedVersion.empty(), PLACED);
-            assertThat(followed.awaitPast(placed, PATIENCE)).isTrue();
-            assertThat(processed.awaitPast(placed, PATIENCE)).isTrue();
+            assertThat(followed.awaitPast(placed, TIMEOUT)).isTrue();
+            assertThat(processed.awaitPast(placed, TIMEOUT)).isTrue();
             assertThat(seen).containsExactlyInAnyOrder("followed", "processed");
         }
     }
 
     @Test
-    void losingAndFindingTheStore_areOneLineEach() {
+    void outageAndReconnect_logOneLineEach() {
         try (SierraClient client = builder().connect()) {
             TypedEvents<Orders.Event> orders = client.store(Orders.TYPES);
             Subscription subscription = orders.follow().start(_ -> {});
             ProcessorTest.await(() -> subscription.state().status() == Status.RUNNING);
-            wire.cut();
+            proxy.cut();
             orders.append("s", ExpectedVersion.any(), PLACED);
             assertThat(log).as("a connection is not the store").isEmpty();
 
-            wire.isAway = true;
-            wire.cut();
+            proxy.isDown = true;
+            proxy.cut();
             ProcessorTest.await(() -> !log.isEmpty());
             assertThat(subscription.state().status()).isEqualTo(Status.WAITING);
-            wire.isAway = false;
+            proxy.isDown = false;
             orders.append("s", ExpectedVersion.any(), PLACED);
             ProcessorTest.await(() -> subscription.state().status() == Status.RUNNING);
             subscription.close();
@@ -161,7 +158,7 @@ class ClientConnectionsTest {
     }
 
     @Test
-    void subscriptionThatEndsByItself_saysWhy() {
+    void failedSubscription_reportsAndLogsReason() {
         try (SierraClient client = builder().connect()) {
             TypedEvents<Orders.Event> orders = client.store(Orders.TYPES);
             Subscription subscription = orders.follow().streamsWithPrefix("order-").start(_ -> {});
@@ -177,21 +174,21 @@ class ClientConnectionsTest {
     }
 
     @Test
-    void loginThatOneNodeRefuses_isForTheOthers() throws IOException {
+    void loginRejectedByOneNode_failsOverToAnother() throws IOException {
         try (RealServer guarded =
                 new RealServer(s -> s.access = new AccessOptions("secret", null, null, true))) {
             String closed = "127.0.0.1:" + guarded.address().getPort();
-            for (int i = 0; i < 10; i++) { // the client begins at any of them
+            for (int i = 0; i < 10; i++) { // the client starts at a random node
                 try (SierraClient client =
                         SierraClient.builder()
-                                .nodes(closed, wire.address())
+                                .nodes(closed, proxy.address())
                                 .login("default", "another")
                                 .lazy()
                                 .connect()) {
                     TypedEvents<Orders.Event> orders = client.store(Orders.TYPES);
                     Subscription subscription = orders.follow().start(_ -> {});
                     Appended placed = orders.append("s" + i, ExpectedVersion.any(), PLACED);
-                    assertThat(subscription.awaitPast(placed, PATIENCE)).isTrue();
+                    assertThat(subscription.awaitPast(placed, TIMEOUT)).isTrue();
                 }
             }
             assertThatThrownBy(() ->
@@ -207,7 +204,7 @@ class ClientConnectionsTest {
     }
 
     @Test
-    void allAddressesOfANameAreTried(@TempDir Path folder) throws Exception {
+    void connect_triesAllIpAddressesOfHost(@TempDir Path folder) throws Exception {
         Path hosts = Files.writeString(folder.resolve("hosts"), "127.0.0.2 db\n127.0.0.1 db\n");
         Process program =
                 new ProcessBuilder(
@@ -225,7 +222,7 @@ class ClientConnectionsTest {
     }
 
     @Test
-    void metrics_areThoseOfTheLastRun_andUnknownWithoutTheStore(@TempDir Path folder) {
+    void lagMetrics_trackLatestRun_andAreNaNDuringOutage(@TempDir Path folder) {
         MeterRegistry registry = new SimpleMeterRegistry();
         CountDownLatch never = new CountDownLatch(1);
         try (SierraClient client = builder().connect()) {
@@ -245,8 +242,8 @@ class ClientConnectionsTest {
             ProcessorTest.await(() -> lag(registry, "sierra.processor.lag.events") == 2);
             ProcessorTest.await(() -> lag(registry, "sierra.processor.lag") > 0);
 
-            wire.isAway = true;
-            wire.cut();
+            proxy.isDown = true;
+            proxy.cut();
             ProcessorTest.await(() -> Double.isNaN(lag(registry, "sierra.processor.lag.events")));
             assertThat(lag(registry, "sierra.processor.lag")).isNaN();
         }

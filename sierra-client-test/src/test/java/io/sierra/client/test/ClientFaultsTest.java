@@ -36,17 +36,17 @@ import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/** The client with nodes that are absent, silent, or fail in the middle of a call. */
+/** Tests the client against nodes that are down, frozen, or fail in the middle of a call. */
 @SystemTest
 class ClientFaultsTest {
     private static final Orders.Event PLACED = new Orders.Placed("c", BigDecimal.TEN, "EUR");
-    private static final Duration MOMENT = Duration.ofMillis(300);
+    private static final Duration SHORT_TIMEOUT = Duration.ofMillis(300);
 
     private static RealServer server;
 
     private final String stream = "order-" + UUID.randomUUID();
-    private Wire first;
-    private Wire second;
+    private FaultyProxy first;
+    private FaultyProxy second;
 
     @BeforeAll
     static void startServer() throws IOException {
@@ -58,21 +58,21 @@ class ClientFaultsTest {
         server.close();
     }
 
-    /** Opens two ways to one server, which act as two nodes that show everything at once. */
+    /** Opens two proxies to one server, which act as two nodes without replication lag. */
     @BeforeEach
-    void openWires() throws IOException {
-        first = new Wire(server.address());
-        second = new Wire(server.address());
+    void openProxies() throws IOException {
+        first = new FaultyProxy(server.address());
+        second = new FaultyProxy(server.address());
     }
 
     @AfterEach
-    void closeWires() throws IOException {
+    void closeProxies() throws IOException {
         first.close();
         second.close();
     }
 
     @Test
-    void connect_nobodyThere_namesAddressAndReason() throws IOException {
+    void connect_unreachableOrInvalidAddress_reportsAddressAndReason() throws IOException {
         int port;
         try (ServerSocket free = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
             port = free.getLocalPort();
@@ -80,7 +80,7 @@ class ClientFaultsTest {
         assertThatThrownBy(() ->
                         SierraClient.builder()
                                 .nodes("127.0.0.1:" + port, "not-there.invalid")
-                                .patience(MOMENT)
+                                .patience(SHORT_TIMEOUT)
                                 .connect())
                 .isInstanceOf(UnavailableException.class)
                 .hasMessageContaining("127.0.0.1:" + port + ": Connection refused")
@@ -99,7 +99,7 @@ class ClientFaultsTest {
     }
 
     @Test
-    void connect_missingOrWrongPassword_saysSoAtOnce() throws IOException {
+    void connect_missingOrWrongPassword_failsImmediately() throws IOException {
         try (RealServer guarded =
                 new RealServer(s -> s.access = new AccessOptions("secret", null, null, true))) {
             SierraClient.Builder builder =
@@ -118,11 +118,11 @@ class ClientFaultsTest {
     }
 
     @Test
-    void append_overConnectionsThatBreak_isStoredOnceAndInOrder() {
+    void append_connectionsKeepBreaking_storesOnceAndInOrder() {
         int count = 1_000;
         try (SierraClient client = connect(Duration.ofSeconds(30), first, second)) {
             TypedEvents<Orders.Event> orders = client.store(Orders.TYPES);
-            Thread cutter = Thread.ofVirtual().start(() -> cutNowAndThen(first, second));
+            Thread cutter = Thread.ofVirtual().start(() -> cutPeriodically(first, second));
             for (int i = 0; i < count; i++) {
                 ExpectedVersion expected =
                         i == 0 ? ExpectedVersion.empty() : ExpectedVersion.at(i - 1);
@@ -133,11 +133,11 @@ class ClientFaultsTest {
         }
     }
 
-    private static void cutNowAndThen(Wire... wires) {
+    private static void cutPeriodically(FaultyProxy... proxies) {
         try {
             for (int i = 0; true; i++) {
                 Thread.sleep(50);
-                wires[i % wires.length].cut();
+                proxies[i % proxies.length].cut();
             }
         } catch (InterruptedException _) {
             // The test interrupts this loop to end it.
@@ -145,25 +145,25 @@ class ClientFaultsTest {
     }
 
     /**
-     * On a busy machine the last append waits long, and the client may take the node for lost. It
-     * then connects again and repeats appends, for which no order is promised. It would also repeat
-     * those that are refused while the indexes of many short segments wait.
+     * On a busy machine, the last append waits so long that the client may reconnect and retry, and
+     * retries have no guaranteed order. Long segments avoid the other cause of retries: rejections
+     * while the indexes of many short segments are pending.
      */
     @Test
-    void appendAsync_fasterThanTheNode_waitsAndKeepsTheOrder() throws IOException {
+    void appendAsync_fasterThanServer_blocksAndKeepsOrder() throws IOException {
         int count = 20_000;
         Orders.Event large = new Orders.Placed("c".repeat(1_500), BigDecimal.TEN, "EUR");
         try (RealServer node = RealServer.withLongSegments();
-                Wire wire = new Wire(node.address());
-                SierraClient client = connect(Duration.ofMinutes(10), wire)) {
-            int connections = wire.connections.get() + 1; // with the one for appends
+                FaultyProxy proxy = new FaultyProxy(node.address());
+                SierraClient client = connect(Duration.ofMinutes(10), proxy)) {
+            int connections = proxy.connections.get() + 1; // plus the connection for appends
             TypedEvents<Orders.Event> orders = client.store(Orders.TYPES);
             List<CompletableFuture<Appended>> appended = new ArrayList<>();
             for (int i = 0; i < count; i++) {
                 appended.add(orders.appendAsync(stream, ExpectedVersion.any(), List.of(large)));
             }
             long[] versions = appended.stream().mapToLong(a -> a.join().lastVersion()).toArray();
-            if (wire.connections.get() > connections) {
+            if (proxy.connections.get() > connections) {
                 Arrays.sort(versions);
             }
             assertThat(versions).isEqualTo(LongStream.range(0, count).toArray());
@@ -171,14 +171,14 @@ class ClientFaultsTest {
     }
 
     @Test
-    void append_thatWaitsForALeader_holdsUpNobodyElse() throws IOException {
+    void append_waitingForLeader_doesNotBlockOtherPartitions() throws IOException {
         Gate leader = new Gate();
         MemoryStore store =
                 new MemoryStore() {
                     @Override
                     List<MemoryEvent> append(
                             PartitionKey key, List<Check> checks, List<NewEvent> events)
-                            throws Refusal {
+                            throws CommandException {
                         if (events.getFirst().stream().equals("waits")) {
                             leader.pass();
                         }
@@ -204,25 +204,25 @@ class ClientFaultsTest {
     }
 
     @Test
-    void append_toNodeThatStandsStill_goesElsewhere() {
+    void append_frozenNode_failsOver() {
         try (SierraClient client = connect(Duration.ofSeconds(30), first, second)) {
             TypedEvents<Orders.Event> orders = client.store(Orders.TYPES);
-            for (Wire still : List.of(first, second)) {
-                still.gate.close();
+            for (FaultyProxy frozen : List.of(first, second)) {
+                frozen.gate.close();
                 List<CompletableFuture<Appended>> appended = new ArrayList<>();
                 for (int i = 0; i < 10; i++) {
                     appended.add(
                             orders.appendAsync(stream + i, ExpectedVersion.any(), List.of(PLACED)));
                 }
                 appended.forEach(CompletableFuture::join);
-                still.gate.open();
+                frozen.gate.open();
             }
         }
     }
 
     @Test
-    void append_withoutAnswer_saysWhetherAnythingMayBeStored() throws IOException {
-        try (SierraClient client = connect(MOMENT, first)) {
+    void append_noReply_distinguishesUnknownOutcomeFromUnavailable() throws IOException {
+        try (SierraClient client = connect(SHORT_TIMEOUT, first)) {
             TypedEvents<Orders.Event> orders = client.store(Orders.TYPES);
             orders.append(stream, ExpectedVersion.any(), PLACED);
             first.gate.close();
@@ -253,7 +253,7 @@ class ClientFaultsTest {
     }
 
     @Test
-    void interruptAndClose_endEveryWait() throws InterruptedException {
+    void interruptAndClose_unblockWaitingCallers() throws InterruptedException {
         SierraClient client = connect(Duration.ofSeconds(60), first);
         TypedEvents<Orders.Event> orders = client.store(Orders.TYPES);
         Subscription subscription = orders.follow().start(_ -> {});
@@ -264,7 +264,7 @@ class ClientFaultsTest {
         interrupted.join();
         Thread closed = Thread.ofPlatform().start(() -> failures.add(failureOf(orders)));
         Thread joins = Thread.ofPlatform().start(subscription::join);
-        Thread.sleep(MOMENT);
+        Thread.sleep(SHORT_TIMEOUT);
         client.close();
         closed.join();
         joins.join();
@@ -279,7 +279,7 @@ class ClientFaultsTest {
     }
 
     @Test
-    void follow_overConnectionsThatBreakOrStandStill_missesNothing() {
+    void follow_brokenOrFrozenConnections_missesNoEvent() {
         int count = 500;
         List<Long> versions = new ArrayList<>(); // used by the handler's thread until it has ended
         try (SierraClient client = connect(Duration.ofSeconds(30), first, second);
@@ -308,10 +308,10 @@ class ClientFaultsTest {
         assertThat(versions).containsExactlyElementsOf(LongStream.range(0, count).boxed().toList());
     }
 
-    private static SierraClient connect(Duration patience, Wire... wires) {
+    private static SierraClient connect(Duration timeout, FaultyProxy... proxies) {
         return SierraClient.builder()
-                .nodes(Arrays.stream(wires).map(Wire::address).toArray(String[]::new))
-                .patience(patience)
+                .nodes(Arrays.stream(proxies).map(FaultyProxy::address).toArray(String[]::new))
+                .patience(timeout)
                 .connect();
     }
 

@@ -91,15 +91,15 @@ class ClientManualTest {
     }
 
     @Test
-    void examplesAreInThisFile() throws IOException {
+    void documentedExamples_appearInThisFile() throws IOException {
         String here = stripped(Files.readString(HERE));
         Matcher example = EXAMPLE.matcher(clientPages());
         int count = 0;
         while (example.find()) {
             if (example.group(1).contains("void main(")) {
-                continue; // it runs by itself
+                continue; // covered by wholeApplication_runs
             }
-            // Replaces the servers of the manual by the one of this test.
+            // Replaces the manual's node addresses with the address of this test.
             String code =
                     example.group(1)
                             .replace(
@@ -116,7 +116,7 @@ class ClientManualTest {
     void wholeApplication_runs(@TempDir Path folder) throws Exception {
         Matcher program = EXAMPLE.matcher(Files.readString(MANUAL.resolve("client.md")));
         while (program.find() && !program.group(1).contains("void main(")) {
-            // The example is about something else.
+            // Skip the examples that are not complete programs.
         }
         try (MemoryServer server = new MemoryServer()) {
             Path source = folder.resolve("Orders.java");
@@ -155,7 +155,7 @@ class ClientManualTest {
     }
 
     @Test
-    void workers() throws IOException {
+    void consumerGroupExamples_run() throws IOException {
         try (RealServer server = new RealServer();
                 SierraClient client =
                         SierraClient.builder()
@@ -183,7 +183,7 @@ class ClientManualTest {
     }
 
     @Test
-    void writeAndRead() throws IOException {
+    void appendAndReadExamples_run() throws IOException {
         BigDecimal total = BigDecimal.TEN;
         Instant noon = Instant.now().plusSeconds(60);
         try (MemoryServer server = new MemoryServer()) {
@@ -223,7 +223,7 @@ class ClientManualTest {
     }
 
     @Test
-    void commandsAndDecisions() {
+    void commandHandlerExamples_run() {
         String idempotencyKey = "a";
         String requestId = "b";
         try (SierraClient client = TestStore.open()) {
@@ -262,7 +262,7 @@ class ClientManualTest {
     }
 
     @Test
-    void follow() {
+    void subscriptionExample_runs() {
         @Nullable String saved = savedPositions.get();
         try (SierraClient client = TestStore.open()) {
             TypedEvents<OrderEvent> orders = client.store(OrderEvent.TYPES);
@@ -279,7 +279,7 @@ class ClientManualTest {
     }
 
     @Test
-    void projectAndReact(@TempDir Path folder) throws Exception {
+    void projectionAndReactionExamples_run(@TempDir Path folder) throws Exception {
         DataSource database = TestDatabases.openH2();
         TestDatabases.run(
                 database,
@@ -343,7 +343,7 @@ class ClientManualTest {
     }
 
     @Test
-    void erase() {
+    void eraseExample_runs() {
         try (SierraClient client = TestStore.open()) {
             TypedEvents<OrderEvent> orders = client.store(OrderEvent.TYPES);
             orders.append("customer-9", ExpectedVersion.empty(), PLACED);
@@ -355,7 +355,7 @@ class ClientManualTest {
     }
 
     @Test
-    void trim() {
+    void trimExample_runs() {
         try (SierraClient client = TestStore.open()) {
             TypedEvents<OrderEvent> orders = client.store(OrderEvent.TYPES);
             orders.append("sensor-7", ExpectedVersion.empty(), Collections.nCopies(1001, PLACED));

@@ -43,14 +43,14 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedClass;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Typical uses of the client. The store in memory has to answer like the server. */
+/** Tests typical uses of the client, against both the in-memory store and a real server. */
 @ParameterizedClass(name = "server: {0}")
 @ValueSource(booleans = {false, true})
 @IntegrationTest
 class ClientTest {
     private static final Orders.Event PLACED =
             new Orders.Placed("客户-9", new BigDecimal("12.50"), "EUR");
-    private static final Duration PATIENCE = Duration.ofSeconds(20);
+    private static final Duration TIMEOUT = Duration.ofSeconds(20);
 
     private static RealServer server;
 
@@ -81,7 +81,7 @@ class ClientTest {
     }
 
     @Test
-    void append_isRead_withAllThatIsKnown() {
+    void append_thenRead_returnsEventPositionAndMetadata() {
         Instant before = Instant.now().truncatedTo(java.time.temporal.ChronoUnit.MILLIS);
         Appended placed = orders.append(stream, ExpectedVersion.empty(), PLACED);
         Appended paid =
@@ -110,7 +110,7 @@ class ClientTest {
     }
 
     @Test
-    void append_toAnotherVersion_isConflictWithTheCurrentOne() {
+    void append_wrongExpectedVersion_throwsWithCurrentVersion() {
         orders.append(stream, ExpectedVersion.empty(), List.of(PLACED, PLACED, PLACED));
         assertThatThrownBy(() -> orders.append(stream, ExpectedVersion.empty(), PLACED))
                 .isInstanceOfSatisfying(
@@ -123,7 +123,7 @@ class ClientTest {
     }
 
     @Test
-    void command_isStoredOnce() {
+    void append_sameCommandId_isStoredOnce() {
         CommandId id = CommandId.of("request-4711" + stream);
         List<Orders.Event> both = List.of(PLACED, new Orders.Paid("p-1"));
         Appended first = orders.append(stream, ExpectedVersion.empty(), both, id, Metadata.NONE);
@@ -151,7 +151,7 @@ class ClientTest {
     }
 
     @Test
-    void transaction_isForStreamsOfOneTag() {
+    void transaction_isAtomic_andRequiresSharedTag() {
         String order = "{" + stream + "}";
         Appended stored =
                 orders.transaction()
@@ -178,7 +178,7 @@ class ClientTest {
     }
 
     @Test
-    void read_goesThroughPagesInBothDirections() {
+    void read_paginatesForwardsAndBackwards() {
         int count = 2_500;
         List<CompletableFuture<Appended>> appended = new ArrayList<>();
         for (int i = 0; i < count; i++) {
@@ -212,7 +212,7 @@ class ClientTest {
     }
 
     @Test
-    void oldEvents_areReadAsTheyAreToday() {
+    void read_upcastsOldEvents_andReportsUnreadableEvents() {
         TypedEvents<RawEvent> raw = client.store(EventTypes.raw());
         raw.append(
                 stream,
@@ -246,7 +246,7 @@ class ClientTest {
     }
 
     @Test
-    void follow_storedAndNewEvents_fromWhereItWas() throws InterruptedException {
+    void follow_deliversStoredAndLiveEvents_andResumesFromCheckpoint() throws InterruptedException {
         orders.append(stream, ExpectedVersion.empty(), List.of(PLACED, PLACED));
         BlockingQueue<Recorded<Orders.Event>> events = new LinkedBlockingQueue<>();
         BlockingQueue<Positions> caughtUp = new LinkedBlockingQueue<>();
@@ -258,12 +258,12 @@ class ClientTest {
                         .start(events::add)) {
             assertThat(next(events).version()).isZero();
             assertThat(next(events).version()).isOne();
-            assertThat(caughtUp.poll(PATIENCE.toSeconds(), TimeUnit.SECONDS)).isNotNull();
+            assertThat(caughtUp.poll(TIMEOUT.toSeconds(), TimeUnit.SECONDS)).isNotNull();
             client.store(EventTypes.raw())
                     .append(stream, ExpectedVersion.any(), event("Unknown", ""));
             Appended later = orders.append(stream, ExpectedVersion.any(), new Orders.Paid("客"));
             assertThat(next(events).event()).isEqualTo(new Orders.Paid("客"));
-            assertThat(subscription.awaitPast(later, PATIENCE)).isTrue();
+            assertThat(subscription.awaitPast(later, TIMEOUT)).isTrue();
             left = subscription.positions();
         }
         Appended missed = orders.append(stream, ExpectedVersion.any(), PLACED);
@@ -273,19 +273,19 @@ class ClientTest {
                         .from(Positions.parse(left.toString()))
                         .start(events::add)) {
             assertThat(next(events).id()).isEqualTo(missed.ids().getFirst());
-            assertThat(subscription.awaitPast(missed, PATIENCE)).isTrue();
+            assertThat(subscription.awaitPast(missed, TIMEOUT)).isTrue();
         }
         assertThat(events).isEmpty();
     }
 
     private static <T> T next(BlockingQueue<T> events) throws InterruptedException {
-        T next = events.poll(PATIENCE.toSeconds(), TimeUnit.SECONDS);
+        T next = events.poll(TIMEOUT.toSeconds(), TimeUnit.SECONDS);
         assertThat(next).isNotNull();
         return next;
     }
 
     @Test
-    void follow_latest_isWhatComesBehindTheStart() throws InterruptedException {
+    void follow_fromLatest_deliversOnlyNewEvents() throws InterruptedException {
         orders.append(stream, ExpectedVersion.empty(), PLACED);
         BlockingQueue<Recorded<Orders.Event>> events = new LinkedBlockingQueue<>();
         try (var _ = orders.follow().from(Positions.latest()).start(events::add)) {
@@ -295,7 +295,7 @@ class ClientTest {
     }
 
     @Test
-    void follow_stream_fromVersion_untilTheHandlerThrows() {
+    void followStream_startsAtVersion_andEndsWhenHandlerThrows() {
         orders.append(
                 stream, ExpectedVersion.empty(), List.of(PLACED, PLACED, new Orders.Paid("x")));
         List<Long> versions = new ArrayList<>();
@@ -312,7 +312,7 @@ class ClientTest {
     }
 
     @Test
-    void handler_decidesOnNewerState_ifSomebodyWasFaster() {
+    void handler_afterConcurrentWrite_decidesOnCurrentState() {
         CommandHandler<Orders.Command, Orders.State, Orders.Event> one =
                 orders.handler(Orders.RULES);
         CommandHandler<Orders.Command, Orders.State, Orders.Event> other =
@@ -337,7 +337,7 @@ class ClientTest {
     }
 
     @Test
-    void handler_sameCommandTwice_isCarriedOutOnce() {
+    void handler_sameCommandTwice_executesOnce() {
         CommandId id = CommandId.of("pay" + stream);
         var handler = orders.handler(Orders.RULES);
         handler.handle(stream, new Orders.Place("c", BigDecimal.TEN));
@@ -357,7 +357,7 @@ class ClientTest {
     }
 
     @Test
-    void boundary_restsOnStreamsThatItOnlyReads() {
+    void boundary_checksStreamsThatItOnlyReads() {
         String customer = "{" + stream + "}:客户";
         String order = "{" + stream + "}:order";
         List<String> both = List.of(customer, order);
@@ -401,9 +401,9 @@ class ClientTest {
                 .hasMessage("stream " + customer + " does not have the tag {other}");
     }
 
-    /** Each decision writes to a stream of its own, so only the conditions can keep them apart. */
+    /** Each decision writes to its own stream, so only the preconditions can cause conflicts. */
     @Test
-    void boundary_manyAtATime_oneOfThemPays() {
+    void boundary_concurrentDecisions_onlyOneSucceeds() {
         String customer = "{" + stream + "}";
         List<String> all = new ArrayList<>(List.of(customer));
         IntStream.range(0, 8).forEach(i -> all.add(customer + i));
@@ -429,8 +429,8 @@ class ClientTest {
     }
 
     @Test
-    void handler_withSnapshots_goesOnFromTheLastOne() throws InterruptedException {
-        String tagged = "{" + stream + "}"; // a tag: all nodes find the stream of its snapshots
+    void handler_withSnapshots_resumesFromLatestSnapshot() throws InterruptedException {
+        String tagged = "{" + stream + "}"; // the tag puts the snapshots in the same partition
         var handler = orders.handler(Orders.RULES).snapshots(10, Orders.State.class, 1);
         for (int i = 0; i < 25; i++) {
             handler.handle(tagged, new Orders.Add(BigDecimal.ONE));
@@ -466,7 +466,8 @@ class ClientTest {
                         (state, event) -> {
                             if (!Thread.currentThread().equals(caller)
                                     && isFirst.getAndSet(false)) {
-                                // A pool replaces threads that wait for a result, as for pages.
+                                // Block in join(), as a page read does, so that the pool adds a
+                                // thread.
                                 var _ =
                                         new CompletableFuture<Boolean>()
                                                 .completeOnTimeout(true, 500, TimeUnit.MILLISECONDS)

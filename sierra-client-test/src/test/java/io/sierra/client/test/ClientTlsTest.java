@@ -29,7 +29,7 @@ import java.util.Objects;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Connections by TLS, and what is said if they cannot be trusted. */
+/** Tests TLS connections and the errors for untrusted certificates. */
 @SystemTest
 class ClientTlsTest {
     private static final Orders.Event PLACED = new Orders.Placed("c", BigDecimal.TEN, "EUR");
@@ -48,14 +48,14 @@ class ClientTlsTest {
         return Objects.requireNonNull(server.tlsAddress()).getPort();
     }
 
-    /** Two ways to one store stand for two nodes that show everything at once. */
+    /** Two servers on one store act as two nodes without replication lag. */
     @Test
-    void nodeWithABadCertificate_isPassedOver(@TempDir Path files) throws Exception {
+    void nodeWithUntrustedCertificate_isSkipped(@TempDir Path files) throws Exception {
         TestIdentity identity = TestIdentity.create(files, "server");
         try (LocalNode node = LocalNode.open(NodeOptions.in(files.resolve("data")));
                 SierraServer good = start(node, identity);
                 SierraServer bad = start(node, TestIdentity.create(files, "stranger"))) {
-            for (int i = 0; i < 10; i++) { // the client begins at any of them
+            for (int i = 0; i < 10; i++) { // the client starts at a random node
                 try (SierraClient client =
                         SierraClient.builder()
                                 .nodes("127.0.0.1:" + portOf(good), "127.0.0.1:" + portOf(bad))
@@ -72,7 +72,8 @@ class ClientTlsTest {
     }
 
     @Test
-    void trustedServer_isUsed_othersAreRefusedAtOnce(@TempDir Path files) throws Exception {
+    void connect_acceptsTrustedCertificate_andRejectsUntrusted(@TempDir Path files)
+            throws Exception {
         TestIdentity identity = TestIdentity.create(files, "server");
         TestIdentity stranger = TestIdentity.create(files, "stranger");
         try (LocalNode node = LocalNode.open(NodeOptions.in(files.resolve("data")));

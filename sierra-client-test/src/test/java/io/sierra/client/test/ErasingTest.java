@@ -41,14 +41,14 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedClass;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Erased events. The store in memory has to answer like the server. */
+/** Tests erasure, against both the in-memory store and a real server. */
 @ParameterizedClass(name = "server: {0}")
 @ValueSource(booleans = {false, true})
 @IntegrationTest
 class ErasingTest {
     private static final Orders.Event PLACED = new Orders.Placed("客户-9", BigDecimal.TEN, "EUR");
     private static final Orders.Event PAID = new Orders.Paid("p-1");
-    private static final Duration PATIENCE = Duration.ofSeconds(20);
+    private static final Duration TIMEOUT = Duration.ofSeconds(20);
 
     private static RealServer server;
 
@@ -86,7 +86,7 @@ class ErasingTest {
     }
 
     @Test
-    void erasedEvents_arePassedOver_andKeepTheirVersions() {
+    void erasedEvents_areSkippedByTypedReads_andKeepTheirVersions() {
         append(4);
         Erased erased = client.erase(stream, 1, 2, request);
         assertThat(erased).isEqualTo(new Erased(stream, 2, 1, 2));
@@ -94,14 +94,14 @@ class ErasingTest {
         assertThat(raw.read(stream))
                 .extracting(stored -> stored.event().name())
                 .containsExactly("OrderPlaced", "$erased", "$erased", "OrderPlaced");
-        Recorded<RawEvent> husk = raw.read(stream).from(2).iterator().next();
-        assertThat(husk.event().payload()).isEmpty();
-        assertThat(husk.metadata()).isEqualTo(Metadata.NONE);
+        Recorded<RawEvent> erasedEvent = raw.read(stream).from(2).iterator().next();
+        assertThat(erasedEvent.event().payload()).isEmpty();
+        assertThat(erasedEvent.metadata()).isEqualTo(Metadata.NONE);
         assertThat(client.isErasedFromFiles(stream)).as("that takes its time").isFalse();
     }
 
     @Test
-    void stream_goesOnBehindItsErasedEvents() {
+    void append_afterErase_continuesVersions() {
         append(2);
         assertThat(client.erase(stream, request)).isEqualTo(new Erased(stream, 2, 0, 1));
         assertThat(orders.read(stream)).isEmpty();
@@ -116,7 +116,7 @@ class ErasingTest {
     }
 
     @Test
-    void erase_ofNothing() {
+    void erase_emptyRangeOrSystemStream_erasesNothing() {
         Erased nothing = new Erased(stream, 0, -1, -1);
         assertThat(client.erase(stream, request)).isEqualTo(nothing);
         append(1);
@@ -128,7 +128,7 @@ class ErasingTest {
     }
 
     @Test
-    void limit_countsWhatIsThere() {
+    void limit_doesNotCountErasedEvents() {
         append(1);
         orders.append(stream, ExpectedVersion.any(), PAID);
         append(2500);
@@ -145,7 +145,7 @@ class ErasingTest {
     }
 
     @Test
-    void repeatedAppend_storesNothingAgain() {
+    void retriedAppend_afterErase_isStillDeduplicated() {
         CommandId id = CommandId.of("payment" + stream);
         List<Orders.Event> both = List.of(PLACED, PAID);
         Appended first = orders.append(stream, ExpectedVersion.empty(), both, id, Metadata.NONE);
@@ -170,7 +170,7 @@ class ErasingTest {
     }
 
     @Test
-    void handler_decidesOnWhatIsLeft() {
+    void handler_ignoresErasedEvents() {
         CommandId add = CommandId.of("add" + stream);
         append(3);
         orders.handler(Orders.RULES)
@@ -190,7 +190,7 @@ class ErasingTest {
     }
 
     @Test
-    void boundary_decidesOnWhatIsLeft() {
+    void boundary_ignoresErasedEvents() {
         String customer = "{" + stream + "}";
         String order = customer + ":order";
         orders.append(customer, ExpectedVersion.empty(), List.of(PLACED, PLACED));
@@ -209,9 +209,9 @@ class ErasingTest {
     }
 
     @Test
-    void snapshots_areErasedToo_andNotMadeOfWhatAHandlerRemembers() throws InterruptedException {
+    void snapshots_areErased_andNotRebuiltFromCachedState() throws InterruptedException {
         var handler = orders.handler(Orders.RULES).snapshots(4, Orders.State.class, 1);
-        String tagged = "{" + stream + "}"; // a tag: all find the stream of its snapshots
+        String tagged = "{" + stream + "}"; // the tag puts the snapshots in the same partition
         String snapshots = tagged + "~";
         BlockingQueue<Recorded<RawEvent>> stored = new LinkedBlockingQueue<>();
         try (var _ = raw.follow().stream(snapshots, 0).start(stored::add)) {
@@ -229,7 +229,7 @@ class ErasingTest {
     }
 
     @Test
-    void longestStream_hasNoSnapshots_andCanBeErased() {
+    void streamWithMaximumIdLength_hasNoSnapshots_andCanBeErased() {
         String longest = "x".repeat(255 - 36) + UUID.randomUUID();
         var handler = orders.handler(Orders.RULES).snapshots(1, Orders.State.class, 1);
         handler.handle(longest, new Orders.Add(BigDecimal.ONE));
@@ -240,7 +240,7 @@ class ErasingTest {
     }
 
     private static <T> T next(BlockingQueue<T> events) throws InterruptedException {
-        T next = events.poll(PATIENCE.toSeconds(), TimeUnit.SECONDS);
+        T next = events.poll(TIMEOUT.toSeconds(), TimeUnit.SECONDS);
         assertThat(next).isNotNull();
         return next;
     }
@@ -250,33 +250,33 @@ class ErasingTest {
     }
 
     @Test
-    void follow_passesOver_andTellsOfOrders() throws InterruptedException {
+    void follow_skipsErasedEvents_andDeliversTombstones() throws InterruptedException {
         append(3);
         client.erase(stream, 1, Long.MAX_VALUE, request);
         BlockingQueue<Recorded<Orders.Event>> events = new LinkedBlockingQueue<>();
         BlockingQueue<Recorded<RawEvent>> all = new LinkedBlockingQueue<>();
-        BlockingQueue<Recorded<RawEvent>> orderEvents = new LinkedBlockingQueue<>();
+        BlockingQueue<Recorded<RawEvent>> tombstones = new LinkedBlockingQueue<>();
         try (Subscription typed = orders.follow().streamsWithPrefix(stream).start(events::add);
                 var _ = raw.follow().stream(stream, 0).start(all::add);
-                var _ = raw.follow().streamsWithPrefix("$erased").start(orderEvents::add)) {
+                var _ = raw.follow().streamsWithPrefix("$erased").start(tombstones::add)) {
             Appended last = orders.append(stream, ExpectedVersion.at(2), PAID);
-            assertThat(typed.awaitPast(last, PATIENCE)).isTrue();
+            assertThat(typed.awaitPast(last, TIMEOUT)).isTrue();
             assertThat(events).extracting(Recorded::version).containsExactly(0L, 3L);
             assertThat(next(all).event().name()).isEqualTo("OrderPlaced");
             assertThat(next(all).event().name()).isEqualTo("$erased");
             String name = "\"stream\":\"" + stream.replace("\"", "\\\"") + "\"";
-            Recorded<RawEvent> order = next(orderEvents);
-            while (!text(order).contains(name)) { // those of other tests
-                order = next(orderEvents);
+            Recorded<RawEvent> order = next(tombstones);
+            while (!text(order).contains(name)) { // skip the tombstones of other tests
+                order = next(tombstones);
             }
             assertThat(order.event().name()).isEqualTo("StreamErased");
             assertThat(text(order)).contains("\"first_version\":1,\"last_version\":2,");
         }
     }
 
-    /** A mail that cannot be sent leaves no address, and none is sent again. */
+    /** A failed mail leaves no address in the checkpoint stream, and erasing resends no mail. */
     @Test
-    void processorsStream_hasNoTexts_andCanBeErased() {
+    void checkpointStream_containsNoExceptionMessages_andCanBeErased() {
         String name = "mails" + UUID.randomUUID();
         String positions = "$processor-" + name + "-1";
         Processor<Orders.Event> mails =
@@ -292,7 +292,7 @@ class ErasingTest {
         append(2);
         Appended last = orders.append(stream, ExpectedVersion.any(), PAID);
         Subscription running = mails.forEach(send);
-        assertThat(running.awaitPast(last, PATIENCE)).isTrue();
+        assertThat(running.awaitPast(last, TIMEOUT)).isTrue();
         running.close();
         running.join();
         assertThat(mails.parked().list()).hasSize(1);
@@ -303,7 +303,7 @@ class ErasingTest {
         mails.parked().skipFirst(stream);
         running = mails.forEach(send);
         last = orders.append(stream, ExpectedVersion.any(), PLACED);
-        assertThat(running.awaitPast(last, PATIENCE)).isTrue();
+        assertThat(running.awaitPast(last, TIMEOUT)).isTrue();
         assertThat(sent).containsExactly(0L, 1L, 3L);
     }
 }

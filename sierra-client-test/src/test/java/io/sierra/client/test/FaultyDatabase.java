@@ -10,7 +10,9 @@ import java.util.Queue;
 import java.util.Random;
 import javax.sql.DataSource;
 
-/** A database whose connections break while it commits, so that nobody learns whether it has. */
+/**
+ * Proxies that inject faults into a data source, such as connections that break during a commit.
+ */
 final class FaultyDatabase {
     private static final int COMMITS_PER_FAULT = 4;
 
@@ -28,7 +30,7 @@ final class FaultyDatabase {
                 });
     }
 
-    /** Runs something before each connection is given away. */
+    /** Returns a data source that runs a hook before it hands out each connection. */
     static DataSource before(DataSource database, Call hook) {
         return proxy(
                 DataSource.class,
@@ -39,7 +41,7 @@ final class FaultyDatabase {
                 });
     }
 
-    /** Connections with another isolation level than the default. */
+    /** Returns a data source whose connections have this isolation level. */
     static DataSource isolated(DataSource database, int level) {
         return proxy(
                 DataSource.class,
@@ -51,7 +53,7 @@ final class FaultyDatabase {
                 });
     }
 
-    /** The same database under another name. */
+    /** Returns a data source that reports a different database product name. */
     static DataSource called(String product, DataSource database) {
         return proxy(
                 DataSource.class,
@@ -69,7 +71,7 @@ final class FaultyDatabase {
                                                 : call.run()));
     }
 
-    /** A pool that leaves connections as they are returned. */
+    /** Returns a minimal pool that does not reset returned connections. */
     static DataSource pool(DataSource database, Queue<Connection> free) {
         return proxy(
                 DataSource.class,
@@ -99,7 +101,7 @@ final class FaultyDatabase {
                 });
     }
 
-    /** A call of a method, which may fail. */
+    /** The intercepted call to the real object. */
     @FunctionalInterface
     interface Call {
         Object run() throws Throwable;

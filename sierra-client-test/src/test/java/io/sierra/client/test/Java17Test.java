@@ -60,7 +60,7 @@ class Java17Test {
                 .findFirst();
     }
 
-    /** Class path of a program that uses the client and its fixtures. */
+    /** Returns the class path for a program that uses the client and its test support. */
     static String classPath() throws URISyntaxException {
         List<String> places = new ArrayList<>();
         for (Class<?> type :

@@ -24,7 +24,9 @@ import org.junit.jupiter.api.Assumptions;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** The client of an earlier release at trimmed streams: why writers are upgraded first. */
+/**
+ * Shows how an older client mishandles trimmed streams, which is why writers are upgraded first.
+ */
 @SystemTest
 class OlderClientTest {
     private static final String RELEASE = "f8244ad8";
@@ -35,7 +37,7 @@ class OlderClientTest {
     void olderClient_readsAndFollows_butDecidesOnWrongStates() throws Exception {
         try (URLClassLoader older = compile();
                 RealServer server = new RealServer()) {
-            @SuppressWarnings("unchecked") // see its source
+            @SuppressWarnings("unchecked") // the type that OlderProgram implements
             Function<String, Map<String, String>> program =
                     (Function<String, Map<String, String>>)
                             older.loadClass("OlderProgram").getConstructor().newInstance();
@@ -55,7 +57,7 @@ class OlderClientTest {
         }
     }
 
-    /** Compiles the program with the sources of that release, and loads nothing of this one. */
+    /** Compiles the program against the older release's sources, in an isolated class loader. */
     private URLClassLoader compile() throws Exception {
         String sources =
                 sourcesOf("sierra-client") + File.pathSeparator + sourcesOf("sierra-protocol");
@@ -71,7 +73,7 @@ class OlderClientTest {
             places.add(library);
             libraries.add(Path.of(library.toURI()).toString());
         }
-        ByteArrayOutputStream said = new ByteArrayOutputStream();
+        ByteArrayOutputStream compilerOutput = new ByteArrayOutputStream();
         String[] arguments = {
             "-proc:none",
             "-parameters",
@@ -83,15 +85,17 @@ class OlderClientTest {
             String.join(File.pathSeparator, libraries),
             "src/test/resources/OlderProgram.java"
         };
-        int status = ToolProvider.getSystemJavaCompiler().run(null, said, said, arguments);
-        assertThat(status).as(said.toString(UTF_8)).isZero();
+        int status =
+                ToolProvider.getSystemJavaCompiler()
+                        .run(null, compilerOutput, compilerOutput, arguments);
+        assertThat(status).as(compilerOutput.toString(UTF_8)).isZero();
         places.add(folder.toUri().toURL());
         return new URLClassLoader(places.toArray(URL[]::new), ClassLoader.getPlatformClassLoader());
     }
 
     private Path sourcesOf(String module) throws InterruptedException {
         Path archive = folder.resolve(module + ".zip");
-        boolean isThere;
+        boolean isAvailable;
         try {
             Process git =
                     new ProcessBuilder(
@@ -103,12 +107,13 @@ class OlderClientTest {
                             .directory(new File(".."))
                             .redirectError(ProcessBuilder.Redirect.DISCARD)
                             .start();
-            isThere = git.waitFor() == 0;
+            isAvailable = git.waitFor() == 0;
         } catch (IOException _) {
-            isThere = false;
+            isAvailable = false;
         }
         Assumptions.assumeTrue(
-                isThere, "SKIPPED: the client of " + RELEASE + ": git or its history is missing");
+                isAvailable,
+                "SKIPPED: the client of " + RELEASE + ": git or its history is missing");
         return archive;
     }
 }

@@ -8,7 +8,7 @@ import io.sierra.client.JacksonCodec;
 import java.math.BigDecimal;
 import java.util.List;
 
-/** A small domain for tests. */
+/** An order aggregate for tests. */
 final class Orders {
     static final EventTypes<Event> TYPES =
             EventTypes.of(Event.class, new JacksonCodec(new ObjectMapper()))

@@ -48,13 +48,13 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedClass;
 import org.junit.jupiter.params.provider.MethodSource;
 
-/** Projections into databases. */
+/** Tests SQL projections. */
 @ParameterizedClass(name = "{0}")
 @MethodSource("io.sierra.client.test.TestDatabases#kinds")
 @Scaled
 @IntegrationTest
 class ProcessorTest {
-    private static final Duration PATIENCE = Duration.ofSeconds(30);
+    private static final Duration TIMEOUT = Duration.ofSeconds(30);
     private static final int STREAMS = 16;
     private static final int BATCH_AND_MORE = 510;
 
@@ -81,7 +81,7 @@ class ProcessorTest {
         client.close();
     }
 
-    /** Counts events. An event that comes twice, or not in its order, breaks the count. */
+    /** Counts events per stream, and fails on a duplicate or out-of-order event. */
     private static void count(Connection transaction, List<Recorded<Orders.Event>> events)
             throws SQLException {
         for (Recorded<Orders.Event> event : events) {
@@ -114,7 +114,7 @@ class ProcessorTest {
         return new Orders.Placed("客户", BigDecimal.TEN, "EUR");
     }
 
-    /** Appends events to each stream; returns where the last ones are. */
+    /** Appends events to each stream, and returns each stream's last position. */
     private List<Appended> append(int events) {
         return IntStream.range(0, STREAMS).mapToObj(i -> append("order-" + i, events)).toList();
     }
@@ -125,7 +125,7 @@ class ProcessorTest {
 
     private static void awaitPast(Subscription subscription, List<Appended> appended) {
         for (Appended last : appended) {
-            assertThat(subscription.awaitPast(last, PATIENCE)).as("%s", last).isTrue();
+            assertThat(subscription.awaitPast(last, TIMEOUT)).as("%s", last).isTrue();
         }
     }
 
@@ -135,7 +135,7 @@ class ProcessorTest {
     }
 
     @Test
-    void intoSql_goesOnWhereItWas() throws SQLException {
+    void intoSql_afterRestart_resumesFromCheckpoint() throws SQLException {
         List<Appended> stored = append(BATCH_AND_MORE);
         Subscription first = totals.intoSql(database, ProcessorTest::count);
         awaitPast(first, stored);
@@ -151,7 +151,7 @@ class ProcessorTest {
     }
 
     @Test
-    void intoSql_isExact_ifConnectionsBreakAndInstancesCompete() throws SQLException {
+    void intoSql_brokenConnectionsAndCompetingInstances_appliesEachEventOnce() throws SQLException {
         DataSource faulty = FaultyDatabase.of(database, new Random(42));
         try (var _ = totals.intoSql(faulty, ProcessorTest::count);
                 Subscription other = totals.intoSql(faulty, ProcessorTest::count)) {
@@ -166,17 +166,17 @@ class ProcessorTest {
     }
 
     @Test
-    void shareBy_dividesPartitions_untilAnInstanceEnds() throws SQLException {
+    void shareBy_dividesPartitions_andRebalancesWhenInstanceStops() throws SQLException {
         Set<Integer> first = ConcurrentHashMap.newKeySet();
         Set<Integer> second = ConcurrentHashMap.newKeySet();
         Processor<Orders.Event> shared = totals.shareBy(database);
-        try (Subscription one = shared.intoSql(database, noting(first))) {
+        try (Subscription one = shared.intoSql(database, recordingPartitions(first))) {
             awaitPast(one, append(1));
             int all = first.size();
-            Subscription two = shared.intoSql(database, noting(second));
+            Subscription two = shared.intoSql(database, recordingPartitions(second));
             try (two) {
                 for (int count = 2; second.size() < all / 4; count++) {
-                    awaitPast(two, append(1)); // wherever they are handled
+                    awaitPast(two, append(1)); // whichever instance handles them
                     assertCounted(count);
                 }
                 first.clear();
@@ -184,14 +184,14 @@ class ProcessorTest {
                 awaitPast(one, append(1));
                 assertThat(first).isNotEmpty().doesNotContainAnyElementsOf(second);
             }
-            two.join(); // until then it may handle an event more
+            two.join(); // until it has stopped, it may still handle an event
             first.clear();
             awaitPast(one, append(1));
             assertThat(first).hasSize(all);
         }
     }
 
-    private static SqlHandler<Orders.Event> noting(Set<Integer> partitions) {
+    private static SqlHandler<Orders.Event> recordingPartitions(Set<Integer> partitions) {
         return (transaction, events) -> {
             partitions.add(events.getFirst().partition());
             count(transaction, events);
@@ -199,10 +199,11 @@ class ProcessorTest {
     }
 
     @Test
-    void share_isFixed() throws SQLException {
+    void share_handlesOnlyAssignedPartitions() throws SQLException {
         Set<Integer> partitions = ConcurrentHashMap.newKeySet();
         List<Appended> stored = append(1);
-        try (Subscription third = totals.share(2, 3).intoSql(database, noting(partitions))) {
+        try (Subscription third =
+                totals.share(2, 3).intoSql(database, recordingPartitions(partitions))) {
             awaitPast(third, stored.stream().filter(last -> last.partition() % 3 == 2).toList());
             assertThat(partitions).isNotEmpty().allMatch(partition -> partition % 3 == 2);
         }
@@ -212,17 +213,17 @@ class ProcessorTest {
     }
 
     @Test
-    void eventThatFails_isParkedWithItsStream_untilItIsTriedAgain() throws SQLException {
+    void failingEvent_parksItsStream_untilRetried() throws SQLException {
         append(2);
         Orders.Event bad = new Orders.Paid("refused");
         orders.append("order-7", ExpectedVersion.at(1), bad);
         List<Appended> last = append(2);
-        AtomicBoolean isMended = new AtomicBoolean();
+        AtomicBoolean isFixed = new AtomicBoolean();
         try (Subscription subscription =
                 totals.intoSql(
                         database,
                         (transaction, events) -> {
-                            if (!isMended.get()
+                            if (!isFixed.get()
                                     && events.stream().anyMatch(e -> e.event().equals(bad))) {
                                 throw new IllegalArgumentException("größe");
                             }
@@ -237,7 +238,7 @@ class ProcessorTest {
             parked.retry("order-7");
             await(() -> parked.list().getFirst().reason() != null);
             assertThat(parked.list()).hasSize(3);
-            isMended.set(true);
+            isFixed.set(true);
             parked.retry("order-7");
             await(() -> parked.list().isEmpty());
             awaitPast(subscription, append(1));
@@ -246,7 +247,7 @@ class ProcessorTest {
     }
 
     @Test
-    void positionsOfAnotherStore_endTheProcessor() {
+    void checkpointsFromAnotherStore_stopProcessor() {
         try (Subscription subscription = totals.intoSql(database, ProcessorTest::count)) {
             awaitPast(subscription, append(2));
         }
@@ -288,7 +289,7 @@ class ProcessorTest {
             });
             awaitPast(subscription, stored);
             assertThat(attempts).hasSize(STREAMS);
-            assertThat(attempts.values()).allMatch(count -> count > 1); // each has a retry
+            assertThat(attempts.values()).allMatch(count -> count > 1); // each was retried
 
             MeterRegistry registry = new SimpleMeterRegistry();
             new ProcessorMetrics(subscription).bindTo(registry);
@@ -302,7 +303,7 @@ class ProcessorTest {
     }
 
     @Test
-    void processorThatIsStartedAgain_hasMetricsAgain() throws SQLException {
+    void restartedProcessor_replacesItsMetrics() throws SQLException {
         MeterRegistry registry = new SimpleMeterRegistry();
         Subscription first = totals.intoSql(database, ProcessorTest::count);
         new ProcessorMetrics(first).bindTo(registry);
@@ -323,7 +324,7 @@ class ProcessorTest {
     }
 
     @Test
-    void close_endsWaits() throws Exception {
+    void close_unblocksAwaitPast() throws Exception {
         CountDownLatch isRunning = new CountDownLatch(1);
         List<Appended> stored = append(1);
         Subscription subscription =
@@ -335,8 +336,7 @@ class ProcessorTest {
                                     throw new IllegalStateException("never");
                                 });
         Thread waiting =
-                Thread.ofPlatform()
-                        .start(() -> subscription.awaitPast(stored.getFirst(), PATIENCE));
+                Thread.ofPlatform().start(() -> subscription.awaitPast(stored.getFirst(), TIMEOUT));
         isRunning.await();
         subscription.close();
         subscription.join();
@@ -345,7 +345,7 @@ class ProcessorTest {
 
     static void await(Callable<Boolean> condition) {
         assertTimeoutPreemptively(
-                PATIENCE,
+                TIMEOUT,
                 () -> {
                     while (!condition.call()) {
                         TimeUnit.MILLISECONDS.sleep(10);
@@ -354,7 +354,7 @@ class ProcessorTest {
     }
 
     @Test
-    void anotherVersion_fillsUpBesideTheOldOne() throws SQLException {
+    void newVersion_replaysAllEvents_alongsideOldVersion() throws SQLException {
         List<Appended> stored = append(1);
         try (Subscription old = totals.intoSql(database, ProcessorTest::count)) {
             awaitPast(old, stored);
@@ -370,7 +370,7 @@ class ProcessorTest {
     }
 
     @Test
-    void positionInTheTable_canBeSetBack() throws SQLException {
+    void checkpointRewoundInTable_replaysEvents() throws SQLException {
         AtomicInteger events = new AtomicInteger();
         try (Subscription subscription =
                 totals.intoSql(database, (_, batch) -> events.addAndGet(batch.size()))) {

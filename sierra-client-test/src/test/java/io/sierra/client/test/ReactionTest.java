@@ -41,13 +41,13 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedClass;
 import org.junit.jupiter.params.provider.MethodSource;
 
-/** Reactions to single events, with positions in the event store, a file or a database. */
+/** Tests {@code forEach} processors with checkpoints in the event store, a file or a database. */
 @ParameterizedClass(name = "{0}")
 @MethodSource("kinds")
 @Scaled
 @IntegrationTest
 class ReactionTest {
-    private static final Duration PATIENCE = Duration.ofSeconds(30);
+    private static final Duration TIMEOUT = Duration.ofSeconds(30);
     private static final int STREAMS = 16;
     private static final Orders.Event BAD = new Orders.Paid("refused");
 
@@ -98,7 +98,7 @@ class ReactionTest {
         };
     }
 
-    /** Appends events to each stream; returns where the last ones are. */
+    /** Appends events to each stream, and returns each stream's last position. */
     private List<Appended> append(int events) {
         Orders.Event placed = new Orders.Placed("客户", BigDecimal.TEN, "EUR");
         return IntStream.range(0, STREAMS)
@@ -112,25 +112,25 @@ class ReactionTest {
 
     private static void awaitPast(Subscription subscription, List<Appended> appended) {
         for (Appended last : appended) {
-            assertThat(subscription.awaitPast(last, PATIENCE)).as("%s", last).isTrue();
+            assertThat(subscription.awaitPast(last, TIMEOUT)).as("%s", last).isTrue();
         }
     }
 
-    /** Counts events by stream, and sees whether one comes too early. */
-    private static final class Counts {
+    /** Counts events per stream, and records ordering violations and the peak concurrency. */
+    private static final class EventCounter {
         private final Map<String, Long> next = new ConcurrentHashMap<>();
         private final AtomicInteger early = new AtomicInteger();
-        private final AtomicInteger atATime = new AtomicInteger();
-        private final AtomicInteger most = new AtomicInteger();
+        private final AtomicInteger running = new AtomicInteger();
+        private final AtomicInteger maxConcurrent = new AtomicInteger();
 
         private void add(Recorded<Orders.Event> event) throws InterruptedException {
-            most.accumulateAndGet(atATime.incrementAndGet(), Math::max);
+            maxConcurrent.accumulateAndGet(running.incrementAndGet(), Math::max);
             TimeUnit.MILLISECONDS.sleep(1);
             if (event.version() > next.getOrDefault(event.stream(), 0L)) {
                 early.incrementAndGet();
             }
             next.put(event.stream(), event.version() + 1);
-            atATime.decrementAndGet();
+            running.decrementAndGet();
         }
 
         private void assertComplete(long events) {
@@ -141,13 +141,13 @@ class ReactionTest {
     }
 
     @Test
-    void streamsAreHandledSideBySide_andLaterOnlyWhatIsNew() {
+    void forEach_handlesStreamsConcurrently_andResumesFromCheckpoint() {
         List<Appended> stored = append(20);
-        Counts counts = new Counts();
+        EventCounter counts = new EventCounter();
         Subscription first = start(counts::add);
         awaitPast(first, stored);
         counts.assertComplete(20);
-        assertThat(counts.most).hasValueGreaterThan(1).hasValueLessThanOrEqualTo(8);
+        assertThat(counts.maxConcurrent).hasValueGreaterThan(1).hasValueLessThanOrEqualTo(8);
         first.close();
         first.join();
         List<Appended> missed = append(1);
@@ -157,15 +157,15 @@ class ReactionTest {
     }
 
     @Test
-    void eventThatFails_isParkedWithItsStream_untilItIsTriedAgain() {
-        AtomicBoolean isMended = new AtomicBoolean();
-        Counts counts = new Counts();
+    void failingEvent_parksItsStream_untilRetried() {
+        AtomicBoolean isFixed = new AtomicBoolean();
+        EventCounter counts = new EventCounter();
         append(2);
         orders.append("order-7", ExpectedVersion.at(1), BAD);
         List<Appended> last = append(2);
         Subscription running =
                 start(event -> {
-                    if (!isMended.get() && event.event().equals(BAD)) {
+                    if (!isFixed.get() && event.event().equals(BAD)) {
                         throw new IllegalArgumentException("größe\n");
                     }
                     counts.add(event);
@@ -178,7 +178,7 @@ class ReactionTest {
                                 + (place.equals("event store") ? "" : ": größe "));
         assertThat(counts.next).containsEntry("order-7", 2L).containsEntry("order-8", 4L);
 
-        isMended.set(true);
+        isFixed.set(true);
         parked().retry("order-7");
         ProcessorTest.await(() -> parked().list().isEmpty());
         awaitPast(running, append(1));
@@ -187,7 +187,7 @@ class ReactionTest {
     }
 
     @Test
-    void storeThatIsAway_isNoReasonToPark() {
+    void handlerHitsUnavailableStore_parksNothing() {
         AtomicInteger attempts = new AtomicInteger();
         List<Appended> stored = append(1);
         SierraClient away = TestStore.open(/* nodes= */ null);
@@ -200,14 +200,14 @@ class ReactionTest {
                     }
                 });
         awaitPast(running, stored);
-        assertThat(attempts).hasValue(12); // there are 9 retries
+        assertThat(attempts).hasValue(12); // more than the 9 configured retries
         assertThat(parked().list()).isEmpty();
     }
 
     @Test
-    void skippedEvent_isNotTriedAgain() {
+    void skipFirst_dropsFailedEvent_andHandlesTheRest() {
         orders.append("order-7", ExpectedVersion.empty(), BAD);
-        Counts counts = new Counts();
+        EventCounter counts = new EventCounter();
         Subscription running =
                 start(event -> {
                     if (event.event().equals(BAD)) {
@@ -223,9 +223,9 @@ class ReactionTest {
     }
 
     @Test
-    void parkedEvent_thatIsErased_isPassedOver() {
+    void parkedEvent_erased_isSkippedOnRetry() {
         orders.append("order-7", ExpectedVersion.empty(), BAD);
-        Counts counts = new Counts();
+        EventCounter counts = new EventCounter();
         Subscription running =
                 start(event -> {
                     if (event.event().equals(BAD)) {
@@ -241,7 +241,7 @@ class ReactionTest {
     }
 
     @Test
-    void commandCausedByAnEvent_isCarriedOutOnce_howeverOftenTheEventComes() {
+    void commandCausedByRedeliveredEvent_executesOnce() {
         CommandHandler<Orders.Command, Orders.State, Orders.Event> payments =
                 orders.handler(Orders.RULES);
         List<Appended> stored = append(1);

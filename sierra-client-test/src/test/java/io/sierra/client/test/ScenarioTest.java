@@ -16,7 +16,7 @@ class ScenarioTest {
             Scenario.of(Orders.RULES, Orders.TYPES);
 
     @Test
-    void eventsNothingAndRefusals() {
+    void matchingExpectations_pass() {
         order.when(new Orders.Place("c", BigDecimal.TEN)).then(PLACED);
         order.given(PLACED).when(new Orders.Place("c", BigDecimal.TEN)).thenNothing();
         order.given(PLACED, new Orders.Paid("p"))
@@ -25,7 +25,7 @@ class ScenarioTest {
     }
 
     @Test
-    void otherOutcome_saysWhatItWas() {
+    void failedExpectation_reportsActualOutcome() {
         assertThatThrownBy(() -> order.given(PLACED).when(new Orders.Pay("p")).thenNothing())
                 .isInstanceOf(AssertionError.class)
                 .hasMessageContaining("but got [Paid[payment=p]]");
@@ -41,11 +41,11 @@ class ScenarioTest {
     }
 
     @Test
-    void eventTypes_withoutNameOrWithTwo_areRefused() {
+    void eventTypes_missingOrDuplicateName_areRejected() {
         JacksonCodec codec = new JacksonCodec(new ObjectMapper());
-        assertThatThrownBy(() -> EventTypes.of(Nameless.class, codec))
+        assertThatThrownBy(() -> EventTypes.of(WithoutEventName.class, codec))
                 .hasMessageContaining("has no @EventName");
-        assertThatThrownBy(() -> EventTypes.of(Alike.class, codec))
+        assertThatThrownBy(() -> EventTypes.of(WithDuplicateName.class, codec))
                 .hasMessageContaining("both have the event name A");
         assertThatThrownBy(() -> EventTypes.of(Runnable.class, codec))
                 .hasMessageContaining("must be sealed");
@@ -53,15 +53,15 @@ class ScenarioTest {
                 .hasMessageContaining("is at version 2");
     }
 
-    sealed interface Nameless {
-        record One() implements Nameless {}
+    sealed interface WithoutEventName {
+        record One() implements WithoutEventName {}
     }
 
-    sealed interface Alike {
+    sealed interface WithDuplicateName {
         @EventName("A")
-        record One() implements Alike {}
+        record One() implements WithDuplicateName {}
 
         @EventName(value = "B", formerly = "A")
-        record Two() implements Alike {}
+        record Two() implements WithDuplicateName {}
     }
 }

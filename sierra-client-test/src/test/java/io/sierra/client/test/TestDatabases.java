@@ -26,7 +26,7 @@ import org.postgresql.ds.PGSimpleDataSource;
 public final class TestDatabases {
     private static final int NOT_INSTALLED = 3;
 
-    /** Addresses of the servers that were started, by script; empty if one is not installed. */
+    /** The JDBC URLs of the started servers, by script; empty if the server is not installed. */
     private static final Map<String, String> SERVERS = new HashMap<>();
 
     private TestDatabases() {}
@@ -36,7 +36,7 @@ public final class TestDatabases {
         return Scale.isFull() ? Stream.of("PostgreSQL", "MariaDB") : Stream.of("H2");
     }
 
-    /** Opens an empty database, or skips the test if it is not there. */
+    /** Opens an empty database, or skips the test if the server is not installed. */
     public static DataSource open(String kind) throws IOException, SQLException {
         return switch (kind) {
             case "H2" -> openH2();

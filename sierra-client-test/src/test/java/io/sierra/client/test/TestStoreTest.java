@@ -40,7 +40,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** The store in memory and a server get the same operations, and have to answer alike. */
+/** Runs the same operations against the in-memory store and a server, and compares the results. */
 @IntegrationTest
 class TestStoreTest {
     private static final int OPERATIONS = 80;
@@ -66,8 +66,8 @@ class TestStoreTest {
         server.close();
     }
 
-    /** One of the two stores, and the beginning of the names of streams. */
-    private record Store(SierraClient client, String base) {
+    /** One of the two stores under test, with the prefix for its stream ids. */
+    private record StoreUnderTest(SierraClient client, String base) {
         TypedEvents<RawEvent> events() {
             return client.store(EventTypes.raw());
         }
@@ -88,7 +88,7 @@ class TestStoreTest {
 
     @FunctionalInterface
     private interface Operation {
-        Object on(Store store) throws Exception;
+        Object on(StoreUnderTest store) throws Exception;
     }
 
     private record Step(String text, Operation operation) {
@@ -99,13 +99,13 @@ class TestStoreTest {
     }
 
     private static void assertSame(Step step, String base) {
-        assertThat(resultOf(step, new Store(memory, base)))
+        assertThat(resultOf(step, new StoreUnderTest(memory, base)))
                 .as(step.text)
-                .isEqualTo(resultOf(step, new Store(real, base)));
+                .isEqualTo(resultOf(step, new StoreUnderTest(real, base)));
     }
 
-    /** The result without what differs each time: ids and times. */
-    private static String resultOf(Step step, Store store) {
+    /** Runs a step and returns its result, with ids and timestamps masked. */
+    private static String resultOf(Step step, StoreUnderTest store) {
         Object result;
         try {
             result = step.operation.on(store);
@@ -145,7 +145,8 @@ class TestStoreTest {
         return events.map(TestStoreTest::show).toList();
     }
 
-    private static List<String> follow(Store store, String stream, long version) throws Exception {
+    private static List<String> follow(StoreUnderTest store, String stream, long version)
+            throws Exception {
         List<String> seen = new ArrayList<>();
         CountDownLatch end = new CountDownLatch(1);
         Subscription subscription =
@@ -153,7 +154,7 @@ class TestStoreTest {
                         .onCaughtUp(_ -> end.countDown())
                         .start(event -> seen.add(show(event)));
         if (version < 0) {
-            subscription.join(); // throws the reason
+            subscription.join(); // rethrows the subscription's failure
         }
         assertThat(end.await(20, TimeUnit.SECONDS)).isTrue();
         subscription.close();
@@ -162,10 +163,10 @@ class TestStoreTest {
     }
 
     /**
-     * Appends again while the outcome is unknown. If a busy machine delays the answer, the client
-     * sends a second copy, and the refusal of one copy says nothing of the other.
+     * Retries an append while its outcome is unknown. If a busy machine delays the reply, the
+     * client sends a second copy, and a rejection of one copy does not prove that the other failed.
      */
-    private static Appended appendUntilKnown(Store store, RawEvent event) {
+    private static Appended appendUntilKnown(StoreUnderTest store, RawEvent event) {
         for (int attempt = 1; ; attempt++) {
             try {
                 return store.events().append("s", ExpectedVersion.any(), event);
@@ -181,7 +182,7 @@ class TestStoreTest {
         return new Step(List.of(words).toString(), store -> store.command(words));
     }
 
-    /** What tests try by mistake or seldom. The stream {@code s} has three events. */
+    /** Returns invalid and unusual operations. The stream {@code s} has three events. */
     static Stream<Step> rareCases() {
         String longName = "n".repeat(256);
         RawEvent large = new RawEvent("A", new byte[33 << 20]);
@@ -264,7 +265,7 @@ class TestStoreTest {
     }
 
     @Test
-    void rareCases_haveTheSameResults() {
+    void edgeCases_matchRealServer() {
         assertSame(new Step("begin", store -> store.append("s", 3)), "");
         rareCases().forEach(step -> assertSame(step, ""));
     }
@@ -279,7 +280,7 @@ class TestStoreTest {
                 "TIMESTAMPS",
                 "PARTITION_KEY"
             })
-    void streamsNamedLikeOptions_takeSeveralEvents(String stream) {
+    void streamNamedLikeOption_acceptsMultiEventAppend(String stream) {
         for (SierraClient client : List.of(memory, real)) {
             TypedEvents<RawEvent> events = client.store(EventTypes.raw());
             List<RawEvent> two = List.of(A, new RawEvent("5", new byte[0]));
@@ -311,14 +312,14 @@ class TestStoreTest {
     @ParameterizedTest(name = "-Dsierra.seed={0}")
     @MethodSource("seeds")
     @Scaled
-    void randomOperations_haveTheSameResults(long seed) {
+    void randomOperations_matchRealServer(long seed) {
         Random random = new Random(seed);
         for (int i = 0; i < OPERATIONS; i++) {
             assertSame(draw(random), "t" + seed);
         }
     }
 
-    /** Draws one of a few streams, some of which have a common tag. */
+    /** Picks one of a few stream id patterns, some of which share a tag. */
     private static String stream(Random random) {
         return List.of("", "ü", "{%s}", "{%s}:1", "{%s}:2").get(random.nextInt(5));
     }
@@ -434,7 +435,7 @@ class TestStoreTest {
 
     @FunctionalInterface
     private interface StreamOperation {
-        Object on(Store store, String stream) throws Exception;
+        Object on(StoreUnderTest store, String stream) throws Exception;
     }
 
     private static Step step(String text, String form, StreamOperation operation) {

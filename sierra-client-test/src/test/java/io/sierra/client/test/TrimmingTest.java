@@ -46,16 +46,16 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedClass;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Trimmed streams. The store in memory has to answer like the server. */
+/** Tests trimming, against both the in-memory store and a real server. */
 @ParameterizedClass(name = "server: {0}")
 @ValueSource(booleans = {false, true})
 @IntegrationTest
 class TrimmingTest {
     private static final Orders.Event PLACED = new Orders.Placed("客户-9", BigDecimal.TEN, "EUR");
     private static final Orders.Command ADD = new Orders.Add(BigDecimal.ONE);
-    private static final Duration PATIENCE = Duration.ofSeconds(20);
+    private static final Duration TIMEOUT = Duration.ofSeconds(20);
 
-    /** With a tag, so that all find the stream of its snapshots. */
+    /** Has a tag, which puts the snapshots in the same partition. */
     private static final String STREAM = "{größe}";
 
     private static final String SNAPSHOTS = STREAM + "~";
@@ -115,7 +115,7 @@ class TrimmingTest {
     }
 
     @Test
-    void trims_tellWhatWent_andReadsPassOver() {
+    void trim_reportsRemovedRange_andReadsSkipIt() {
         Appended first = append(2);
         append(4);
 
@@ -133,7 +133,7 @@ class TrimmingTest {
     }
 
     @Test
-    void deletedStream_isEmpty_andItsVersionsGoOn() {
+    void deletedStream_isEmpty_andVersionsContinue() {
         append(2);
         CommandId request = CommandId.of("request");
         assertThat(client.trimAll(STREAM, request)).isEqualTo(new Trimmed(STREAM, 2, 0, 1));
@@ -153,7 +153,7 @@ class TrimmingTest {
     }
 
     @Test
-    void handlers_beginANewLifeEmpty_whateverTheyRemember() {
+    void handler_afterStreamDeletion_discardsCachedState() {
         append(3);
         var adding = handler().attempts(1);
         var placing = handler();
@@ -178,7 +178,7 @@ class TrimmingTest {
     }
 
     @Test
-    void handler_withoutEventsOfThisLife_failsClearly() {
+    void handler_expiredEventsWithoutSnapshot_throws() {
         append(2);
         delete();
         append(3);
@@ -199,7 +199,7 @@ class TrimmingTest {
     }
 
     @Test
-    void snapshot_standsForExpiredEvents_butNotForAnotherLife() throws InterruptedException {
+    void snapshot_coversExpiredEvents_butNotEarlierGeneration() throws InterruptedException {
         append(4);
         withSnapshots(4).state(STREAM);
         awaitVersions(SNAPSHOTS, 0L);
@@ -213,7 +213,7 @@ class TrimmingTest {
         delete();
         assertThat(withSnapshots(4).state(STREAM)).isEqualTo(state(0, 0));
         assertThat(versions(SNAPSHOTS)).isEmpty();
-        // A slow writer stores one more of the former life.
+        // A slow writer stores a late snapshot of the previous generation.
         raw.append(
                 SNAPSHOTS,
                 ExpectedVersion.any(),
@@ -225,7 +225,8 @@ class TrimmingTest {
     }
 
     @Test
-    void handler_thatSawNoEventYet_noticesThoseThatCameAndWent() throws InterruptedException {
+    void handler_thatSawEmptyStream_noticesEventsAppendedAndTrimmedSince()
+            throws InterruptedException {
         var early = withSnapshots(100);
         var deleting = handler();
         assertThat(early.state(STREAM)).isEqualTo(state(0, 0));
@@ -244,7 +245,7 @@ class TrimmingTest {
     }
 
     @Test
-    void repeatedCommand_whoseEventsHaveExpired_storesNothing() {
+    void retriedCommand_whoseEventsHaveExpired_storesNothing() {
         CommandId id = CommandId.of("add");
         var handler = handler();
         handler.handle(STREAM, ADD, id, Metadata.NONE);
@@ -256,7 +257,7 @@ class TrimmingTest {
     }
 
     @Test
-    void boundary_goesByThePresentLives() {
+    void boundary_usesCurrentStreamGenerations() {
         String order = STREAM + ":order";
         append(2);
         orders.append(order, ExpectedVersion.empty(), List.of(PLACED, PLACED));
@@ -274,7 +275,7 @@ class TrimmingTest {
     }
 
     @Test
-    void snapshots_keepTheirNewest_onceTheStoreLetsEventsExpire() throws Exception {
+    void oldSnapshots_areTrimmed_onceStoreHasExpiredEvents() throws Exception {
         var handler = withSnapshots(1);
         for (int i = 0; i < 12; i++) {
             handler.handle(STREAM, ADD);
@@ -293,7 +294,7 @@ class TrimmingTest {
     }
 
     @Test
-    void processor_passesOver_dropsWhatWasParked_andKeepsItsNewestPositions()
+    void processor_skipsAndUnparksExpiredEvents_andTrimsOldCheckpoints()
             throws InterruptedException {
         String positions = "$processor-mails-1";
         append(3);
@@ -309,7 +310,7 @@ class TrimmingTest {
                 };
         Appended last = append(2);
         Subscription running = mails.forEach(send);
-        assertThat(running.awaitPast(last, PATIENCE)).isTrue();
+        assertThat(running.awaitPast(last, TIMEOUT)).isTrue();
         running.close();
         running.join();
         Recorded<RawEvent> state = raw.read(positions).backwards().iterator().next();
@@ -329,7 +330,7 @@ class TrimmingTest {
     }
 
     @Test
-    void follow_passesOver_andTellsOfOrdersByTheirOwnName() throws InterruptedException {
+    void follow_skipsTrimmedEvents_andDeliversTrimTombstone() throws InterruptedException {
         append(3);
         long latest = newestMillis();
         delete();
@@ -340,10 +341,10 @@ class TrimmingTest {
                 var _ = raw.follow().streamsWithPrefix("$erased").start(given::add)) {
             append(1);
 
-            assertThat(events.poll(PATIENCE.toSeconds(), TimeUnit.SECONDS))
+            assertThat(events.poll(TIMEOUT.toSeconds(), TimeUnit.SECONDS))
                     .returns(3L, Recorded::version);
             RawEvent order =
-                    Objects.requireNonNull(given.poll(PATIENCE.toSeconds(), TimeUnit.SECONDS))
+                    Objects.requireNonNull(given.poll(TIMEOUT.toSeconds(), TimeUnit.SECONDS))
                             .event();
             assertThat(order.name()).isEqualTo("StreamTrimmed");
             assertThat(new String(order.payload(), UTF_8))
@@ -374,7 +375,7 @@ class TrimmingTest {
     }
 
     @Test
-    void userWithFewRights_handlesCommandsAsEver() throws InterruptedException {
+    void userWithoutTrimPermission_canStillHandleCommands() throws InterruptedException {
         assumeTrue(server != null, "the store in memory has no users");
         append(2);
         delete();

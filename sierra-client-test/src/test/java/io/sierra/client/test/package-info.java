@@ -1,3 +1,3 @@
-/** Tests of the client and of its support for tests. */
+/** Tests of the client and of the in-memory store. */
 @org.jspecify.annotations.NullMarked
 package io.sierra.client.test;

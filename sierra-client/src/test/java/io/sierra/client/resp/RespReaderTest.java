@@ -35,7 +35,7 @@ class RespReaderTest {
     }
 
     @Test
-    void read_valuesOfEachKind_howeverTheyCome() throws IOException {
+    void read_parsesEveryType_atAnyFragmentSize() throws IOException {
         for (int bytes = 1; bytes < REPLY.length(); bytes++) {
             RespReader in =
                     reader(REPLY + "-ERR größe\r\n>1\r\n+x\r\n$-1\r\n=5\r\ntxt:é\r\n", bytes);
@@ -56,7 +56,7 @@ class RespReaderTest {
     }
 
     @Test
-    void skip_passesOverExactlyOneValue() throws IOException {
+    void skip_consumesExactlyOneValue() throws IOException {
         for (int bytes = 1; bytes < REPLY.length(); bytes++) {
             RespReader in = reader(REPLY + "$3\r\nabc\r\n:5\r\n", bytes);
             in.skip();
@@ -66,7 +66,7 @@ class RespReaderTest {
     }
 
     @Test
-    void skipIf_onlyTheSameText() throws IOException {
+    void skipIf_consumesOnlyExactMatch() throws IOException {
         for (int bytes = 1; bytes < 30; bytes++) {
             RespReader in = reader("+id\r\n:1\r\n+identity\r\n+x\r\n", bytes);
             assertThat(in.skipIf("identity".getBytes(StandardCharsets.UTF_8))).isFalse();
@@ -81,7 +81,7 @@ class RespReaderTest {
     }
 
     @Test
-    void uuid_isTheOneWritten() throws IOException {
+    void uuid_parsesValid_andRejectsInvalid() throws IOException {
         UUID id = UUID.randomUUID();
         assertThat(reader("+" + id + "\r\n", 7).uuid()).isEqualTo(id);
         assertThatThrownBy(() -> reader("+abc\r\n", 7).uuid())
@@ -89,7 +89,7 @@ class RespReaderTest {
     }
 
     @Test
-    void end_withinAValueAndBetweenTwo_isTold() throws IOException {
+    void read_truncatedOrInvalidInput_throws() throws IOException {
         assertThatThrownBy(() -> reader("", 1).read())
                 .isInstanceOf(EOFException.class)
                 .hasMessage("the connection was closed");
@@ -101,7 +101,7 @@ class RespReaderTest {
     }
 
     @Test
-    void encode_isReadAsItWas() throws IOException {
+    void encode_roundTripsThroughReader() throws IOException {
         byte[] command =
                 RespConnection.encode(List.of("EAPPEND", "größe-客户", 17, new byte[1234], ""));
         RespReader in = new RespReader(new ByteArrayInputStream(command));

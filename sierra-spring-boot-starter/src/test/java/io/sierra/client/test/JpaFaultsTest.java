@@ -26,11 +26,11 @@ import org.springframework.orm.jpa.SharedEntityManagerCreator;
 import org.springframework.orm.jpa.persistenceunit.PersistenceManagedTypes;
 import org.springframework.orm.jpa.vendor.HibernateJpaVendorAdapter;
 
-/** The faults with Spring's transactions, and a handler that writes by JPA. */
+/** Runs the database fault tests with Spring transactions and a JPA handler. */
 @ParameterizedClass(name = "{0}")
 @ValueSource(strings = {"PostgreSQL", "MariaDB"})
 @SystemTest
-class JpaFaultsTest extends DatabaseFaults {
+class JpaFaultsTest extends AbstractDatabaseFaultsTest {
     private static final ThreadLocal<EntityManager> ENTITIES = new ThreadLocal<>();
 
     @Entity

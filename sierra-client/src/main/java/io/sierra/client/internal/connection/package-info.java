@@ -1,6 +1,6 @@
 /**
  * Sends commands to the nodes, with pipelining, failover and retries. Start with {@link
- * io.sierra.client.internal.connection.Calls}.
+ * io.sierra.client.internal.connection.RetryingDispatcher}.
  */
 @NullMarked
 package io.sierra.client.internal.connection;

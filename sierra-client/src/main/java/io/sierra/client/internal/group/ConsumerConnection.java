@@ -3,8 +3,8 @@ package io.sierra.client.internal.group;
 import static io.sierra.client.internal.group.PendingEntry.elementsOf;
 
 import io.sierra.client.RefusedException;
-import io.sierra.client.internal.connection.Calls;
 import io.sierra.client.internal.connection.ExceptionFactory;
+import io.sierra.client.internal.connection.RetryingDispatcher;
 import io.sierra.client.resp.RespConnection;
 import io.sierra.client.resp.RespReader;
 import io.sierra.client.resp.RespValue;
@@ -26,7 +26,7 @@ final class ConsumerConnection {
 
     private final RespConnection server;
     private final ExceptionFactory exceptions;
-    private final WorkerSettings settings;
+    private final ConsumerGroupSettings settings;
     private final String stream;
     private final String group;
     private final String consumer;
@@ -34,7 +34,7 @@ final class ConsumerConnection {
     ConsumerConnection(
             RespConnection server,
             ExceptionFactory exceptions,
-            WorkerSettings settings,
+            ConsumerGroupSettings settings,
             String consumer) {
         this.server = server;
         this.exceptions = exceptions;
@@ -45,29 +45,30 @@ final class ConsumerConnection {
     }
 
     private RespValue call(Object... words) throws IOException {
-        return accepted(server.call(words));
+        return requireSuccess(server.call(words));
     }
 
-    private RespValue accepted(RespValue reply) throws IOException {
-        if (reply instanceof RespValue.Failed refusal) {
-            if (Calls.isFinal(refusal.message())) {
-                throw exceptions.refused(refusal.message());
+    private RespValue requireSuccess(RespValue reply) throws IOException {
+        if (reply instanceof RespValue.Failed rejection) {
+            if (RetryingDispatcher.isPermanent(rejection.message())) {
+                throw exceptions.refused(rejection.message());
             }
-            throw new IOException(refusal.message());
+            throw new IOException(rejection.message());
         }
         return reply;
     }
 
     /** Creates the group, unless it exists. */
     void create() throws IOException {
-        RespValue reply = server.call(settings.creation().toArray());
-        if (!(reply instanceof RespValue.Failed refusal && refusal.code().equals("BUSYGROUP"))) {
-            accepted(reply);
+        RespValue reply = server.call(settings.createCommand().toArray());
+        if (!(reply instanceof RespValue.Failed rejection
+                && rejection.code().equals("BUSYGROUP"))) {
+            requireSuccess(reply);
         }
     }
 
     /** Reads an event that was never delivered. Returns null if none arrives in time. */
-    @Nullable PendingEntry takeNew(long waitMillis) throws IOException {
+    @Nullable PendingEntry readNew(long waitMillis) throws IOException {
         RespValue reply =
                 call(
                         "XREADGROUP",
@@ -90,7 +91,7 @@ final class ConsumerConnection {
     }
 
     /** Returns the first entry that is pending for this consumer, or null. */
-    @Nullable PendingEntry own() throws IOException {
+    @Nullable PendingEntry pendingForSelf() throws IOException {
         return firstOf(call("XPENDING", stream, group, "-", "+", 1, consumer));
     }
 
@@ -105,7 +106,7 @@ final class ConsumerConnection {
     }
 
     /** Returns the entry's current state if it is pending for this consumer, otherwise null. */
-    private @Nullable PendingEntry own(PendingEntry entry) throws IOException {
+    private @Nullable PendingEntry pendingForSelf(PendingEntry entry) throws IOException {
         return firstOf(call("XPENDING", stream, group, entry.id(), entry.id(), 1, consumer));
     }
 
@@ -117,12 +118,12 @@ final class ConsumerConnection {
     /** Claims an idle entry. Returns null if another consumer claimed it first. */
     @Nullable PendingEntry claim(PendingEntry entry) throws IOException {
         PendingEntry now = firstOf(call("XPENDING", stream, group, entry.id(), entry.id(), 1));
-        if (now == null || now.isSetAside()) {
+        if (now == null || now.isParked()) {
             return null; // XCLAIM would revive an entry that was parked since the scan
         }
         RespValue claimed =
                 call("XCLAIM", stream, group, consumer, settings.claimMillis, entry.id());
-        return elementsOf(claimed).isEmpty() ? null : own(entry);
+        return elementsOf(claimed).isEmpty() ? null : pendingForSelf(entry);
     }
 
     /** Reads an entry's event, including its partition sequence. Returns null if it has expired. */
@@ -132,7 +133,7 @@ final class ConsumerConnection {
         server.flush();
         RespReader in = server.reader();
         if (in.peek() != '%') {
-            throw new ProtocolException("unexpected reply: " + accepted(in.read()));
+            throw new ProtocolException("unexpected reply: " + requireSuccess(in.read()));
         }
         StoredEvent event = null;
         for (long fields = in.number(); fields > 0; fields--) {
@@ -166,7 +167,7 @@ final class ConsumerConnection {
         if (server.reader().peek() == '%') {
             return StoredEvent.read(server.reader());
         }
-        accepted(server.reader().read());
+        requireSuccess(server.reader().read());
         return null;
     }
 
@@ -194,29 +195,29 @@ final class ConsumerConnection {
         server.write(List.of("XACK", stream, group, entry.id()));
         server.write(List.of("EXEC"));
         server.flush();
-        String refusal = null;
+        String rejection = null;
         for (int replies = result.size() + 3; replies > 0; replies--) {
-            if (server.reader().read() instanceof RespValue.Failed failed && refusal == null) {
+            if (server.reader().read() instanceof RespValue.Failed failed && rejection == null) {
                 String text = failed.message();
-                refusal = text.startsWith(ABORTED) ? text.substring(ABORTED.length()) : text;
+                rejection = text.startsWith(ABORTED) ? text.substring(ABORTED.length()) : text;
             }
         }
-        if (refusal == null) {
+        if (rejection == null) {
             return null;
         }
-        if (refusal.startsWith("IDCONFLICT")) {
+        if (rejection.startsWith("IDCONFLICT")) {
             acknowledge(entry); // the entry is pending again if the group was rewound
             return null;
         }
-        if (Calls.mayPass(refusal)) {
-            throw new IOException(refusal);
+        if (RetryingDispatcher.isRetryable(rejection)) {
+            throw new IOException(rejection);
         }
-        return refusal;
+        return rejection;
     }
 
     /** Makes an entry claimable by any consumer after a pause of at most the claim time. */
     void retryAfter(PendingEntry entry, long pauseMillis) throws IOException {
-        if (own(entry) == null) {
+        if (pendingForSelf(entry) == null) {
             return; // another consumer has claimed the entry, and may have parked it
         }
         call(
@@ -231,12 +232,12 @@ final class ConsumerConnection {
                 "JUSTID");
     }
 
-    void setAside(PendingEntry entry) throws IOException {
+    void park(PendingEntry entry) throws IOException {
         call("XNACK", stream, group, "FATAL", "IDS", 1, entry.id());
     }
 
     /** Releases an unhandled entry without counting the delivery. */
-    void giveBack(PendingEntry entry) throws IOException {
+    void release(PendingEntry entry) throws IOException {
         call("XNACK", stream, group, "SILENT", "IDS", 1, entry.id());
     }
 

@@ -29,7 +29,7 @@ record PendingEntry(String id, long deliveries) {
     }
 
     /** Returns true if the entry was nacked as {@code FATAL}, which sets the maximum count. */
-    boolean isSetAside() {
+    boolean isParked() {
         return deliveries == Long.MAX_VALUE;
     }
 }

@@ -1,6 +1,6 @@
 /**
  * Consumes a stream as a member of a consumer group ({@code XREADGROUP}). Start with {@link
- * io.sierra.client.internal.group.StreamWorker}.
+ * io.sierra.client.internal.group.GroupConsumer}.
  */
 @NullMarked
 package io.sierra.client.internal.group;

@@ -19,7 +19,7 @@ public final class MemoryBudget {
     private final BlockingQueue<Runnable> messages = new LinkedBlockingQueue<>();
 
     private long bytes;
-    private boolean isOpen;
+    private boolean isUnlimited;
 
     private static long sizeOf(StoredEvent event) {
         return EVENT_BYTES + event.payload().length + event.metadata().length;
@@ -42,7 +42,7 @@ public final class MemoryBudget {
     }
 
     private @Nullable Runnable next() throws InterruptedException {
-        return bytes > MAX_BYTES && !isOpen ? messages.take() : messages.poll();
+        return bytes > MAX_BYTES && !isUnlimited ? messages.take() : messages.poll();
     }
 
     void remove(StoredEvent event) {
@@ -51,7 +51,7 @@ public final class MemoryBudget {
     }
 
     /** Suspends or restores the limit. While it is suspended, {@link #await} does not block. */
-    public void setOpen(boolean newOpen) {
-        messages.add(() -> isOpen = newOpen);
+    public void setUnlimited(boolean unlimited) {
+        messages.add(() -> isUnlimited = unlimited);
     }
 }

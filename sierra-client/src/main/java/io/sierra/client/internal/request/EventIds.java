@@ -1,7 +1,7 @@
 package io.sierra.client.internal.request;
 
 import io.sierra.client.CommandId;
-import io.sierra.client.internal.Text;
+import io.sierra.client.internal.Utf8;
 import io.sierra.protocol.id.EventId;
 import java.nio.ByteBuffer;
 import java.security.MessageDigest;
@@ -15,7 +15,7 @@ public final class EventIds {
     /** Returns the id of the event at {@code index} among the events of {@code command}. */
     public static UUID derive(CommandId command, String stream, int keyHash, int index) {
         UUID id = command.id();
-        byte[] name = Text.bytes(stream);
+        byte[] name = Utf8.bytes(stream);
         ByteBuffer source = ByteBuffer.allocate(2 * Long.BYTES + Integer.BYTES + name.length);
         source.putLong(id.getMostSignificantBits()).putLong(id.getLeastSignificantBits());
         source.putInt(index).put(name);

@@ -1,6 +1,6 @@
 /**
  * Encodes appends, reads, erasures and trims, and decodes their replies. Start with {@link
- * io.sierra.client.internal.request.Append}.
+ * io.sierra.client.internal.request.AppendRequest}.
  */
 @NullMarked
 package io.sierra.client.internal.request;

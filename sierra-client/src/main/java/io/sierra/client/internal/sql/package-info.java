@@ -1,6 +1,6 @@
 /**
  * Runs JDBC transactions against the application's database and classifies their failures. Start
- * with {@link io.sierra.client.internal.sql.Database}.
+ * with {@link io.sierra.client.internal.sql.SqlDatabase}.
  */
 @NullMarked
 package io.sierra.client.internal.sql;

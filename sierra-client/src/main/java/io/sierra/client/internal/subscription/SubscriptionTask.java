@@ -5,7 +5,7 @@ import io.sierra.client.Positions;
 import io.sierra.client.Subscription;
 import io.sierra.client.Subscription.State;
 import io.sierra.client.Subscription.Status;
-import io.sierra.client.internal.Causes;
+import io.sierra.client.internal.CauseChain;
 import java.time.Duration;
 import java.util.Optional;
 import java.util.concurrent.ExecutionException;
@@ -42,7 +42,7 @@ public abstract class SubscriptionTask implements AutoCloseable {
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
         } catch (ExecutionException e) {
-            throw Causes.unchecked(e);
+            throw CauseChain.unchecked(e);
         }
     }
 

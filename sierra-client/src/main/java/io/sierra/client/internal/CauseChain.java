@@ -1,0 +1,32 @@
+package io.sierra.client.internal;
+
+import java.util.ArrayList;
+import java.util.List;
+
+/** Walks the cause chain of exceptions, which frameworks often wrap. */
+public final class CauseChain {
+    /** Bounds the walk in case the causes form a cycle. */
+    private static final int MAX = 100;
+
+    private CauseChain() {}
+
+    /** Returns the failure and its causes, with the root cause last. */
+    public static List<Throwable> of(Throwable failure) {
+        List<Throwable> causes = new ArrayList<>();
+        for (Throwable cause = failure;
+                cause != null && causes.size() < MAX;
+                cause = cause.getCause()) {
+            causes.add(cause);
+        }
+        return causes;
+    }
+
+    /**
+     * Returns the failure, wrapped in an {@link IllegalStateException} unless it is a runtime one.
+     */
+    public static RuntimeException unchecked(Throwable failure) {
+        return failure instanceof RuntimeException known
+                ? known
+                : new IllegalStateException(failure);
+    }
+}

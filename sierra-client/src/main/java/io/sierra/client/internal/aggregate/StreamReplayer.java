@@ -1,0 +1,154 @@
+package io.sierra.client.internal.aggregate;
+
+import io.sierra.client.ExpiredEventsException;
+import io.sierra.client.Recorded;
+import io.sierra.client.internal.connection.RetryingDispatcher;
+import io.sierra.client.internal.request.EventLookup;
+import io.sierra.client.internal.request.StreamGeneration;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+import java.util.function.BiFunction;
+import java.util.function.LongFunction;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Rebuilds a state from the events of a stream's current generation. Events expire oldest first, so
+ * a read is complete if it finds the state's last event and no gap after it. Only otherwise is the
+ * server asked for the stream's generation.
+ *
+ * @param initial supplies the state before the first event
+ * @param covering returns a snapshot at or after the given version, or null
+ */
+public record StreamReplayer<S, E>(
+        LongFunction<EventCursor<E>> readFrom,
+        RetryingDispatcher dispatcher,
+        String stream,
+        Supplier<S> initial,
+        BiFunction<S, Recorded<E>, S> evolve,
+        LongFunction<@Nullable VersionedState<S>> covering) {
+    private static final long MAX_BACKOFF_MILLIS = 64;
+
+    /**
+     * Applies the events after {@code known}, polling until the node has reached {@code version}.
+     *
+     * @throws ExpiredEventsException if required events have expired
+     */
+    public VersionedState<S> catchUp(VersionedState<S> known, long version) {
+        return catchUp(known, version, Long.MAX_VALUE);
+    }
+
+    /** Applies the events after {@code known}, but none after {@code lastVersion}. */
+    public VersionedState<S> catchUp(VersionedState<S> known, long version, long lastVersion) {
+        long since = System.nanoTime();
+        ReadAttempt attempt = new ReadAttempt(known, StreamGeneration.UNTRIMMED);
+        for (long pause = 1; ; pause = Math.min(2 * pause, MAX_BACKOFF_MILLIS)) {
+            VersionedState<S> read = attempt.read(lastVersion);
+            StreamGeneration generation = read == null ? attempt.found : attempt.generation;
+            long wanted = Math.max(version, attempt.start.version());
+            if (read == null) {
+                attempt = new ReadAttempt(startingStateIn(generation, attempt.start), generation);
+            } else if (attempt.readUpTo() >= wanted) {
+                return read;
+            } else if (System.nanoTime() - since > dispatcher.timeoutNanos()) {
+                throw dispatcher
+                        .exceptions()
+                        .unavailable(
+                                "timed out waiting for a node to return version %d of stream %s"
+                                        .formatted(wanted, stream));
+            } else {
+                pause(pause);
+                attempt = new ReadAttempt(read, generation);
+            }
+        }
+    }
+
+    /** One read of the events after a state, assuming a given stream generation. */
+    private final class ReadAttempt {
+        private final VersionedState<S> start;
+        private final StreamGeneration generation;
+        private final long firstVersion;
+        private final EventCursor<E> pages;
+
+        /** The generation that the server last reported. */
+        private StreamGeneration found;
+
+        ReadAttempt(VersionedState<S> start, StreamGeneration generation) {
+            this.start = start;
+            this.generation = generation;
+            this.found = generation;
+            this.firstVersion = Math.max(start.version(), generation.firstRetained());
+            this.pages = readFrom.apply(firstVersion);
+        }
+
+        /** Returns the new state, or null if more events have expired than was assumed. */
+        @Nullable VersionedState<S> read(long lastVersion) {
+            // Pipelined with the first page, so that a new stream takes only one round trip.
+            CompletableFuture<Long> lastAssigned =
+                    start.version() < 0
+                            ? new EventLookup(dispatcher).lastVersionAsync(stream)
+                            : null;
+            S state = start.state();
+            long explained = 0;
+            while (true) {
+                boolean hasNext = pages.hasNext();
+                long missing = pages.missingFrom(firstVersion);
+                if (missing > explained && hasExpired()) {
+                    return null; // before the decider sees an event after the gap
+                }
+                explained = missing;
+                Recorded<E> event = hasNext ? pages.next() : null;
+                if (event == null || event.version() > lastVersion) {
+                    break;
+                }
+                state = event.version() > start.version() ? evolve.apply(state, event) : state;
+            }
+            boolean isEmpty = pages.lastVersion() < 0;
+            if (isEmpty
+                    && (lastAssigned == null || dispatcher.await(lastAssigned) >= 0)
+                    && hasExpired()) {
+                return null;
+            }
+            long version = Math.max(start.version(), Math.min(readUpTo(), lastVersion));
+            return new VersionedState<>(state, version, isEmpty);
+        }
+
+        private boolean hasExpired() {
+            found = new EventLookup(dispatcher).generation(stream);
+            return found.startVersion() > generation.startVersion()
+                    || found.firstRetained() > generation.firstRetained();
+        }
+
+        /** Returns the version up to which the node has returned all existing events. */
+        long readUpTo() {
+            return Math.max(pages.lastVersion(), generation.firstRetained() - 1);
+        }
+    }
+
+    /** Returns a state of this generation to which its remaining events can be applied. */
+    private VersionedState<S> startingStateIn(
+            StreamGeneration generation, VersionedState<S> known) {
+        VersionedState<S> start =
+                known.version() < generation.startVersion()
+                        ? new VersionedState<>(initial.get(), generation.startVersion() - 1)
+                        : known;
+        long lastExpired = generation.firstRetained() - 1;
+        VersionedState<S> covered =
+                start.version() >= lastExpired ? start : covering.apply(lastExpired);
+        if (covered == null) {
+            throw dispatcher.exceptions().expiredEvents(stream, start.version() + 1, lastExpired);
+        }
+        return covered;
+    }
+
+    private void pause(long millis) {
+        try {
+            TimeUnit.MILLISECONDS.sleep(millis);
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+            throw dispatcher
+                    .exceptions()
+                    .unavailable("interrupted while waiting for a node to catch up");
+        }
+    }
+}

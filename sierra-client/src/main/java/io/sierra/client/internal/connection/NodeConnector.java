@@ -1,0 +1,190 @@
+package io.sierra.client.internal.connection;
+
+import io.sierra.client.resp.RespConnection;
+import io.sierra.client.resp.RespValue;
+import io.sierra.client.resp.TlsSockets;
+import java.io.EOFException;
+import java.io.IOException;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
+import java.net.Socket;
+import java.net.SocketException;
+import java.net.UnknownHostException;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import javax.net.ssl.SSLContext;
+import javax.net.ssl.SSLPeerUnverifiedException;
+import jdk.net.ExtendedSocketOptions;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Opens connections to nodes and authenticates.
+ *
+ * @param tls null for plain text
+ * @param user null to skip authentication
+ * @param name the client name shown to operators; may be empty
+ * @param lastUsed the IP address that last worked, by host name
+ */
+public record NodeConnector(
+        @Nullable SSLContext tls,
+        @Nullable String user,
+        String password,
+        String name,
+        UnreachableNodeTracker unreachable,
+        Map<String, InetAddress> lastUsed) {
+    private static final int TIMEOUT_MILLIS = 3_000;
+
+    /** Shorter than the idle timeout of load balancers, which is usually minutes. */
+    private static final int KEEP_ALIVE_SECONDS = 30;
+
+    /** Codes of handshake errors that a retry cannot fix. */
+    private static final Set<String> PERMANENT =
+            Set.of("WRONGPASS", "NOAUTH", "NOPERM", "DENIED", "NOPROTO");
+
+    /** An authenticated connection. {@code index} is the node's index, or -1 if not reported. */
+    public record OpenedConnection(
+            RespConnection connection, Socket socket, int partitions, int index) {}
+
+    /** Thrown if a node permanently rejects the handshake, for example for a wrong password. */
+    public static final class LoginRejectedException extends IOException {
+        private static final long serialVersionUID = 1L;
+
+        LoginRejectedException(String message) {
+            super(message);
+        }
+    }
+
+    public NodeConnector(
+            @Nullable SSLContext tls,
+            @Nullable String user,
+            String password,
+            String name,
+            List<NodeAddress> nodes) {
+        this(
+                tls,
+                user,
+                password,
+                name,
+                new UnreachableNodeTracker(nodes),
+                new ConcurrentHashMap<>());
+    }
+
+    /** Connects and authenticates, allowing {@link #TIMEOUT_MILLIS} for each step. */
+    public OpenedConnection open(NodeAddress node) throws IOException {
+        return open(node, TIMEOUT_MILLIS);
+    }
+
+    public OpenedConnection open(NodeAddress node, int timeoutMillis) throws IOException {
+        try {
+            OpenedConnection opened = openAny(node, timeoutMillis);
+            unreachable.onOpened(node);
+            return opened;
+        } catch (IOException e) {
+            unreachable.onFailed(node, e);
+            throw e;
+        }
+    }
+
+    /** Tries each IP address of the node's host, starting with the address that last worked. */
+    private OpenedConnection openAny(NodeAddress node, int timeoutMillis) throws IOException {
+        List<InetAddress> addresses = new ArrayList<>(addressesOf(node.host()));
+        InetAddress last = lastUsed.get(node.host());
+        if (last != null && addresses.remove(last)) {
+            addresses.add(0, last);
+        }
+        IOException failure = new IOException("no node address to connect to");
+        for (InetAddress address : addresses) {
+            try {
+                OpenedConnection opened = open(node, address, timeoutMillis);
+                lastUsed.put(node.host(), address);
+                return opened;
+            } catch (IOException e) {
+                failure = e;
+            }
+        }
+        throw failure;
+    }
+
+    private static List<InetAddress> addressesOf(String host) throws IOException {
+        try {
+            return List.of(InetAddress.getAllByName(host));
+        } catch (UnknownHostException e) {
+            throw new IOException("unknown host", e);
+        }
+    }
+
+    private OpenedConnection open(NodeAddress node, InetAddress address, int timeoutMillis)
+            throws IOException {
+        Socket socket = new Socket();
+        try {
+            socket.setTcpNoDelay(true);
+            socket.setKeepAlive(true);
+            if (socket.supportedOptions().contains(ExtendedSocketOptions.TCP_KEEPIDLE)) {
+                socket.setOption(ExtendedSocketOptions.TCP_KEEPIDLE, KEEP_ALIVE_SECONDS);
+            }
+            socket.setSoTimeout(timeoutMillis);
+            socket.connect(new InetSocketAddress(address, node.port()), timeoutMillis);
+            Socket secured =
+                    tls == null ? socket : TlsSockets.begin(tls, socket, node.host(), "tls(…)");
+            RespConnection connection = new RespConnection(socket, secured);
+            RespValue hello = hello(connection);
+            int partitions = partitionsOf(hello);
+            socket.setSoTimeout(0);
+            return new OpenedConnection(connection, socket, partitions, indexOf(hello));
+        } catch (SSLPeerUnverifiedException e) {
+            socket.close();
+            throw new LoginRejectedException("TLS handshake failed: " + e.getMessage());
+        } catch (IOException | RuntimeException e) {
+            socket.close();
+            throw e;
+        }
+    }
+
+    private RespValue hello(RespConnection connection) throws IOException {
+        List<Object> words = new ArrayList<>(List.of("HELLO", "3"));
+        if (user != null) {
+            words.addAll(List.of("AUTH", user, password));
+        }
+        if (!name.isEmpty()) {
+            words.addAll(List.of("SETNAME", name));
+        }
+        try {
+            return connection.call(words.toArray());
+        } catch (EOFException | SocketException e) {
+            String hint =
+                    tls == null
+                            ? "if the server requires TLS, call tls() on the builder"
+                            : "if the server requires a client certificate, supply one with"
+                                    + " tls(SSLContext)";
+            throw new IOException(e.getMessage() + " (" + hint + ")", e);
+        }
+    }
+
+    private static int indexOf(RespValue hello) throws IOException {
+        return hello.asDictionary().entries().get("node") instanceof RespValue.Int number
+                ? Math.toIntExact(number.value())
+                : -1;
+    }
+
+    private static int partitionsOf(RespValue hello) throws IOException {
+        if (hello instanceof RespValue.Failed rejection) {
+            if (rejection.code().equals("NOAUTH")) { // the server's Redis-style text mentions HELLO
+                throw new LoginRejectedException(
+                        "NOAUTH the server requires a password: call login(user, password) on the"
+                                + " builder");
+            }
+            throw PERMANENT.contains(rejection.code())
+                    ? new LoginRejectedException(rejection.message())
+                    : new IOException(rejection.message());
+        }
+        if (hello instanceof RespValue.Dictionary server
+                && server.entries().get("num_partitions") instanceof RespValue.Int number) {
+            return Math.toIntExact(number.value());
+        }
+        throw new LoginRejectedException(
+                "ERR not a SierraDB server: the HELLO reply has no partition count");
+    }
+}

@@ -1,0 +1,70 @@
+package io.sierra.client.internal.connection;
+
+import io.sierra.client.internal.Published;
+import io.sierra.client.internal.connection.NodeConnector.LoginRejectedException;
+import java.io.IOException;
+import java.lang.System.Logger.Level;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Tracks the nodes whose last connection attempt failed, and why. Logs when all nodes become
+ * unreachable, and when one is reachable again.
+ */
+public final class UnreachableNodeTracker {
+    private static final System.Logger LOG = System.getLogger("io.sierra.client");
+
+    private final int nodes;
+
+    /** Copied on write by {@link #update}. */
+    @Published private volatile Map<NodeAddress, IOException> reasons = Map.of();
+
+    UnreachableNodeTracker(List<NodeAddress> nodes) {
+        this.nodes = Set.copyOf(nodes).size();
+    }
+
+    void onFailed(NodeAddress node, IOException reason) {
+        update(node, reason);
+    }
+
+    void onOpened(NodeAddress node) {
+        update(node, /* reason= */ null);
+    }
+
+    /** Records an attempt. Synchronized, because each connecting thread must see its own update. */
+    private synchronized void update(NodeAddress node, @Nullable IOException reason) {
+        boolean wasStoreLost = reasons.size() == nodes;
+        Map<NodeAddress, IOException> next = new LinkedHashMap<>(reasons);
+        next.compute(node, (same, before) -> reason);
+        reasons = next;
+        boolean isStoreLost = next.size() == nodes;
+        if (isStoreLost && !wasStoreLost) {
+            LOG.log(Level.WARNING, "no node is reachable: {0}", this);
+        } else if (wasStoreLost && !isStoreLost) {
+            LOG.log(Level.INFO, "reconnected to the store at {0}", node);
+        }
+    }
+
+    public boolean contains(NodeAddress node) {
+        return reasons.containsKey(node);
+    }
+
+    /** Returns true if every node rejected the login, so that retrying is pointless. */
+    public boolean isLoginRejected() {
+        Map<NodeAddress, IOException> known = reasons;
+        return known.size() == nodes
+                && known.values().stream().allMatch(LoginRejectedException.class::isInstance);
+    }
+
+    /** Lists the unreachable nodes with their errors; empty if all are reachable. */
+    @Override
+    public String toString() {
+        return reasons.entrySet().stream()
+                .map(reason -> reason.getKey() + ": " + reason.getValue().getMessage())
+                .collect(Collectors.joining("; "));
+    }
+}

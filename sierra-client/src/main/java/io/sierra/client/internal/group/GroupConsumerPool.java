@@ -1,0 +1,199 @@
+package io.sierra.client.internal.group;
+
+import io.sierra.client.Appended;
+import io.sierra.client.Positions;
+import io.sierra.client.RefusedException;
+import io.sierra.client.Subscription.State;
+import io.sierra.client.UnavailableException;
+import io.sierra.client.internal.CauseChain;
+import io.sierra.client.internal.connection.RemoteCall;
+import io.sierra.client.internal.request.EventLookup;
+import io.sierra.client.internal.subscription.ClientContext;
+import io.sierra.client.internal.subscription.SubscriptionTask;
+import io.sierra.client.resp.RespConnection;
+import io.sierra.client.resp.RespReader;
+import io.sierra.client.resp.RespValue;
+import io.sierra.client.resp.StoredEvent;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.lang.System.Logger.Level;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.UUID;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.CountDownLatch;
+
+/** Runs this application's consumers of one group. If one fails permanently, all of them stop. */
+public final class GroupConsumerPool extends SubscriptionTask {
+    private static final System.Logger LOG = System.getLogger("io.sierra.client");
+    private static final long POLL_MILLIS = 20;
+
+    private final ClientContext context;
+    private final ConsumerGroupSettings settings;
+    private final GroupConsumer.EventProcessor work;
+    private final CountDownLatch closing = new CountDownLatch(1);
+
+    /** The states of the running consumers, by name. */
+    private final Map<String, State> states = new ConcurrentHashMap<>();
+
+    /** Completes with the first failure that stops a consumer. */
+    private final CompletableFuture<RuntimeException> failure = new CompletableFuture<>();
+
+    /** Completes when all consumers have stopped, with the first failure if there was one. */
+    private final CompletableFuture<Optional<RuntimeException>> end = new CompletableFuture<>();
+
+    public GroupConsumerPool(
+            ClientContext context,
+            ConsumerGroupSettings settings,
+            GroupConsumer.EventProcessor work) {
+        this.context = context;
+        this.settings = settings;
+        this.work = work;
+    }
+
+    public GroupConsumerPool begin() {
+        if (settings.isFromLatest) {
+            createNow();
+        }
+        context.subscriptions().add(this);
+        String client =
+                context.connector().name().isEmpty() ? "worker" : context.connector().name();
+        List<String> names = new ArrayList<>();
+        for (int i = 0; i < settings.parallel; i++) {
+            names.add(client + "-" + UUID.randomUUID());
+        }
+        names.forEach(name -> states.put(name, waiting("the first connection")));
+        for (String name : names) {
+            Thread thread = new Thread(() -> run(name), "sierra-worker");
+            thread.setDaemon(true);
+            thread.start();
+        }
+        return this;
+    }
+
+    /** Creates the group synchronously, so that it receives the caller's next append. */
+    private void createNow() {
+        try {
+            var unused = send(settings.createCommand());
+        } catch (RefusedException e) {
+            if (!e.code().equals("BUSYGROUP")) {
+                throw e;
+            }
+        }
+    }
+
+    /** Sends an idempotent command and waits for the reply. */
+    private RespValue send(List<Object> words) {
+        return context.dispatcher()
+                .call(
+                        new RemoteCall<>(
+                                RespConnection.encode(words), RemoteCall.READ, RespReader::read));
+    }
+
+    private void run(String name) {
+        try {
+            new GroupConsumer(
+                            context,
+                            settings,
+                            name,
+                            work,
+                            closing,
+                            state -> states.put(name, state))
+                    .run();
+        } catch (RuntimeException | Error e) {
+            if (failure.complete(CauseChain.unchecked(e))) {
+                LOG.log(
+                        Level.ERROR,
+                        "the workers of " + settings + " have stopped because of an error",
+                        e);
+            }
+        }
+        close();
+        states.remove(name);
+        if (states.isEmpty()) {
+            end.complete(failure.isDone() ? Optional.of(failure.join()) : Optional.empty());
+        }
+    }
+
+    @Override
+    public State state() {
+        if (end.isDone()) {
+            return ended(end.join().orElse(null));
+        }
+        List<State> all = List.copyOf(states.values());
+        return all.isEmpty() || all.contains(RUNNING) ? RUNNING : all.get(0);
+    }
+
+    /** Returns {@link Positions#START}, because the server tracks a group's progress. */
+    @Override
+    public Positions positions() {
+        return Positions.START;
+    }
+
+    @Override
+    public boolean awaitPast(Appended appended, Duration timeout) {
+        long startNanos = System.nanoTime();
+        try {
+            while (!isPast(appended)) {
+                if (end.isDone() || System.nanoTime() - startNanos >= timeout.toNanos()) {
+                    return false;
+                }
+                Thread.sleep(POLL_MILLIS);
+            }
+            return true;
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+            return false;
+        }
+    }
+
+    /** Returns true if the event was delivered and has been acknowledged or parked. */
+    private boolean isPast(Appended appended) {
+        if (!appended.stream().equals(settings.stream)) {
+            return true;
+        }
+        try {
+            UUID last = appended.ids().get(appended.ids().size() - 1);
+            Optional<StoredEvent> event = new EventLookup(context.dispatcher()).find(last);
+            if (event.isEmpty() || lastDeliveredVersion() < appended.lastVersion()) {
+                return false;
+            }
+            String id = event.get().timestampMillis() + "-" + appended.lastVersion();
+            return PendingEntry.listOf(
+                            send(List.of("XPENDING", settings.stream, settings.group, id, id, 1)))
+                    .stream()
+                    .allMatch(PendingEntry::isParked);
+        } catch (UnavailableException e) {
+            return false;
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
+    }
+
+    /** Returns the version of the last event delivered to the group, or -1. */
+    private long lastDeliveredVersion() throws IOException {
+        for (RespValue group :
+                PendingEntry.elementsOf(send(List.of("XINFO", "GROUPS", settings.stream)))) {
+            String id = group.asDictionary().text("last-delivered-id");
+            if (group.asDictionary().text("name").equals(settings.group) && !id.equals("0-0")) {
+                return PendingEntry.versionOf(id);
+            }
+        }
+        return -1;
+    }
+
+    @Override
+    public void join() {
+        join(end);
+    }
+
+    @Override
+    public void close() {
+        closing.countDown();
+        context.subscriptions().remove(this);
+    }
+}

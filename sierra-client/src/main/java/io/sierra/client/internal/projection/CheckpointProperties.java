@@ -1,0 +1,109 @@
+package io.sierra.client.internal.projection;
+
+import io.sierra.client.ParkedEvents;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Properties;
+import java.util.UUID;
+
+/**
+ * A processor's state as properties, with the keys {@code selections}, {@code position.<partition>}
+ * and {@code parked.<partition>.<sequence>}. The value for a parked event is its id, reason and
+ * stream, separated by line feeds.
+ */
+public record CheckpointProperties(Properties properties) implements CheckpointStore.Operations {
+    static final String POSITION = "position.";
+    private static final String SELECTIONS = "selections";
+    private static final String PARKED = "parked.";
+    private static final Comparator<ParkedEvents.Entry> ORDER =
+            Comparator.comparing(ParkedEvents.Entry::partition)
+                    .thenComparing(ParkedEvents.Entry::sequence);
+
+    @Override
+    public Map<Integer, Long> positions() {
+        Map<Integer, Long> positions = new HashMap<>();
+        for (String key : properties.stringPropertyNames()) {
+            if (key.startsWith(POSITION)) {
+                positions.put(
+                        Integer.valueOf(key.substring(POSITION.length())),
+                        Long.valueOf(properties.getProperty(key)));
+            }
+        }
+        return positions;
+    }
+
+    @Override
+    public SelectionRegistry selections() {
+        return SelectionRegistry.parse(properties.getProperty(SELECTIONS, ""));
+    }
+
+    @Override
+    public void setSelections(SelectionRegistry selections) {
+        properties.setProperty(SELECTIONS, selections.toString());
+    }
+
+    @Override
+    public void begin(int partition) {
+        properties.setProperty(POSITION + partition, "0");
+    }
+
+    @Override
+    public boolean move(int partition, long from, long to) {
+        return properties.replace(POSITION + partition, Long.toString(from), Long.toString(to));
+    }
+
+    @Override
+    public List<ParkedEvents.Entry> parked() {
+        return properties.stringPropertyNames().stream()
+                .filter(key -> key.startsWith(PARKED))
+                .map(this::entry)
+                .sorted(ORDER)
+                .toList();
+    }
+
+    @Override
+    public int countParked() {
+        return parked().size();
+    }
+
+    private ParkedEvents.Entry entry(String key) {
+        String[] place = key.substring(PARKED.length()).split("\\.", 2);
+        String[] values = properties.getProperty(key).split("\n", 3);
+        return new ParkedEvents.Entry(
+                values[2],
+                Integer.parseInt(place[0]),
+                Long.parseLong(place[1]),
+                UUID.fromString(values[0]),
+                values[1].isEmpty() ? null : values[1]);
+    }
+
+    @Override
+    public List<ParkedEvents.Entry> toRetry() {
+        return parked().stream().filter(entry -> entry.reason() == null).toList();
+    }
+
+    @Override
+    public Optional<ParkedEvents.Entry> firstOf(int partition, String stream) {
+        return parked().stream()
+                .filter(entry -> entry.partition() == partition && entry.stream().equals(stream))
+                .findFirst();
+    }
+
+    private static String keyOf(ParkedEvents.Entry entry) {
+        return PARKED + entry.partition() + "." + entry.sequence();
+    }
+
+    @Override
+    public void park(ParkedEvents.Entry entry) {
+        String reason = entry.reason() == null ? "" : entry.reason();
+        properties.setProperty(keyOf(entry), entry.id() + "\n" + reason + "\n" + entry.stream());
+    }
+
+    @Override
+    public boolean remove(ParkedEvents.Entry entry) {
+        return properties.remove(keyOf(entry)) != null;
+    }
+}

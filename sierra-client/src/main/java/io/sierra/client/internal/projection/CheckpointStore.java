@@ -1,0 +1,82 @@
+package io.sierra.client.internal.projection;
+
+import io.sierra.client.ParkedEvents;
+import io.sierra.client.resp.StoredEvent;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+
+/** Stores the checkpoints, event selections and parked events of one processor. */
+public interface CheckpointStore {
+    /** Runs a transaction, whose changes are stored atomically unless it throws. */
+    <T> T transact(Transaction<T> transaction) throws Exception;
+
+    /** Records that an event was handled, which makes the next checkpoint worth storing. */
+    default void onHandled(StoredEvent event) {}
+
+    /** Stores any buffered checkpoints. */
+    default void flush() throws Exception {}
+
+    @FunctionalInterface
+    interface Transaction<T> {
+        T run(Operations changes) throws Exception;
+    }
+
+    /** The operations that are available inside a transaction. */
+    interface Operations {
+        /** Returns the next sequence to handle, for each partition that has a checkpoint. */
+        Map<Integer, Long> positions() throws Exception;
+
+        /** Returns the checkpoints after concurrent updates finish, and locks them until commit. */
+        default Map<Integer, Long> lockPositions() throws Exception {
+            return positions();
+        }
+
+        /** Returns the selections, possibly as of the start of the transaction. */
+        SelectionRegistry selections() throws Exception;
+
+        /** Returns the most recently committed selections. */
+        default SelectionRegistry latestSelections() throws Exception {
+            return selections();
+        }
+
+        /** Returns the most recently committed selections, and locks them until commit. */
+        default SelectionRegistry lockSelections() throws Exception {
+            return selections();
+        }
+
+        /** Replaces the selections, which the caller must have locked. */
+        void setSelections(SelectionRegistry selections) throws Exception;
+
+        /** Creates a checkpoint at sequence 0. */
+        void begin(int partition) throws Exception;
+
+        /** Compares and sets a checkpoint. Returns false if it is no longer {@code from}. */
+        boolean move(int partition, long from, long to) throws Exception;
+
+        /** Returns all parked events, ordered by partition and sequence. */
+        List<ParkedEvents.Entry> parked() throws Exception;
+
+        int countParked() throws Exception;
+
+        /** Returns the parked events that are marked for retry by a null reason. */
+        List<ParkedEvents.Entry> toRetry() throws Exception;
+
+        /** Returns the first parked event of a stream. */
+        Optional<ParkedEvents.Entry> firstOf(int partition, String stream) throws Exception;
+
+        /** Parks an event, or replaces its reason. */
+        void park(ParkedEvents.Entry entry) throws Exception;
+
+        /** Removes a parked event. Returns false if it was already removed. */
+        boolean remove(ParkedEvents.Entry entry) throws Exception;
+
+        /** Marks the first parked event of a stream for retry, if there is one. */
+        default void retryFirstOf(int partition, String stream) throws Exception {
+            Optional<ParkedEvents.Entry> first = firstOf(partition, stream);
+            if (first.isPresent() && remove(first.get())) { // else handled concurrently
+                park(ParkedEntryFactory.withReason(first.get(), /* reason= */ null));
+            }
+        }
+    }
+}

@@ -1,0 +1,165 @@
+package io.sierra.client.internal.projection;
+
+import io.sierra.client.internal.sql.SqlDatabase;
+import java.sql.Connection;
+import java.sql.SQLException;
+import java.time.Duration;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import java.util.UUID;
+import java.util.concurrent.TimeUnit;
+import java.util.function.IntSupplier;
+import javax.sql.DataSource;
+
+/**
+ * Divides a processor's partitions among its running instances. Each instance holds a lease, a
+ * table row whose counter it increments once a second. A lease expires if its counter is unchanged
+ * for 5 seconds, so clocks are never compared.
+ *
+ * <p>Instances may briefly disagree and handle the same partition. The conditional update of the
+ * checkpoint then decides whose result is committed.
+ *
+ * <p>Instances of a release that another release supersedes are standbys: they get partitions only
+ * while no regular instance runs. Their leases use a different name, because every client version
+ * counts the leases under the processor's name.
+ */
+public final class LeasePartitionAssignor implements PartitionAssignor {
+    private static final long LEASE_NANOS = TimeUnit.SECONDS.toNanos(5);
+
+    /** How long other instances get to notice a rebalance and release their partitions. */
+    private static final long HANDOVER_NANOS = TimeUnit.SECONDS.toNanos(2);
+
+    private final SqlDatabase database;
+    private final LeaseGroup regular;
+    private final LeaseGroup standby;
+    private final IntSupplier partitions;
+    private final String instance = UUID.randomUUID().toString();
+
+    private LeaseGroup joined;
+    private List<String> instances = List.of(instance);
+    private long changedNanos = System.nanoTime() - HANDOVER_NANOS;
+    private Set<Integer> own = Set.of();
+
+    private record Heartbeat(long count, long nanos) {}
+
+    public LeasePartitionAssignor(
+            DataSource database, Duration timeLimit, String processor, IntSupplier partitions) {
+        this.database = new SqlDatabase(database, timeLimit, SqlDatabase.Table.SIERRA_LEASES);
+        this.regular = new LeaseGroup(processor);
+        this.standby = new LeaseGroup(processor + "~");
+        this.joined = regular;
+        this.partitions = partitions;
+    }
+
+    /** Creates the lease table if it is missing. */
+    public LeasePartitionAssignor withTables() {
+        database.prepare();
+        return this;
+    }
+
+    @Override
+    public Set<Integer> renew(boolean isSuperseded) throws Exception {
+        long now = System.nanoTime();
+        LeaseGroup group = isSuperseded ? standby : regular;
+        List<String> running =
+                database.transact(connection -> {
+                    if (group != joined) {
+                        joined.delete(connection, instance);
+                    }
+                    group.beat(connection);
+                    List<String> members = group.running(connection, now);
+                    boolean standsBy = isSuperseded && !regular.running(connection, now).isEmpty();
+                    return standsBy ? List.of() : members;
+                });
+        joined = group;
+        if (!running.equals(instances)) {
+            instances = running;
+            changedNanos = now;
+        }
+        int index = running.indexOf(instance);
+        Set<Integer> part =
+                index < 0
+                        ? new TreeSet<>()
+                        : PartitionAssignor.partitionsOf(
+                                partitions.getAsInt(), index, running.size());
+        if (now - changedNanos < HANDOVER_NANOS) {
+            part.retainAll(own);
+        }
+        own = part;
+        return part;
+    }
+
+    @Override
+    public void end() throws Exception {
+        database.transact(connection -> {
+            joined.delete(connection, instance);
+            return true;
+        });
+    }
+
+    /** The leases under one name: either the regular instances or the standbys. */
+    private final class LeaseGroup {
+        private final String processor;
+
+        /** The last counter value of each instance, and when it was first seen. */
+        private final Map<String, Heartbeat> beats = new HashMap<>();
+
+        private LeaseGroup(String processor) {
+            this.processor = processor;
+        }
+
+        private void beat(Connection connection) throws SQLException {
+            int renewed =
+                    SqlDatabase.update(
+                            connection,
+                            "UPDATE sierra_leases SET beats = beats + 1"
+                                    + " WHERE processor = ? AND instance = ?",
+                            processor,
+                            instance);
+            if (renewed == 0) {
+                SqlDatabase.update(
+                        connection,
+                        "INSERT INTO sierra_leases (processor, instance, beats) VALUES (?, ?, 0)",
+                        processor,
+                        instance);
+            }
+        }
+
+        /**
+         * Deletes expired leases and returns the live instances, sorted so that all instances
+         * agree.
+         */
+        private List<String> running(Connection connection, long now) throws SQLException {
+            Map<String, Long> counts = new TreeMap<>();
+            SqlDatabase.query(
+                            connection,
+                            row -> Map.entry(row.getString(1), row.getLong(2)),
+                            "SELECT instance, beats FROM sierra_leases WHERE processor = ?",
+                            processor)
+                    .forEach(row -> counts.put(row.getKey(), row.getValue()));
+            beats.keySet().retainAll(counts.keySet());
+            for (Map.Entry<String, Long> count : Map.copyOf(counts).entrySet()) {
+                Heartbeat last = beats.get(count.getKey());
+                if (last == null || last.count() != count.getValue()) {
+                    beats.put(count.getKey(), new Heartbeat(count.getValue(), now));
+                } else if (now - last.nanos() > LEASE_NANOS) {
+                    counts.remove(count.getKey());
+                    delete(connection, count.getKey());
+                }
+            }
+            return List.copyOf(counts.keySet());
+        }
+
+        private void delete(Connection connection, String other) throws SQLException {
+            SqlDatabase.update(
+                    connection,
+                    "DELETE FROM sierra_leases WHERE processor = ? AND instance = ?",
+                    processor,
+                    other);
+        }
+    }
+}

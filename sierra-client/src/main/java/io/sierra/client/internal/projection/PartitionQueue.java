@@ -1,0 +1,315 @@
+package io.sierra.client.internal.projection;
+
+import io.sierra.client.internal.Published;
+import io.sierra.client.internal.subscription.PositionWaitList;
+import io.sierra.client.resp.StoredEvent;
+import java.util.ArrayList;
+import java.util.Iterator;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.ConcurrentNavigableMap;
+import java.util.concurrent.ConcurrentSkipListMap;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicInteger;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The unhandled events of one partition, and the position before which all events are handled.
+ *
+ * <p>Two owners each publish an immutable snapshot. The <em>receiver</em> owns {@link
+ * ReceivedEvents}: it is the subscription's thread, or the processor's thread while there is no
+ * subscription. The <em>partition's task</em> in the executor owns {@link StoredCheckpoint}, until
+ * the queue is closed and idle and the processor's thread takes over. Events stay in a sorted map
+ * until they are handled.
+ */
+public final class PartitionQueue {
+    /** The sign bit of {@link #running}, set when no new work may start. */
+    private static final int CLOSED = Integer.MIN_VALUE;
+
+    final int partition;
+
+    /** The checkpoint at the time the queue was opened. */
+    final long start;
+
+    /** The event selections that the subscription covers. */
+    final SelectionRegistry selections;
+
+    /** Streams that may have parked events. */
+    final Set<String> parked = ConcurrentHashMap.newKeySet();
+
+    /** Parked streams that are being retried. */
+    final Set<String> retrying = ConcurrentHashMap.newKeySet();
+
+    private final MemoryBudget memory;
+
+    private final PositionWaitList waits = new PositionWaitList();
+
+    /** Written by the receiver. */
+    @Published private volatile ReceivedEvents received;
+
+    /** Written by the partition's task. */
+    @Published private volatile StoredCheckpoint stored;
+
+    /** The number of tasks working on the partition, combined with {@link #CLOSED}. */
+    private final AtomicInteger running = new AtomicInteger();
+
+    /** True if a task will poll for events. The receiver sets it, and the task clears it. */
+    private final AtomicBoolean isScheduled = new AtomicBoolean();
+
+    /**
+     * The events received so far.
+     *
+     * @param epoch the checkpoint epoch in which the events were subscribed to
+     * @param waiting the unhandled events by sequence; each epoch has its own map
+     * @param end the position after the last received event
+     * @param unsupported an event that only another release can handle, at which receiving stops
+     */
+    private record ReceivedEvents(
+            int epoch,
+            ConcurrentNavigableMap<Long, StoredEvent> waiting,
+            long end,
+            @Nullable StoredEvent unsupported) {
+        static ReceivedEvents nothing(int epoch, long position) {
+            return new ReceivedEvents(
+                    epoch, new ConcurrentSkipListMap<>(), position, /* unsupported= */ null);
+        }
+
+        ReceivedEvents upTo(long newEnd, @Nullable StoredEvent newUnsupported) {
+            return new ReceivedEvents(epoch, waiting, newEnd, newUnsupported);
+        }
+    }
+
+    /** The last known stored checkpoint. {@code epoch} counts how often it was rewound. */
+    private record StoredCheckpoint(int epoch, long position) {}
+
+    public PartitionQueue(
+            int partition, long stored, SelectionRegistry selections, MemoryBudget memory) {
+        this.partition = partition;
+        this.selections = selections;
+        this.start = stored;
+        this.stored = new StoredCheckpoint(/* epoch= */ 0, stored);
+        this.received = ReceivedEvents.nothing(/* epoch= */ 0, stored);
+        this.memory = memory;
+    }
+
+    // Called by the receiver.
+
+    /** Queues an event. Returns false if it is a duplicate or no longer needed. */
+    public boolean add(StoredEvent event) {
+        if (!isAwaited(event)) {
+            return false;
+        }
+        memory.add(event);
+        received.waiting().put(event.sequence(), event);
+        received = received.upTo(event.sequence() + 1, /* newUnsupported= */ null);
+        if (isOutdated(
+                event)) { // the checkpoint moved concurrently, perhaps without dropping the event
+            finish(event);
+            return false;
+        }
+        return true;
+    }
+
+    private boolean isAwaited(StoredEvent event) {
+        return event.sequence() >= received.end() && isReceiving() && !isOutdated(event);
+    }
+
+    private boolean isReceiving() {
+        return received.unsupported() == null && !isClosed();
+    }
+
+    private boolean isOutdated(StoredEvent event) {
+        StoredCheckpoint now = stored;
+        return now.epoch() != received.epoch() || event.sequence() < now.position();
+    }
+
+    /** Stops receiving at an event that another release must handle; false if already stopped. */
+    boolean stopBefore(StoredEvent event) {
+        if (!isAwaited(event)) {
+            return false;
+        }
+        received = received.upTo(event.sequence(), event);
+        return true;
+    }
+
+    /** Advances past events that the subscription filtered out. */
+    public void skipTo(long sequence) {
+        if (sequence > received.end() && isReceiving()) {
+            received = received.upTo(sequence, /* newUnsupported= */ null);
+            waits.onMoved();
+        }
+    }
+
+    /** Prepares for a new subscription, and returns the sequence at which it must start. */
+    public long prepareResubscribe() {
+        StoredCheckpoint now = stored;
+        ReceivedEvents before = received;
+        if (before.epoch() == now.epoch()) {
+            received =
+                    before.upTo(Math.max(before.end(), now.position()), /* newUnsupported= */ null);
+        } else {
+            received = ReceivedEvents.nothing(now.epoch(), now.position());
+            drop(before.waiting());
+        }
+        return received.end();
+    }
+
+    /** Returns true if the caller must submit a task that drains the queue. */
+    boolean schedule() {
+        return !isScheduled.get() && !isScheduled.getAndSet(true);
+    }
+
+    /** Drops the unhandled events to free their memory, without advancing the position. */
+    public void clear() {
+        assert isClosed() : this;
+        ReceivedEvents before = received;
+        received = ReceivedEvents.nothing(before.epoch(), handledPosition());
+        drop(before.waiting());
+    }
+
+    // Called by the partition's task.
+
+    /**
+     * Returns the next batch, after which the caller must call {@link #end}; empty ends the task.
+     */
+    public List<StoredEvent> begin(int limit) {
+        List<StoredEvent> events = first(limit);
+        if (events.isEmpty()) {
+            isScheduled.set(false);
+            events = first(limit); // the receiver may have added an event without scheduling a task
+        }
+        return !events.isEmpty() && begin() ? events : List.of();
+    }
+
+    /** Returns the oldest queued events, which have no gaps unless the queue was closed. */
+    private List<StoredEvent> first(int limit) {
+        ReceivedEvents seen = received;
+        List<StoredEvent> events = new ArrayList<>();
+        if (seen.epoch() == stored.epoch()) {
+            Iterator<StoredEvent> all = seen.waiting().tailMap(stored()).values().iterator();
+            while (events.size() < limit && all.hasNext()) {
+                events.add(all.next());
+            }
+        }
+        return events;
+    }
+
+    /** Adopts a stored checkpoint, which another instance or an operator may have changed. */
+    public void moveTo(long position) {
+        StoredCheckpoint before = stored;
+        if (position < before.position()) {
+            ReceivedEvents outdated =
+                    received; // read first: the receiver may start the new epoch at once
+            stored = new StoredCheckpoint(before.epoch() + 1, position);
+            drop(outdated.waiting());
+        } else {
+            stored = new StoredCheckpoint(before.epoch(), position);
+            drop(received.waiting().headMap(position));
+        }
+        waits.onMoved();
+    }
+
+    // Called by any thread.
+
+    /**
+     * Like {@link #begin()}, but returns false if this copy of the event is no longer queued. A
+     * redelivered copy has its own task.
+     */
+    public boolean begin(StoredEvent event) {
+        return event.equals(received.waiting().get(event.sequence())) && begin();
+    }
+
+    /**
+     * Registers work, which must finish with {@link #end}. Returns false if the queue is closed.
+     */
+    public boolean begin() {
+        return running.getAndUpdate(count -> count < 0 ? count : count + 1) >= 0;
+    }
+
+    public void end() {
+        assert !isIdle() : this;
+        running.decrementAndGet();
+    }
+
+    public boolean isIdle() {
+        return (running.get() & ~CLOSED) == 0;
+    }
+
+    /** Prevents new work from starting. */
+    public void close() {
+        running.updateAndGet(count -> count | CLOSED);
+    }
+
+    public boolean isClosed() {
+        return running.get() < 0;
+    }
+
+    /** Removes an event that was handled. */
+    public void finish(StoredEvent event) {
+        if (received.waiting().remove(event.sequence(), event)) {
+            memory.remove(event);
+            waits.onMoved();
+        }
+    }
+
+    private void drop(ConcurrentNavigableMap<Long, StoredEvent> events) {
+        for (var first = events.pollFirstEntry(); first != null; first = events.pollFirstEntry()) {
+            memory.remove(first.getValue());
+        }
+    }
+
+    /** Returns the event that waits for another release, or null. */
+    @Nullable StoredEvent unsupported() {
+        return received.unsupported();
+    }
+
+    /** Returns true if the checkpoint changed in a way that requires resubscribing. */
+    public boolean needsResubscribe() {
+        ReceivedEvents seen = received;
+        StoredEvent unsupported = seen.unsupported();
+        StoredCheckpoint now = stored;
+        return seen.epoch() != now.epoch()
+                || (unsupported != null && now.position() > unsupported.sequence());
+    }
+
+    /**
+     * Returns the position before which all events are handled or filtered out.
+     *
+     * <p>The order of the reads keeps the result from being too high. Writers queue an event before
+     * they publish the end after it, and publish a new snapshot before they drop unhandled events.
+     * So the end is read before the queue, and both snapshots are read after it.
+     */
+    public long handledPosition() {
+        ReceivedEvents before = received;
+        Map.Entry<Long, StoredEvent> first = before.waiting().firstEntry();
+        long end = Math.min(before.end(), received.end());
+        StoredCheckpoint now = stored;
+        return before.epoch() == now.epoch()
+                ? Math.max(now.position(), first == null ? end : Math.min(end, first.getKey()))
+                : now.position();
+    }
+
+    /** Waits until the event at {@code sequence} is handled, or until the timeout. */
+    void awaitPast(long sequence, long nanos) throws InterruptedException {
+        waits.await(() -> handledPosition() > sequence, nanos);
+    }
+
+    /** Returns the timestamp of the oldest unhandled event, or null if there is none. */
+    @Nullable Long waitingSince() {
+        ReceivedEvents seen = received;
+        Map.Entry<Long, StoredEvent> entry = seen.waiting().firstEntry();
+        StoredEvent first = entry == null ? seen.unsupported() : entry.getValue();
+        return first == null ? null : first.timestampMillis();
+    }
+
+    public long stored() {
+        return stored.position();
+    }
+
+    @Override
+    public String toString() {
+        return "event " + handledPosition() + " of partition " + partition;
+    }
+}

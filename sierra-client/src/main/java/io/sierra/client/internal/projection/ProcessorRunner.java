@@ -1,0 +1,520 @@
+package io.sierra.client.internal.projection;
+
+import io.sierra.client.Appended;
+import io.sierra.client.MissedEventsException;
+import io.sierra.client.Positions;
+import io.sierra.client.Subscription.State;
+import io.sierra.client.UnavailableException;
+import io.sierra.client.internal.CauseChain;
+import io.sierra.client.internal.Published;
+import io.sierra.client.internal.subscription.ClientContext;
+import io.sierra.client.internal.subscription.SubscriptionFilter;
+import io.sierra.client.internal.subscription.SubscriptionRunner;
+import io.sierra.client.internal.subscription.SubscriptionTask;
+import io.sierra.client.resp.StoredEvent;
+import java.lang.System.Logger.Level;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Runs a processor: subscribes to the partitions assigned to this instance and passes their events
+ * to a worker. A dedicated thread renews the assignment once a second. That thread owns the state
+ * of this class, and publishes a {@link PublishedState} for other threads.
+ */
+public final class ProcessorRunner extends SubscriptionTask {
+    private static final System.Logger LOG = System.getLogger("io.sierra.client");
+    private static final long TICK_MILLIS = 1_000;
+    private static final long IDLE_MILLIS = 10;
+
+    /** How long to wait for running handlers in a partition that was reassigned. */
+    private static final long HANDOVER_MILLIS = 1_000;
+
+    /** The interval for polling the checkpoint of another instance. */
+    private static final long POLL_MILLIS = 50;
+
+    /** How long startup waits for this release's selection to be registered. */
+    private static final long REGISTER_MILLIS = 5_000;
+
+    private final ClientContext context;
+    private final SelectionRegistrar registration;
+    private final PartitionAssignor share;
+    private final ProcessorWorker<?> worker;
+    private final Thread thread;
+    private final MemoryBudget memory = new MemoryBudget();
+    private final CountDownLatch firstAttempt = new CountDownLatch(1);
+    private final CountDownLatch closing = new CountDownLatch(1);
+
+    /** Completes when the processor ends, with the failure if there was one. */
+    private final CompletableFuture<Optional<RuntimeException>> end = new CompletableFuture<>();
+
+    /** The partitions assigned to this instance. Changed only by the processor's thread. */
+    private final Map<Integer, PartitionQueue> partitions = new ConcurrentHashMap<>();
+
+    @Published
+    private volatile PublishedState view = new PublishedState(SelectionRegistry.NONE, null, "", 0);
+
+    /**
+     * The partitions' end positions, requested after a partition is opened; null once validated.
+     */
+    private @Nullable CompletableFuture<Positions> ends;
+
+    /** The end positions cached for the lag metrics. Guarded by {@link #closing}. */
+    private @Nullable CompletableFuture<Positions> latestEnds;
+
+    private long askedNanos;
+
+    private int failedTicks;
+
+    /**
+     * The state that is visible to other threads.
+     *
+     * @param blockedReason why events are not being handled; empty if they are
+     * @param parked the number of parked events across all instances
+     */
+    private record PublishedState(
+            SelectionRegistry selections,
+            @Nullable SubscriptionRunner runner,
+            String blockedReason,
+            int parked) {
+        PublishedState withSelections(SelectionRegistry present) {
+            return new PublishedState(present, runner, blockedReason, parked);
+        }
+
+        PublishedState withRunner(@Nullable SubscriptionRunner current) {
+            return new PublishedState(selections, current, blockedReason, parked);
+        }
+
+        PublishedState withBlockedReason(String reason) {
+            return new PublishedState(selections, runner, reason, parked);
+        }
+
+        PublishedState withParked(int events) {
+            return new PublishedState(selections, runner, blockedReason, events);
+        }
+    }
+
+    public ProcessorRunner(
+            ClientContext context,
+            SelectionRegistrar registration,
+            PartitionAssignor share,
+            ProcessorWorker<?> worker) {
+        this.context = context;
+        this.registration = registration;
+        this.share = share;
+        this.worker = worker;
+        this.thread = new Thread(this::run, "sierra-" + worker.executor.name);
+        thread.setDaemon(true);
+    }
+
+    /**
+     * Starts the processor and waits until its selection is registered. From then on, older
+     * releases no longer skip its events, so the application may append them.
+     *
+     * @param canRegister false to return immediately, because the checkpoint store is unavailable
+     */
+    public ProcessorRunner begin(boolean canRegister) {
+        context.subscriptions().add(this);
+        thread.start();
+        try {
+            var unused =
+                    firstAttempt.await(canRegister ? REGISTER_MILLIS : 0, TimeUnit.MILLISECONDS);
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+        }
+        return this;
+    }
+
+    private void run() {
+        RuntimeException failure = null;
+        try {
+            do {
+                tick();
+            } while (!closing.await(TICK_MILLIS, TimeUnit.MILLISECONDS));
+        } catch (RuntimeException | Error e) {
+            LOG.log(Level.ERROR, name() + " has stopped because of an error", e);
+            failure = CauseChain.unchecked(e);
+        } catch (InterruptedException e) {
+            // an interrupt stops the processor
+        }
+        closing.countDown();
+        try {
+            finish();
+        } catch (RuntimeException e) {
+            failure = failure == null ? e : failure;
+        } finally {
+            context.subscriptions().remove(this);
+            end.complete(Optional.ofNullable(failure));
+        }
+    }
+
+    private void tick() {
+        SubscriptionRunner current = view.runner();
+        if (current != null && current.hasEnded()) {
+            current.join(); // rethrows the subscription's failure
+        }
+        requireSameStore();
+        try {
+            if (!renewSelections()) {
+                return;
+            }
+            if (renewPartitions()) {
+                subscribe();
+            }
+            worker.onTick(partitions, parked -> view = view.withParked(parked));
+            failedTicks = 0;
+            view = view.withBlockedReason("");
+        } catch (MissedEventsException e) {
+            throw e;
+        } catch (Exception e) {
+            failedTicks++;
+            view = view.withBlockedReason("positions: " + e);
+            if (failedTicks == 2) { // one failure may be a race with another instance's startup
+                boolean isKnown = e instanceof UnavailableException; // already logged
+                LOG.log(
+                        isKnown ? Level.DEBUG : Level.WARNING,
+                        "{0} cannot load its checkpoints and will retry: {1}",
+                        name(),
+                        e);
+            }
+        }
+    }
+
+    /**
+     * Fails if a checkpoint is beyond the end of its partition, since new events would be missed.
+     */
+    private void requireSameStore() {
+        CompletableFuture<Positions> answer = ends;
+        if (answer == null || !answer.isDone()) {
+            return;
+        }
+        ends = answer.isCompletedExceptionally() ? context.endPositions() : null;
+        if (ends == null) {
+            answer.join()
+                    .next()
+                    .forEach((partition, end) -> {
+                        PartitionQueue queue = partitions.get(partition);
+                        if (queue != null && queue.start > end) {
+                            throw new IllegalStateException(
+                                    "%s has handled %d events of partition %d, but the partition has only %d: check whether this is a different store or was restored from a backup"
+                                            .formatted(name(), queue.start, partition, end));
+                        }
+                    });
+        }
+    }
+
+    /**
+     * Returns true once this release may handle events, or false if the processor is closed first.
+     */
+    private boolean renewSelections() throws Exception {
+        while (closing.getCount() > 0) {
+            SelectionRegistry present;
+            try {
+                present = registration.renew();
+            } finally {
+                firstAttempt.countDown();
+            }
+            if (!present.equals(view.selections())) {
+                adopt(present);
+            }
+            if (present.allows(registration.own)) {
+                return true;
+            }
+            view = view.withBlockedReason("the search for missed events");
+            registration.check(present, closing);
+        }
+        return false;
+    }
+
+    /**
+     * Restarts from the stored checkpoints, since the new selections may include skipped events.
+     */
+    private void adopt(SelectionRegistry present) {
+        unsubscribe();
+        release(Set.copyOf(partitions.keySet()), HANDOVER_MILLIS);
+        if (present.supersedes(registration.own) && !isSuperseded()) {
+            LOG.log(
+                    Level.INFO,
+                    "{0} is pausing: another release of the application handles more event types or"
+                            + " versions and takes over",
+                    name());
+        }
+        view = view.withSelections(present);
+    }
+
+    private boolean isSuperseded() {
+        return view.selections().supersedes(registration.own);
+    }
+
+    /** Renews the partition assignment; returns true if the processor must resubscribe. */
+    private boolean renewPartitions() throws Exception {
+        Set<Integer> own = share.renew(isSuperseded());
+        Set<Integer> lost = new TreeSet<>();
+        Set<Integer> added = new TreeSet<>(own);
+        partitions.forEach((partition, queue) -> {
+            if (own.contains(partition) && !queue.isClosed()) {
+                added.remove(partition);
+            } else {
+                lost.add(partition);
+            }
+        });
+        if (lost.isEmpty() && added.isEmpty()) {
+            return view.runner() == null
+                    || partitions.values().stream().anyMatch(PartitionQueue::needsResubscribe);
+        }
+        unsubscribe();
+        release(lost, HANDOVER_MILLIS);
+        if (!added.isEmpty()) {
+            partitions.putAll(worker.open(added, view.selections(), memory));
+            ends = context.endPositions();
+        }
+        return true;
+    }
+
+    /** Releases partitions, waiting up to the timeout for their running handlers. */
+    private void release(Set<Integer> lost, long timeoutMillis) {
+        List<PartitionQueue> queues = lost.stream().map(partitions::get).toList();
+        queues.forEach(PartitionQueue::close);
+        long start = System.nanoTime();
+        try {
+            while (!queues.stream().allMatch(PartitionQueue::isIdle)
+                    && System.nanoTime() - start < timeoutMillis * 1_000_000) {
+                TimeUnit.MILLISECONDS.sleep(IDLE_MILLIS);
+            }
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+        }
+        for (PartitionQueue queue : queues) {
+            if (queue.isIdle()) { // a running transaction may hold the checkpoint's lock
+                worker.savePosition(queue);
+            }
+            queue.clear();
+            partitions.remove(queue.partition);
+        }
+    }
+
+    private void subscribe() {
+        unsubscribe();
+        Map<Integer, Long> start = new TreeMap<>();
+        partitions.forEach((partition, queue) -> start.put(partition, queue.prepareResubscribe()));
+        if (!start.isEmpty()) {
+            SelectionRegistry selections = view.selections();
+            SubscriptionRunner runner =
+                    new SubscriptionRunner(
+                            /* name= */ "",
+                            context,
+                            new SubscriptionFilter(null, 0, selections.prefix(), start.keySet()),
+                            selections.names(),
+                            new Positions(start),
+                            this::onEvent,
+                            caughtUp -> {});
+            view = view.withRunner(runner.begin(this::onPosition));
+        }
+    }
+
+    /** Ends the subscription, which makes this thread the receiver of all partitions. */
+    private void unsubscribe() {
+        SubscriptionRunner current = view.runner();
+        if (current != null) {
+            view = view.withRunner(null);
+            memory.setUnlimited(true);
+            current.closeAndJoin();
+            memory.setUnlimited(false);
+        }
+    }
+
+    private void onEvent(StoredEvent event) {
+        PartitionQueue queue = partitions.get(event.partition());
+        if (queue != null && worker.accepts(queue, event) && queue.add(event)) {
+            worker.onEvent(queue, event);
+            memory.await();
+        }
+    }
+
+    /** Advances past events that the subscription filtered out. */
+    private void onPosition(int partition, long next) {
+        PartitionQueue queue = partitions.get(partition);
+        if (queue != null) {
+            queue.skipTo(next);
+        }
+    }
+
+    private void finish() {
+        try {
+            unsubscribe();
+        } finally {
+            worker.executor.end();
+            release(Set.copyOf(partitions.keySet()), Long.MAX_VALUE / 1_000_000);
+            try {
+                registration.end(view.selections());
+                worker.end();
+                share.end();
+            } catch (Exception e) {
+                LOG.log(Level.DEBUG, "others take over when the lease ends", e);
+            }
+        }
+    }
+
+    @Override
+    public State state() {
+        if (end.isDone()) {
+            return ended(end.join().orElse(null));
+        }
+        PublishedState seen = view;
+        SubscriptionRunner current = seen.runner();
+        String reason =
+                seen.blockedReason().isEmpty()
+                        ? worker.blockedReason(partitions.values())
+                        : seen.blockedReason();
+        if (!reason.isEmpty()) {
+            return waiting(reason);
+        }
+        if (current == null) {
+            return waiting(
+                    isSuperseded()
+                            ? "another release of the application that handles more event types or"
+                                    + " versions is running"
+                            : "partitions");
+        }
+        return current.state();
+    }
+
+    @Override
+    public Positions positions() {
+        Map<Integer, Long> positions = new TreeMap<>();
+        partitions.forEach((partition, queue) -> {
+            if (queue.handledPosition() > 0) {
+                positions.put(partition, queue.handledPosition());
+            }
+        });
+        return new Positions(positions);
+    }
+
+    @Override
+    public boolean awaitPast(Appended appended, Duration timeout) {
+        long start = System.nanoTime();
+        while (!isPast(appended)) {
+            boolean isOver = System.nanoTime() - start > timeout.toNanos();
+            if (isOver || closing.getCount() == 0 || !awaitProgress(appended)) {
+                return false;
+            }
+        }
+        return true;
+    }
+
+    /** Waits for progress or for one polling interval. Returns false if interrupted. */
+    private boolean awaitProgress(Appended appended) {
+        PartitionQueue queue = partitions.get(appended.partition());
+        try {
+            if (queue != null && isAllowed()) {
+                queue.awaitPast(
+                        appended.lastSequence(), TimeUnit.MILLISECONDS.toNanos(POLL_MILLIS));
+            } else {
+                TimeUnit.MILLISECONDS.sleep(POLL_MILLIS);
+            }
+            return true;
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+            return false;
+        }
+    }
+
+    private boolean isAllowed() {
+        return view.selections().allows(registration.own);
+    }
+
+    private boolean isPast(Appended appended) {
+        if (!isAllowed()) {
+            return false; // the event may turn out to be a missed event
+        }
+        PartitionQueue queue = partitions.get(appended.partition());
+        try {
+            long done =
+                    queue == null ? worker.position(appended.partition()) : queue.handledPosition();
+            return done > appended.lastSequence();
+        } catch (Exception e) {
+            return false;
+        }
+    }
+
+    public String name() {
+        return worker.executor.name;
+    }
+
+    /** Returns the number of unhandled events, or NaN if the leaders do not reply in a second. */
+    public double lagEvents() {
+        Map<Integer, Long> ends = latestEnds();
+        return ends == null
+                ? Double.NaN
+                : partitions.values().stream()
+                        .mapToLong(queue ->
+                                ends.getOrDefault(queue.partition, 0L) - queue.handledPosition())
+                        .filter(events -> events > 0)
+                        .sum();
+    }
+
+    /** Returns the end positions, cached for a second, or null if the leaders do not reply. */
+    private @Nullable Map<Integer, Long> latestEnds() {
+        CompletableFuture<Positions> answer;
+        synchronized (closing) {
+            long now = System.nanoTime();
+            if (latestEnds == null || now - askedNanos > TICK_MILLIS * 1_000_000) {
+                askedNanos = now;
+                latestEnds = context.endPositions();
+            }
+            answer = latestEnds;
+        }
+        try {
+            return answer.get(1, TimeUnit.SECONDS).next();
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+        } catch (ExecutionException | TimeoutException e) {
+            LOG.log(Level.DEBUG, "{0} does not know its lag: {1}", name(), e);
+        }
+        return null;
+    }
+
+    /** Returns the age of the oldest unhandled event, or NaN if the leaders do not reply. */
+    public double lagMillis() {
+        if (latestEnds() == null) {
+            return Double.NaN;
+        }
+        long now = System.currentTimeMillis();
+        return partitions.values().stream()
+                .map(PartitionQueue::waitingSince)
+                .filter(Objects::nonNull)
+                .mapToLong(time -> Math.max(0, now - time))
+                .max()
+                .orElse(0);
+    }
+
+    public double retries() {
+        return worker.retries();
+    }
+
+    public double parked() {
+        return view.parked();
+    }
+
+    @Override
+    public void join() {
+        join(end);
+    }
+
+    @Override
+    public void close() {
+        closing.countDown();
+    }
+}

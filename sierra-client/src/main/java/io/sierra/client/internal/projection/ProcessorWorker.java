@@ -1,0 +1,538 @@
+package io.sierra.client.internal.projection;
+
+import io.sierra.client.OutcomeUnknownException;
+import io.sierra.client.ParkedEvents;
+import io.sierra.client.Recorded;
+import io.sierra.client.UnavailableException;
+import io.sierra.client.internal.CauseChain;
+import io.sierra.client.internal.codec.EventDecoder;
+import io.sierra.client.internal.request.EventLookup;
+import io.sierra.client.internal.sql.SqlDatabase;
+import io.sierra.client.resp.StoredEvent;
+import java.lang.System.Logger.Level;
+import java.time.Duration;
+import java.util.Collection;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.concurrent.atomic.AtomicReference;
+import java.util.function.IntConsumer;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Handles a processor's events and stores its checkpoints. Retries and then parks failed events.
+ */
+public abstract class ProcessorWorker<E> {
+    private static final System.Logger LOG = System.getLogger("io.sierra.client");
+
+    final KeyedExecutor executor;
+    private final CheckpointStore store;
+    private final EventDecoder<E> decoder;
+    private final EventSelection selection;
+    private final EventLookup lookup;
+    private final RetryPolicy retries;
+    private final AtomicLong retried = new AtomicLong();
+
+    /** The number of batches or events handled successfully. */
+    private final AtomicLong successes = new AtomicLong();
+
+    /** Updated by each task when it starts failing and when it recovers. */
+    private final AtomicReference<FailureSummary> failing =
+            new AtomicReference<>(FailureSummary.NONE);
+
+    /** Names of events for another release that have already been logged. */
+    private final Set<String> loggedNames = ConcurrentHashMap.newKeySet();
+
+    /** Why the retry of parked events is blocked; empty if it is not. */
+    private final AtomicReference<String> retryBlockedReason = new AtomicReference<>("");
+
+    /** The number of tasks whose last attempt failed, and the failure last reported (or empty). */
+    private record FailureSummary(int tasks, String reported) {
+        static final FailureSummary NONE = new FailureSummary(0, "");
+
+        FailureSummary plus(int more) {
+            return tasks + more == 0 ? NONE : new FailureSummary(tasks + more, reported);
+        }
+
+        FailureSummary withReported(String failure) {
+            return new FailureSummary(tasks, failure);
+        }
+    }
+
+    /** How often a failed event is retried. The pause doubles after each attempt. */
+    public record RetryPolicy(int times, Duration firstPause) {
+        private static final int MAX_DOUBLINGS = 12;
+
+        private long pauseMillis(int failures) {
+            return firstPause.toMillis() << Math.min(failures - 1, MAX_DOUBLINGS);
+        }
+    }
+
+    public ProcessorWorker(
+            CheckpointStore store,
+            KeyedExecutor executor,
+            EventDecoder<E> decoder,
+            EventSelection selection,
+            EventLookup lookup,
+            RetryPolicy retries) {
+        this.store = store;
+        this.executor = executor;
+        this.decoder = decoder;
+        this.selection = selection;
+        this.lookup = lookup;
+        this.retries = retries;
+    }
+
+    /** Schedules the handling of an event that was just queued. */
+    abstract void onEvent(PartitionQueue queue, StoredEvent event);
+
+    /** Returns the executor key under which a stream's events are handled. */
+    abstract Object executorKeyOf(int partition, String stream);
+
+    /** Parks a queued event and advances past it. */
+    abstract void park(PartitionQueue queue, StoredEvent event, String reason) throws Exception;
+
+    /** Handles a parked event and unparks it, unless another instance already did. */
+    abstract void handleParked(PartitionQueue queue, ParkedEvents.Entry entry, Recorded<E> event)
+            throws Exception;
+
+    Recorded<E> read(StoredEvent event) {
+        return decoder.read().apply(event);
+    }
+
+    /** Returns true if this release handles the event. If only another release can, stops there. */
+    boolean accepts(PartitionQueue queue, StoredEvent event) {
+        if (knows(event)) {
+            return true;
+        }
+        if (!event.isErased()
+                && queue.selections.select(event)
+                && queue.stopBefore(event)
+                && loggedNames.add(event.name())) {
+            LOG.log(
+                    Level.WARNING,
+                    "{0} is waiting for {1}",
+                    executor.name,
+                    describeUnsupported(event));
+        }
+        return false;
+    }
+
+    /** Records a success, which shows that other failures are not due to a general outage. */
+    final void onSuccess() {
+        successes.incrementAndGet();
+    }
+
+    private boolean knows(StoredEvent event) {
+        return selection.selects(event) && !decoder.isNewer().test(event);
+    }
+
+    private static String describeUnsupported(StoredEvent event) {
+        return "a release of the application that can handle event %d of stream %s (%s)"
+                .formatted(event.version(), event.stream(), event.name());
+    }
+
+    /** Returns why events are not being handled, or an empty string if they are. */
+    String blockedReason(Collection<PartitionQueue> partitions) {
+        String reported = failing.get().reported();
+        String failure = reported.isEmpty() ? retryBlockedReason.get() : reported;
+        return !failure.isEmpty()
+                ? failure
+                : partitions.stream()
+                        .map(PartitionQueue::unsupported)
+                        .filter(Objects::nonNull)
+                        .map(ProcessorWorker::describeUnsupported)
+                        .findFirst()
+                        .orElse("");
+    }
+
+    /** Opens a queue for each partition at its stored checkpoint. */
+    public Map<Integer, PartitionQueue> open(
+            Set<Integer> partitions, SelectionRegistry selections, MemoryBudget memory)
+            throws Exception {
+        return store.transact(changes -> {
+            Map<Integer, PartitionQueue> queues = new TreeMap<>();
+            Map<Integer, Long> positions = changes.positions();
+            for (int partition : partitions) {
+                Long position = positions.get(partition);
+                if (position == null) {
+                    changes.begin(partition);
+                    position = 0L;
+                }
+                queues.put(partition, new PartitionQueue(partition, position, selections, memory));
+            }
+            readParked(changes, queues);
+            return queues;
+        });
+    }
+
+    /** Reloads a checkpoint that another instance or an operator has changed. */
+    void reopen(PartitionQueue queue) throws Exception {
+        long position =
+                store.transact(changes -> {
+                    long stored = changes.positions().getOrDefault(queue.partition, 0L);
+                    readParked(changes, Map.of(queue.partition, queue));
+                    return stored;
+                });
+        queue.moveTo(position);
+    }
+
+    /**
+     * Loads the parked streams. Call this after reading the checkpoints, so that none is missed.
+     * Unreadable events are retried, because this release may be newer than the one that parked
+     * them.
+     */
+    private static void readParked(
+            CheckpointStore.Operations changes, Map<Integer, PartitionQueue> queues)
+            throws Exception {
+        for (ParkedEvents.Entry entry : changes.parked()) {
+            PartitionQueue queue = queues.get(entry.partition());
+            if (queue != null
+                    && queue.parked.add(entry.stream())
+                    && ParkedEntryFactory.wasUnreadable(entry)) {
+                changes.retryFirstOf(entry.partition(), entry.stream());
+            }
+        }
+    }
+
+    /** Parks an event if an earlier event of its stream is parked. Returns true if it is parked. */
+    static boolean parkIfStreamIsParked(
+            PartitionQueue queue, StoredEvent event, CheckpointStore.Operations changes)
+            throws Exception {
+        if (!queue.parked.contains(event.stream())) {
+            return false;
+        }
+        Optional<ParkedEvents.Entry> first = changes.firstOf(queue.partition, event.stream());
+        if (first.isEmpty()) {
+            queue.parked.remove(event.stream());
+            return false;
+        }
+        if (first.get().sequence() < event.sequence()) {
+            changes.park(ParkedEntryFactory.of(event, ParkedEntryFactory.BLOCKED_BY_EARLIER));
+        }
+        return first.get().sequence() <= event.sequence();
+    }
+
+    /**
+     * Tracks the failures of one task. An event is parked if it keeps failing while others succeed,
+     * which rules out a general cause such as a missing table or a service outage. If only one task
+     * is failing, its event is parked without that proof, because the only other events may be
+     * queued behind it, unless the database may be at fault.
+     */
+    final class FailureTracker {
+        private static final long TRANSIENT_PAUSE_MILLIS = 200;
+        private static final long MAX_TRANSIENT_PAUSE_MILLIS = 2_000;
+        private static final long MAX_PAUSE_MILLIS = 30_000;
+
+        /** How long a task must fail before a warning is logged. */
+        private static final long WARN_AFTER_NANOS = TimeUnit.SECONDS.toNanos(2);
+
+        /** After this many transient failures (about ten minutes), the event may be at fault. */
+        private static final int MAX_TRANSIENT_FAILURES = 350;
+
+        private int transientCount;
+        private int count;
+        private @Nullable StoredEvent failed;
+
+        /** The success count of all tasks when the event first failed. */
+        private long successesBefore;
+
+        private long startNanos = System.nanoTime();
+
+        /** Records the start of an attempt. */
+        void begin() {
+            if (failed == null) {
+                startNanos = System.nanoTime();
+            }
+        }
+
+        /** Clears the failure, because the event was handled, parked or reassigned. */
+        void end(PartitionQueue queue) {
+            if (failed != null) {
+                failed = null;
+                FailureSummary before = failing.getAndUpdate(all -> all.plus(-1));
+                if (before.tasks() == 1 && !before.reported().isEmpty()) {
+                    LOG.log(Level.INFO, "{0} has resumed at {1}", executor.name, queue);
+                }
+            }
+        }
+
+        private void add(StoredEvent event) {
+            if (!event.equals(failed)) {
+                if (failed == null) {
+                    failing.updateAndGet(all -> all.plus(1));
+                }
+                failed = event;
+                count = 0;
+                transientCount = 0;
+                successesBefore = successes.get();
+            }
+        }
+
+        /**
+         * Records a transient failure, and returns the delay in milliseconds before the next
+         * attempt.
+         */
+        long onTransient(PartitionQueue queue, StoredEvent event, Throwable reason) {
+            add(event);
+            transientCount++;
+            return transientCount > MAX_TRANSIENT_FAILURES && successes.get() > successesBefore
+                    ? onFailure(queue, event, reason)
+                    : await(
+                            queue,
+                            reason,
+                            Math.min(
+                                    MAX_TRANSIENT_PAUSE_MILLIS,
+                                    TRANSIENT_PAUSE_MILLIS * (1 + transientCount / 10)));
+        }
+
+        private long await(PartitionQueue queue, Throwable reason, long pauseMillis) {
+            boolean isFirstReport =
+                    System.nanoTime() - startNanos > WARN_AFTER_NANOS
+                            && failing.getAndUpdate(all -> all.withReported(queue + ": " + reason))
+                                    .reported()
+                                    .isEmpty();
+            LOG.log(
+                    isFirstReport ? Level.WARNING : Level.DEBUG,
+                    "{0} waits at {1}: {2}",
+                    executor.name,
+                    queue,
+                    reason);
+            return pauseMillis;
+        }
+
+        /** Records a failure, parks the event if its retries are used up, and returns the delay. */
+        long onFailure(PartitionQueue queue, StoredEvent event, Throwable reason) {
+            add(event);
+            count++;
+            if (count <= retries.times()) {
+                retried.incrementAndGet();
+                return retries.pauseMillis(count);
+            }
+            if (successes.get() == successesBefore
+                    && (failing.get().tasks() > 1 || SqlDatabase.isAmbiguous(reason))) {
+                long pause = Math.min(MAX_PAUSE_MILLIS, retries.pauseMillis(count));
+                return await(queue, reason, Math.max(TRANSIENT_PAUSE_MILLIS, pause));
+            }
+            try {
+                queue.parked.add(event.stream());
+                park(queue, event, ParkedEntryFactory.reasonOf(reason));
+                LOG.log(
+                        Level.ERROR,
+                        executor.name + " has parked stream " + event.stream(),
+                        reason);
+                end(queue);
+                return 0;
+            } catch (Exception e) {
+                return await(queue, e, TRANSIENT_PAUSE_MILLIS);
+            }
+        }
+    }
+
+    /** Returns true if the failure is caused by a database or the event store, not by the event. */
+    static boolean isTransient(Throwable failure) {
+        for (Throwable cause : CauseChain.of(failure)) {
+            if (cause instanceof UnavailableException
+                    || cause instanceof OutcomeUnknownException
+                    || cause instanceof ConcurrentUpdateException) {
+                return true;
+            }
+        }
+        return SqlDatabase.isTransient(failure);
+    }
+
+    /**
+     * Stores checkpoints and retries parked events. Called about once a second.
+     *
+     * @param onParked receives the number of parked events across all instances
+     */
+    public void onTick(Map<Integer, PartitionQueue> partitions, IntConsumer onParked)
+            throws Exception {
+        for (PartitionQueue queue : partitions.values()) {
+            if (queue.handledPosition() > queue.stored() || queue.unsupported() != null) {
+                executor.addIfIdle(queue.partition, () -> saveIfOpen(queue));
+            }
+        }
+        List<ParkedEvents.Entry> toRetry =
+                store.transact(changes -> {
+                    onParked.accept(changes.countParked());
+                    return changes.toRetry();
+                });
+        if (toRetry.stream().noneMatch(entry -> partitions.containsKey(entry.partition()))) {
+            retryBlockedReason.set("");
+        }
+        for (ParkedEvents.Entry entry : toRetry) {
+            PartitionQueue queue = partitions.get(entry.partition());
+            if (queue != null && queue.retrying.add(entry.stream())) {
+                executor.add(
+                        executorKeyOf(entry.partition(), entry.stream()),
+                        () -> retry(queue, entry.stream()));
+            }
+        }
+    }
+
+    /** Flushes buffered checkpoints at shutdown. */
+    public void end() throws Exception {
+        store.flush();
+    }
+
+    long retries() {
+        return retried.get();
+    }
+
+    /** Stores the checkpoint unless the queue is closed. Runs as the partition's task. */
+    private long saveIfOpen(PartitionQueue queue) {
+        if (queue.begin()) { // makes the final checkpoint wait for this one, avoiding a conflict
+            try {
+                savePosition(queue);
+            } finally {
+                queue.end();
+            }
+        }
+        return KeyedExecutor.DONE;
+    }
+
+    /**
+     * Stores the checkpoint. Runs as the partition's task, or once the queue is closed and idle.
+     */
+    public void savePosition(PartitionQueue queue) {
+        long from = queue.stored();
+        long done = queue.handledPosition();
+        try {
+            if (done > from) {
+                if (store.transact(changes -> move(queue, from, done, changes))) {
+                    queue.moveTo(done);
+                } else {
+                    reopen(queue);
+                }
+            } else if (queue.unsupported() != null && position(queue.partition) != done) {
+                reopen(queue); // the other release has moved the checkpoint
+            }
+        } catch (Exception e) {
+            LOG.log(
+                    Level.DEBUG,
+                    "{0} cannot store the position of {1}: {2}",
+                    executor.name,
+                    queue,
+                    e);
+        }
+    }
+
+    /**
+     * Compares and sets a checkpoint. Returns false if it is no longer {@code from}.
+     *
+     * @throws ConcurrentUpdateException if the selections changed, so they may include skipped
+     *     events
+     */
+    static boolean move(
+            PartitionQueue queue, long from, long to, CheckpointStore.Operations changes)
+            throws Exception {
+        if (!changes.move(queue.partition, from, to)) {
+            return false;
+        }
+        // Checked after the update, whose lock makes a new release wait to read the checkpoints.
+        if (!changes.latestSelections().equals(queue.selections)) {
+            queue.close(); // the next tick reopens the partition
+            throw new ConcurrentUpdateException();
+        }
+        return true;
+    }
+
+    /** Rolls a transaction back because the selections or parked events changed concurrently. */
+    static final class ConcurrentUpdateException extends Exception {
+        private static final long serialVersionUID = 1L;
+
+        ConcurrentUpdateException() {
+            super("the event selections or the parked events were changed concurrently");
+        }
+    }
+
+    /** Reads the stored checkpoint of a partition, which another instance may be handling. */
+    long position(int partition) throws Exception {
+        return store.transact(changes -> changes.positions().getOrDefault(partition, 0L));
+    }
+
+    /** Retries the first parked event of a stream. Runs as an executor task. */
+    private long retry(PartitionQueue queue, String stream) {
+        if (queue.begin()) {
+            try {
+                if (retryFirst(queue, stream)) {
+                    return 0;
+                }
+            } catch (Throwable e) { // the next tick tries again
+                onRetryWaits(stream, e.toString());
+            } finally {
+                queue.end();
+            }
+        }
+        queue.retrying.remove(stream);
+        return KeyedExecutor.DONE;
+    }
+
+    private void onRetryWaits(String stream, String reason) {
+        String blockedReason = "parked stream " + stream + ": " + reason;
+        boolean isFirstReport = retryBlockedReason.getAndSet(blockedReason).isEmpty();
+        LOG.log(
+                isFirstReport ? Level.WARNING : Level.DEBUG,
+                "{0} waits at {1}",
+                executor.name,
+                blockedReason);
+    }
+
+    /** Unparks an event unless it already is, and marks the stream's next event for retry. */
+    final void removeParked(ParkedEvents.Entry entry) throws Exception {
+        store.transact(changes -> {
+            if (changes.remove(entry)) {
+                changes.retryFirstOf(entry.partition(), entry.stream());
+            }
+            return true;
+        });
+    }
+
+    /** Returns true if the stream may have another parked event to retry. */
+    private boolean retryFirst(PartitionQueue queue, String stream) throws Exception {
+        ParkedEvents.Entry entry =
+                store.transact(changes -> changes.firstOf(queue.partition, stream)).orElse(null);
+        if (entry == null || entry.reason() != null) {
+            return false;
+        }
+        try {
+            StoredEvent event = lookup.find(entry.id()).orElse(null);
+            if (event == null && !lookup.hasExpired(stream, entry.partition(), entry.sequence())) {
+                throw new IllegalStateException(
+                        "the parked event was not found on any node, although it has not expired");
+            }
+            if (event == null || !decoder.isVisible().test(event)) {
+                removeParked(entry);
+            } else if (knows(event)) {
+                handleParked(queue, entry, read(event));
+            } else {
+                onRetryWaits(stream, describeUnsupported(event));
+                return false;
+            }
+            return true;
+        } catch (Throwable e) { // includes errors such as NoClassDefFoundError
+            if (isTransient(e)) {
+                throw e;
+            }
+            LOG.log(
+                    Level.ERROR,
+                    executor.name + " failed to retry stream " + stream + ", which remains parked",
+                    e);
+            store.transact(changes -> {
+                if (changes.remove(entry)) {
+                    changes.park(
+                            ParkedEntryFactory.withReason(entry, ParkedEntryFactory.reasonOf(e)));
+                }
+                return true;
+            });
+            return false;
+        }
+    }
+}

@@ -1,0 +1,130 @@
+package io.sierra.client.internal.projection;
+
+import io.sierra.client.resp.StoredEvent;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.UUID;
+import java.util.stream.Stream;
+
+/**
+ * The event selections that a processor's checkpoints apply to. A checkpoint never advances past an
+ * event of any selection until that event is handled or parked.
+ *
+ * <p>A new release registers its selection at startup, so that older releases stop skipping its
+ * events. The selection is <em>unchecked</em>, and the release handles nothing, until it has
+ * searched for events that were skipped earlier.
+ *
+ * @param revision a random id that is new after each change, so that a reverted change is detected
+ */
+public record SelectionRegistry(
+        String revision, List<EventSelection> checked, List<EventSelection> unchecked) {
+    /**
+     * The state before the first start, or with checkpoints of a client that stored no selection.
+     */
+    public static final SelectionRegistry NONE = new SelectionRegistry("", List.of(), List.of());
+
+    /** The line prefix that marks an unchecked selection. */
+    private static final String UNCHECKED = "? ";
+
+    private static SelectionRegistry next(
+            Stream<EventSelection> checked, Stream<EventSelection> unchecked) {
+        return new SelectionRegistry(
+                UUID.randomUUID().toString(), checked.toList(), unchecked.toList());
+    }
+
+    /** Returns true if a checked selection covers {@code release}, so that it may handle events. */
+    boolean allows(EventSelection release) {
+        return checked.stream().anyMatch(other -> other.covers(release));
+    }
+
+    /** Returns true if a checked selection covers {@code release} and selects more. */
+    boolean supersedes(EventSelection release) {
+        return checked.stream().anyMatch(other -> other.covers(release) && !release.covers(other));
+    }
+
+    SelectionRegistry withUnchecked(EventSelection release) {
+        return next(checked.stream(), Stream.concat(unchecked.stream(), Stream.of(release)));
+    }
+
+    SelectionRegistry withoutUnchecked(EventSelection release) {
+        return next(checked.stream(), unchecked.stream().filter(other -> !other.equals(release)));
+    }
+
+    /** Adds a checked selection, replacing the selections that it covers. */
+    SelectionRegistry withChecked(EventSelection release) {
+        return next(
+                Stream.concat(
+                        checked.stream().filter(other -> !release.covers(other)),
+                        Stream.of(release)),
+                unchecked.stream().filter(other -> !release.covers(other)));
+    }
+
+    private Stream<EventSelection> all() {
+        return Stream.concat(checked.stream(), unchecked.stream());
+    }
+
+    /** Returns true if any release selects the event. */
+    boolean select(StoredEvent event) {
+        return all().anyMatch(selection -> selection.selects(event));
+    }
+
+    /** Returns true if a checked selection has the event, so no checkpoint has skipped it. */
+    boolean wasSelected(StoredEvent event) {
+        return checked.stream().anyMatch(selection -> selection.selects(event));
+    }
+
+    /** Returns true if a checked selection has all events of this name and stream prefix. */
+    boolean wasSelected(String prefix, String name) {
+        return checked.stream()
+                .anyMatch(other -> prefix.startsWith(other.prefix()) && other.selects(name));
+    }
+
+    /** Returns the longest prefix that all selected stream ids share. */
+    String prefix() {
+        return all().map(EventSelection::prefix).reduce(SelectionRegistry::commonPrefix).orElse("");
+    }
+
+    private static String commonPrefix(String one, String other) {
+        String common = one;
+        while (!other.startsWith(common)) {
+            common = common.substring(0, common.offsetByCodePoints(common.length(), -1));
+        }
+        return common;
+    }
+
+    /** Returns the names of all selected events, or an empty list if every name is selected. */
+    List<String> names() {
+        return all().anyMatch(selection -> selection.versions().isEmpty())
+                ? List.of()
+                : all().flatMap(selection -> selection.versions().keySet().stream())
+                        .distinct()
+                        .toList();
+    }
+
+    /** Parses the format of {@link #toString}. */
+    static SelectionRegistry parse(String text) {
+        List<String> lines = text.lines().toList();
+        if (lines.isEmpty()) {
+            return NONE;
+        }
+        List<EventSelection> checked = new ArrayList<>();
+        List<EventSelection> unchecked = new ArrayList<>();
+        for (String line : lines.subList(1, lines.size())) {
+            if (line.startsWith(UNCHECKED)) {
+                unchecked.add(EventSelection.parse(line.substring(UNCHECKED.length())));
+            } else {
+                checked.add(EventSelection.parse(line));
+            }
+        }
+        return new SelectionRegistry(lines.get(0), checked, unchecked);
+    }
+
+    /** Returns the stored format: the revision, then one line per selection. */
+    @Override
+    public String toString() {
+        StringBuilder text = new StringBuilder(revision);
+        checked.forEach(selection -> text.append('\n').append(selection));
+        unchecked.forEach(selection -> text.append('\n').append(UNCHECKED).append(selection));
+        return text.toString();
+    }
+}

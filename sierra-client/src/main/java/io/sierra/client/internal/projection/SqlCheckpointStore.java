@@ -1,0 +1,304 @@
+package io.sierra.client.internal.projection;
+
+import io.sierra.client.ParkedEvents;
+import io.sierra.client.Processor.SqlHandler;
+import io.sierra.client.Recorded;
+import io.sierra.client.Transactions;
+import io.sierra.client.internal.sql.AdaptiveTimeout;
+import io.sierra.client.internal.sql.SqlDatabase;
+import io.sierra.client.internal.sql.SqlDatabase.Table;
+import io.sierra.client.internal.sql.SqlDialect;
+import java.sql.Connection;
+import java.sql.SQLException;
+import java.time.Duration;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.UUID;
+import javax.sql.DataSource;
+
+/** Keeps checkpoints, event selections and parked events in the application's database. */
+public final class SqlCheckpointStore implements CheckpointStore {
+    private static final String WHERE = " WHERE processor = ? AND partition_id = ?";
+
+    private static final Table[] TABLES = {
+        Table.SIERRA_POSITIONS, Table.SIERRA_PARKED, Table.SIERRA_SELECTIONS
+    };
+
+    private final SqlDatabase database;
+    private final String processor;
+
+    public SqlCheckpointStore(DataSource database, Duration timeLimit, String processor) {
+        this(new SqlDatabase(database, timeLimit, TABLES), processor);
+    }
+
+    public SqlCheckpointStore(Transactions transactions, Duration timeLimit, String processor) {
+        this(new SqlDatabase(transactions, timeLimit, TABLES), processor);
+    }
+
+    private SqlCheckpointStore(SqlDatabase database, String processor) {
+        this.database = database;
+        this.processor = processor;
+    }
+
+    /** Creates the tables if they are missing. */
+    public SqlCheckpointStore withTables() {
+        database.prepare();
+        return this;
+    }
+
+    /** A transaction with access to both the JDBC connection and the processor's tables. */
+    @FunctionalInterface
+    interface SqlTransaction<T> {
+        T run(SqlOperations changes) throws Exception;
+    }
+
+    @Override
+    public <T> T transact(Transaction<T> transaction) throws Exception {
+        return transact(Transactions.USUAL_ISOLATION, newLimit(), transaction::run);
+    }
+
+    AdaptiveTimeout newLimit() {
+        return database.newLimit();
+    }
+
+    <T> T transact(int isolation, AdaptiveTimeout limit, SqlTransaction<T> transaction)
+            throws Exception {
+        return database.transact(
+                isolation,
+                limit,
+                connection ->
+                        transaction.run(
+                                new SqlOperations(
+                                        connection, database.dialect(connection), processor)));
+    }
+
+    /** Accesses the processor's tables within one transaction. */
+    record SqlOperations(Connection connection, SqlDialect dialect, String processor)
+            implements Operations {
+        /**
+         * Calls a handler.
+         *
+         * @throws SQLException if the handler swallowed an error that rolled the transaction back,
+         *     such as a deadlock. PostgreSQL fails the next statement, but other databases silently
+         *     start a new transaction
+         */
+        <E> void call(SqlHandler<E> handler, List<Recorded<E>> events) throws Exception {
+            if (dialect.hasNoImplicitTransactionEnd()) {
+                handler.handle(connection, events);
+                return;
+            }
+            // Detect a rollback with a marker row, because CREATE TABLE would release a savepoint.
+            String mark = "transaction " + UUID.randomUUID();
+            insertSelections(mark);
+            handler.handle(connection, events);
+            if (SqlDatabase.update(
+                            connection, "DELETE FROM sierra_selections WHERE processor = ?", mark)
+                    == 0) {
+                throw new SQLException(
+                        "the transaction was rolled back within the handler", "40000");
+            }
+        }
+
+        private void insertSelections(String name) throws SQLException {
+            SqlDatabase.update(
+                    connection,
+                    "INSERT INTO sierra_selections (processor, selection) VALUES (?, '')",
+                    name);
+        }
+
+        private Optional<SelectionRegistry> readSelections(String lock) throws SQLException {
+            return SqlDatabase.query(
+                            connection,
+                            row -> SelectionRegistry.parse(row.getString(1)),
+                            "SELECT selection FROM sierra_selections WHERE processor = ?" + lock,
+                            processor)
+                    .stream()
+                    .findFirst();
+        }
+
+        @Override
+        public SelectionRegistry selections() throws SQLException {
+            return readSelections("").orElse(SelectionRegistry.NONE);
+        }
+
+        @Override
+        public SelectionRegistry latestSelections() throws SQLException {
+            return readSelections(dialect.latestReadSuffix()).orElse(SelectionRegistry.NONE);
+        }
+
+        @Override
+        public SelectionRegistry lockSelections() throws SQLException {
+            // Unlike FOR UPDATE, an UPDATE makes a transaction fail if its snapshot predates the
+            // previous lock holder's commit.
+            SqlDatabase.update(
+                    connection,
+                    "UPDATE sierra_selections SET selection = selection WHERE processor = ?",
+                    processor);
+            Optional<SelectionRegistry> locked = readSelections(dialect.latestReadSuffix());
+            if (locked.isEmpty()) {
+                insertSelections(processor);
+            }
+            return locked.orElse(SelectionRegistry.NONE);
+        }
+
+        @Override
+        public void setSelections(SelectionRegistry selections) throws SQLException {
+            SqlDatabase.update(
+                    connection,
+                    "UPDATE sierra_selections SET selection = ? WHERE processor = ?",
+                    selections.toString(),
+                    processor);
+        }
+
+        @Override
+        public Map<Integer, Long> lockPositions() throws SQLException {
+            // Unlike FOR UPDATE, an UPDATE also fails checkpoint updates that have an older
+            // snapshot.
+            SqlDatabase.update(
+                    connection,
+                    "UPDATE sierra_positions SET next_sequence = next_sequence WHERE processor = ?",
+                    processor);
+            return positions();
+        }
+
+        @Override
+        public Map<Integer, Long> positions() throws SQLException {
+            Map<Integer, Long> positions = new HashMap<>();
+            SqlDatabase.query(
+                            connection,
+                            row -> Map.entry(row.getInt(1), row.getLong(2)),
+                            "SELECT partition_id, next_sequence FROM sierra_positions"
+                                    + " WHERE processor = ?",
+                            processor)
+                    .forEach(position -> positions.put(position.getKey(), position.getValue()));
+            return positions;
+        }
+
+        /** Returns the next sequence to handle, or -1 if the partition has no checkpoint. */
+        long position(int partition) throws SQLException {
+            return position(partition, "");
+        }
+
+        private long position(int partition, String lock) throws SQLException {
+            List<Long> positions =
+                    SqlDatabase.query(
+                            connection,
+                            row -> row.getLong(1),
+                            "SELECT next_sequence FROM sierra_positions" + WHERE + lock,
+                            processor,
+                            partition);
+            return positions.isEmpty() ? -1 : positions.get(0);
+        }
+
+        @Override
+        public void begin(int partition) throws SQLException {
+            SqlDatabase.update(
+                    connection,
+                    "INSERT INTO sierra_positions (processor, partition_id, next_sequence)"
+                            + " VALUES (?, ?, 0)",
+                    processor,
+                    partition);
+        }
+
+        @Override
+        public boolean move(int partition, long from, long to) throws SQLException {
+            if (from == to) { // MySQL drivers may count only changed rows
+                return position(partition, " FOR UPDATE") == from;
+            }
+            return SqlDatabase.update(
+                            connection,
+                            "UPDATE sierra_positions SET next_sequence = ?"
+                                    + WHERE
+                                    + " AND next_sequence = ?",
+                            to,
+                            processor,
+                            partition,
+                            from)
+                    == 1;
+        }
+
+        private List<ParkedEvents.Entry> select(String condition, Object... values)
+                throws SQLException {
+            return SqlDatabase.query(
+                    connection,
+                    row ->
+                            new ParkedEvents.Entry(
+                                    row.getString(1),
+                                    row.getInt(2),
+                                    row.getLong(3),
+                                    UUID.fromString(row.getString(4)),
+                                    row.getString(5)),
+                    "SELECT stream, partition_id, event_sequence, event_id, reason"
+                            + " FROM sierra_parked WHERE processor = ?"
+                            + condition
+                            + " ORDER BY partition_id, event_sequence",
+                    values);
+        }
+
+        @Override
+        public List<ParkedEvents.Entry> parked() throws SQLException {
+            return select("", processor);
+        }
+
+        @Override
+        public int countParked() throws SQLException {
+            return SqlDatabase.query(
+                            connection,
+                            row -> row.getInt(1),
+                            "SELECT COUNT(*) FROM sierra_parked WHERE processor = ?",
+                            processor)
+                    .get(0);
+        }
+
+        @Override
+        public List<ParkedEvents.Entry> toRetry() throws SQLException {
+            return select(" AND reason IS NULL", processor);
+        }
+
+        @Override
+        public Optional<ParkedEvents.Entry> firstOf(int partition, String stream)
+                throws SQLException {
+            return select(
+                            " AND partition_id = ? AND event_sequence = (SELECT MIN(event_sequence)"
+                                    + " FROM sierra_parked"
+                                    + WHERE
+                                    + " AND stream = ?)",
+                            processor,
+                            partition,
+                            processor,
+                            partition,
+                            stream)
+                    .stream()
+                    .findFirst();
+        }
+
+        @Override
+        public void park(ParkedEvents.Entry entry) throws SQLException {
+            var unused = remove(entry);
+            SqlDatabase.update(
+                    connection,
+                    "INSERT INTO sierra_parked"
+                            + " (processor, partition_id, event_sequence, event_id, stream, reason)"
+                            + " VALUES (?, ?, ?, ?, ?, ?)",
+                    processor,
+                    entry.partition(),
+                    entry.sequence(),
+                    entry.id().toString(),
+                    entry.stream(),
+                    entry.reason());
+        }
+
+        @Override
+        public boolean remove(ParkedEvents.Entry entry) throws SQLException {
+            return SqlDatabase.update(
+                            connection,
+                            "DELETE FROM sierra_parked" + WHERE + " AND event_sequence = ?",
+                            processor,
+                            entry.partition(),
+                            entry.sequence())
+                    == 1;
+        }
+    }
+}

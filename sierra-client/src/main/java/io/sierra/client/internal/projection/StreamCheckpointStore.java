@@ -1,0 +1,231 @@
+package io.sierra.client.internal.projection;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import io.sierra.client.ConflictException;
+import io.sierra.client.RawEvent;
+import io.sierra.client.Recorded;
+import io.sierra.client.SierraException;
+import io.sierra.client.TypedEvents;
+import io.sierra.client.internal.request.StreamTrimmer;
+import io.sierra.client.resp.StoredEvent;
+import io.sierra.protocol.version.ExpectedVersion;
+import java.io.StringReader;
+import java.io.StringWriter;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Properties;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Function;
+
+/**
+ * Keeps a processor's state in the last event of the stream {@code $processor-<name>}. Checkpoints
+ * are buffered for ten seconds, so a crash redelivers the events of that period. All other changes
+ * are stored immediately.
+ *
+ * <p>Exception messages are not stored, because they may contain personal data and events persist.
+ */
+public final class StreamCheckpointStore implements CheckpointStore {
+    static final String PREFIX = "$processor-";
+    private static final String GROUP_PREFIX = "$group-";
+    private static final String NAME = "ProcessorChanged";
+    public static final long SAVE_NANOS = TimeUnit.SECONDS.toNanos(10);
+
+    /** The number of skipped events that justifies storing a checkpoint. */
+    private static final long MIN_SKIPPED_EVENTS = 1000;
+
+    /** How long the state is cached. Other instances and operators also change it. */
+    private static final long CACHE_NANOS = TimeUnit.SECONDS.toNanos(1);
+
+    private static final int ATTEMPTS = 100;
+
+    /** The number of old states that are trimmed at once, about five minutes' worth under load. */
+    private static final int TRIM_BATCH = 32;
+
+    private final TypedEvents<RawEvent> events;
+    private final Function<String, StreamTrimmer> trimmers;
+    private final String stream;
+    private final long saveNanos;
+
+    /** The sequence of the last handled event, by partition. */
+    private final Map<Integer, Long> handled = new ConcurrentHashMap<>();
+
+    // Guarded by this.
+    private final Map<String, String> unsaved = new HashMap<>();
+    private Properties properties = new Properties();
+    private Map<Integer, Long> storedPositions = Map.of();
+
+    /** True if the next transaction must store the state even if nothing changed. */
+    private boolean isUrgent;
+
+    private long version = -1;
+    private long readNanos;
+    private long savedNanos = System.nanoTime();
+
+    /** Creates a store that buffers checkpoints for {@code saveNanos}. */
+    public StreamCheckpointStore(
+            TypedEvents<RawEvent> events,
+            Function<String, StreamTrimmer> trimmers,
+            String processor,
+            long saveNanos) {
+        this.events = events;
+        this.trimmers = trimmers;
+        this.stream = PREFIX + processor;
+        this.saveNanos = saveNanos;
+        this.readNanos = System.nanoTime() - CACHE_NANOS;
+    }
+
+    @Override
+    public <T> T transact(Transaction<T> transaction) throws Exception {
+        return transact(transaction, /* storesPositions= */ false);
+    }
+
+    /** Runs one transaction at a time, on the caller's thread. */
+    private synchronized <T> T transact(Transaction<T> transaction, boolean storesPositions)
+            throws Exception {
+        isUrgent |= storesPositions && !unsaved.isEmpty();
+        for (int attempt = 1; ; attempt++) {
+            if (System.nanoTime() - readNanos >= CACHE_NANOS) {
+                read();
+            }
+            Properties next = new Properties();
+            next.putAll(properties);
+            T result = transaction.run(new CheckpointProperties(next));
+            boolean isDue = System.nanoTime() - savedNanos >= saveNanos && isWorthStoring(next);
+            if (!isUrgent && !isDue && hasOnlyMoved(next)) {
+                next.forEach((key, value) -> {
+                    if (!value.equals(properties.put(key, value))) {
+                        unsaved.put((String) key, (String) value);
+                    }
+                });
+                return result;
+            }
+            try {
+                save(next);
+                return result;
+            } catch (ConflictException e) {
+                if (attempt == ATTEMPTS) {
+                    throw e;
+                }
+                readNanos -= CACHE_NANOS; // another instance wrote first: reload and retry
+            }
+        }
+    }
+
+    /** Returns true if {@code next} differs at most in the values of existing checkpoints. */
+    private boolean hasOnlyMoved(Properties next) {
+        return next.keySet().equals(properties.keySet())
+                && next.entrySet().stream()
+                        .allMatch(entry ->
+                                ((String) entry.getKey()).startsWith(CheckpointProperties.POSITION)
+                                        || entry.getValue().equals(properties.get(entry.getKey())));
+    }
+
+    /**
+     * Returns true if a checkpoint has passed a handled event or many skipped events. Each stored
+     * state is itself an event, so storing after any progress would loop forever.
+     */
+    private boolean isWorthStoring(Properties next) {
+        long passed = 0;
+        for (Map.Entry<Integer, Long> position :
+                new CheckpointProperties(next).positions().entrySet()) {
+            long stored = storedPositions.getOrDefault(position.getKey(), 0L);
+            if (position.getValue() > stored
+                    && handled.getOrDefault(position.getKey(), -1L) >= stored) {
+                return true;
+            }
+            passed += position.getValue() - stored;
+        }
+        return passed >= MIN_SKIPPED_EVENTS;
+    }
+
+    @Override
+    public void onHandled(StoredEvent event) {
+        if (!event.stream().startsWith(PREFIX) && !event.stream().startsWith(GROUP_PREFIX)) {
+            handled.merge(event.partition(), event.sequence(), Math::max);
+        }
+    }
+
+    private List<Recorded<RawEvent>> newest() {
+        return events.read(stream).backwards().limit(1).stream().toList();
+    }
+
+    /** Loads the latest state, and reapplies the buffered checkpoints on top of it. */
+    private void read() throws Exception {
+        List<Recorded<RawEvent>> last = newest();
+        if (!last.isEmpty() && last.get(0).version() > version) {
+            RawEvent state = last.get(0).event();
+            if (state.name().equals(StoredEvent.ERASED_NAME)) {
+                throw new IllegalStateException(
+                        "the checkpoints in stream %s were erased: increase the version of the processor to replay all events"
+                                .formatted(stream));
+            }
+            SelectionRegistry before = new CheckpointProperties(properties).selections();
+            properties = new Properties();
+            properties.load(new StringReader(new String(state.payload(), UTF_8)));
+            if (!new CheckpointProperties(properties).selections().equals(before)) {
+                unsaved.clear(); // they may have skipped events that the new release selects
+            }
+            version = last.get(0).version();
+            storedPositions = new CheckpointProperties(properties).positions();
+        }
+        properties.putAll(unsaved);
+        readNanos = System.nanoTime();
+    }
+
+    private void save(Properties next) throws Exception {
+        CheckpointProperties lines = new CheckpointProperties(next);
+        lines.parked().forEach(entry -> lines.park(ParkedEntryFactory.redacted(entry)));
+        StringWriter text = new StringWriter();
+        next.store(text, /* comments= */ null);
+        ExpectedVersion expected =
+                version < 0 ? ExpectedVersion.empty() : ExpectedVersion.at(version);
+        RawEvent state = new RawEvent(NAME, text.toString().getBytes(UTF_8));
+        version = events.append(stream, expected, state).lastVersion();
+        trimmers.apply(stream).trimSuperseded(version, TRIM_BATCH);
+        properties = next;
+        storedPositions = lines.positions();
+        unsaved.clear();
+        isUrgent = false;
+        savedNanos = System.nanoTime();
+    }
+
+    @Override
+    public void flush() throws Exception {
+        var unused = transact(Operations::positions, /* storesPositions= */ true);
+    }
+
+    /**
+     * Returns the last version of a stream that may be erased. For a processor's stream, stores the
+     * state once more, so that all earlier events can be erased.
+     */
+    public static long lastErasableVersion(
+            TypedEvents<RawEvent> events, Function<String, StreamTrimmer> trimmers, String stream) {
+        if (!stream.startsWith(PREFIX)) {
+            return Long.MAX_VALUE;
+        }
+        StreamCheckpointStore store =
+                new StreamCheckpointStore(
+                        events, trimmers, stream.substring(PREFIX.length()), SAVE_NANOS);
+        return store.newest().stream().anyMatch(last -> last.event().name().equals(NAME))
+                ? store.renew() - 1
+                : Long.MAX_VALUE;
+    }
+
+    /**
+     * Stores the state again and returns its version. The store must not be shared between threads.
+     */
+    private long renew() {
+        isUrgent = true;
+        try {
+            var unused = transact(Operations::positions);
+            return version;
+        } catch (SierraException e) {
+            throw e;
+        } catch (Exception e) {
+            throw new IllegalStateException(e);
+        }
+    }
+}

@@ -1,0 +1,329 @@
+package io.sierra.client.internal.request;
+
+import io.sierra.client.Appended;
+import io.sierra.client.CommandId;
+import io.sierra.client.ConflictException;
+import io.sierra.client.internal.connection.RemoteCall;
+import io.sierra.client.resp.RespConnection;
+import io.sierra.client.resp.RespKeys;
+import io.sierra.client.resp.RespReader;
+import io.sierra.protocol.id.EventId;
+import io.sierra.protocol.id.KeyRule;
+import io.sierra.protocol.id.PartitionKey;
+import io.sierra.protocol.id.StreamId;
+import io.sierra.protocol.version.ExpectedVersion;
+import java.io.ByteArrayOutputStream;
+import java.io.IOException;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.UUID;
+import java.util.concurrent.ThreadLocalRandom;
+import java.util.regex.Pattern;
+import org.jspecify.annotations.Nullable;
+
+/** An atomic append. Event ids are assigned before sending, so the server deduplicates retries. */
+public final class AppendRequest {
+    private static final RespKeys REPLY_KEYS =
+            new RespKeys(
+                    "event_id",
+                    "partition_key",
+                    "partition_id",
+                    "partition_sequence",
+                    "stream_version",
+                    "timestamp",
+                    "last_partition_sequence",
+                    "events",
+                    "leader");
+
+    /** Stream ids that {@code EMAPPEND} would parse as an option of the preceding event. */
+    private static final Pattern OPTION =
+            Pattern.compile(
+                    "(?i)payload|metadata|timestamp|event_id|expected_version|partition_key");
+
+    /** Event names that {@code EMAPPEND} might parse as the value of an option. */
+    private static final Pattern VALUE = Pattern.compile("(?i)any|exists|empty|.*\\d.*");
+
+    private static final Pattern LOWER_CASE = Pattern.compile("[a-z]");
+
+    private final PartitionKey key;
+    private final boolean sendsKey;
+    private final @Nullable CommandId command;
+    private final List<Write> writes = new ArrayList<>();
+    private final List<Check> checks = new ArrayList<>();
+    private @Nullable RemoteCall<Result> call;
+
+    /** True if the stream of the first event must already have events. */
+    private boolean ifExists;
+
+    /** An event to store. A null {@code time} lets the server assign the timestamp. */
+    public record Write(
+            String stream,
+            UUID id,
+            @Nullable Instant time,
+            String name,
+            ExpectedVersion expected,
+            byte[] payload,
+            byte[] metadata) {
+        Write expecting(ExpectedVersion other) {
+            return new Write(stream, id, time, name, other, payload, metadata);
+        }
+    }
+
+    /** The server's reply, with the stream version of each event in order. */
+    public record Result(int partition, long lastSequence, List<Long> versions) {}
+
+    /** An expected version for a stream that is not written. */
+    private record Check(String stream, ExpectedVersion expected) {}
+
+    /**
+     * Creates an empty append.
+     *
+     * @param sendsKey whether the command must include {@code PARTITION_KEY}
+     * @param command the source of the event ids; null for random ids
+     */
+    public AppendRequest(PartitionKey key, boolean sendsKey, @Nullable CommandId command) {
+        this.key = key;
+        this.sendsKey = sendsKey;
+        this.command = command;
+    }
+
+    /** Returns a stream's partition key, derived from its tag even if the store ignores tags. */
+    public static PartitionKey keyOf(String stream) {
+        return KeyRule.TAG.keyOf(StreamId.of(stream));
+    }
+
+    public void add(
+            String stream, String name, ExpectedVersion expected, byte[] payload, byte[] metadata) {
+        UUID id =
+                command == null
+                        ? EventId.generate(
+                                        System.currentTimeMillis(),
+                                        key.hash(),
+                                        ThreadLocalRandom.current())
+                                .toUuid()
+                        : EventIds.derive(command, stream, key.hash(), writes.size());
+        add(new Write(stream, id, /* time= */ null, name, expected, payload, metadata));
+    }
+
+    public void add(Write write) {
+        writes.add(write);
+    }
+
+    /** Adds a precondition on another stream with the same partition key. */
+    public void check(String stream, ExpectedVersion expected) {
+        checks.add(new Check(stream, expected));
+    }
+
+    /** Sets whether the stream must have events. Only for a single stream without preconditions. */
+    public void setIfExists(boolean isRequired) {
+        assert checks.isEmpty();
+        ifExists = isRequired;
+    }
+
+    /**
+     * Returns a copy with corrected expected versions if the conflict arose because the stream's
+     * events have all expired. Such a stream is empty but its versions continue, so the second
+     * event must not expect version 0. Returns null for any other conflict.
+     */
+    public @Nullable AppendRequest renumbered(ConflictException conflict) {
+        String rejection = String.valueOf(conflict.getMessage());
+        AppendRequest copy = new AppendRequest(key, sendsKey, command);
+        copy.checks.addAll(checks);
+        String stream = null;
+        long next = conflict.currentVersion();
+        boolean hasChanged = false;
+        for (Write write : writes) {
+            if (write.stream().equals(stream)
+                    && write.expected()
+                            .equals(ExpectedVersion.at(next - conflict.currentVersion()))) {
+                copy.add(write.expecting(ExpectedVersion.at(next++)));
+                hasChanged = true;
+                continue;
+            }
+            if (write.expected() instanceof ExpectedVersion.Empty
+                    && rejection.endsWith(
+                            " but expected 0 for partition key %s and stream id %s"
+                                    .formatted(key, write.stream()))) {
+                stream = write.stream();
+            }
+            copy.add(write);
+        }
+        return hasChanged && conflict.currentVersion() > 0 ? copy : null;
+    }
+
+    public List<Write> writes() {
+        return writes;
+    }
+
+    public RemoteCall<Result> toCall() {
+        List<byte[]> commands = commands();
+        List<Check> all = checks;
+        if (ifExists && commands.size() > 1) {
+            all = new ArrayList<>(checks);
+            all.add(new Check(writes.get(0).stream(), ExpectedVersion.exists()));
+        }
+        RemoteCall<Result> created =
+                all.isEmpty() && commands.size() == 1
+                        ? new RemoteCall<>(commands.get(0), key.hash(), this::read)
+                        : inTransaction(all, commands);
+        call = created;
+        return created;
+    }
+
+    /** Encodes one command, or one per event if a stream id could be mistaken for an option. */
+    private List<byte[]> commands() {
+        if ((writes.size() == 1 && !ifExists)
+                || writes.stream().skip(1).anyMatch(AppendRequest::looksLikeOption)) {
+            return writes.stream().map(this::commandOf).toList();
+        }
+        List<Object> words = new ArrayList<>(List.of("EMAPPEND", key));
+        for (Write write : writes) {
+            words.addAll(List.of(write.stream(), write.name()));
+            addOptions(words, write);
+        }
+        if (ifExists) {
+            words.add(
+                    "IF_EXISTS"); // an older server rejects this as a stream without an event name
+        }
+        return List.of(RespConnection.encode(words));
+    }
+
+    private static boolean looksLikeOption(Write write) {
+        return OPTION.matcher(write.stream()).matches()
+                || (VALUE.matcher(write.name()).matches()
+                        && !LOWER_CASE.matcher(write.stream()).find());
+    }
+
+    private byte[] commandOf(Write write) {
+        List<Object> words = new ArrayList<>(List.of("EAPPEND", write.stream(), write.name()));
+        if (sendsKey || writes.size() > 1) {
+            words.addAll(List.of("PARTITION_KEY", key));
+        }
+        addOptions(words, write);
+        return RespConnection.encode(words);
+    }
+
+    private static void addOptions(List<Object> words, Write write) {
+        words.addAll(List.of("EVENT_ID", write.id()));
+        if (!(write.expected() instanceof ExpectedVersion.Any)) {
+            words.addAll(List.of("EXPECTED_VERSION", write.expected()));
+        }
+        Instant time = write.time();
+        if (time != null) {
+            words.addAll(List.of("TIMESTAMP", time.toEpochMilli()));
+        }
+        addOption(words, "PAYLOAD", write.payload());
+        addOption(words, "METADATA", write.metadata());
+    }
+
+    private List<byte[]> encoded(List<Check> conditions) {
+        return conditions.stream()
+                .map(check ->
+                        RespConnection.encode(
+                                List.of(
+                                        "ECHECK",
+                                        check.stream(),
+                                        check.expected(),
+                                        "PARTITION_KEY",
+                                        key)))
+                .toList();
+    }
+
+    /** Encodes the preconditions and appends for use inside the caller's {@code MULTI}. */
+    public List<byte[]> queued() {
+        List<byte[]> queued = new ArrayList<>(encoded(checks));
+        queued.addAll(commands());
+        return queued;
+    }
+
+    /** Wraps the preconditions and appends in {@code MULTI} and {@code EXEC}. */
+    private RemoteCall<Result> inTransaction(List<Check> conditions, List<byte[]> appends) {
+        ByteArrayOutputStream commands = new ByteArrayOutputStream();
+        commands.writeBytes(RespConnection.encode(List.of("MULTI")));
+        encoded(conditions).forEach(commands::writeBytes);
+        appends.forEach(commands::writeBytes);
+        commands.writeBytes(RespConnection.encode(List.of("EXEC")));
+        return new RemoteCall<>(
+                commands.toByteArray(),
+                key.hash(),
+                conditions.size() + appends.size() + 1,
+                in -> readAll(in, appends.size()));
+    }
+
+    /** Reads the reply to {@code EXEC}, whose last elements are the replies to the appends. */
+    private Result readAll(RespReader in, int appends) throws IOException {
+        for (long left = in.number(); left > appends; left--) {
+            in.skip();
+        }
+        List<Long> versions = new ArrayList<>(writes.size());
+        for (int left = appends; left > 1; left--) {
+            var unused = read(in, versions);
+        }
+        return read(in, versions);
+    }
+
+    private static void addOption(List<Object> words, String option, byte[] value) {
+        if (value.length > 0) {
+            words.add(option);
+            words.add(value);
+        }
+    }
+
+    private Result read(RespReader in) throws IOException {
+        return read(in, new ArrayList<>(writes.size()));
+    }
+
+    /** Reads an {@code EAPPEND} or {@code EMAPPEND} reply and adds to {@code versions}. */
+    private Result read(RespReader in, List<Long> versions) throws IOException {
+        long partition = 0;
+        long sequence = 0;
+        long count = in.number();
+        for (int i = 0; i < count; i++) {
+            switch (REPLY_KEYS.next(in, i)) {
+                case 2 -> partition = in.number();
+                case 3, 6 -> sequence = in.number();
+                case 4 -> versions.add(in.number());
+                case 7 -> {
+                    for (long left = in.number(); left > 0; left--) {
+                        versions.add(in.read().asDictionary().number("stream_version"));
+                    }
+                }
+                case 8 -> Objects.requireNonNull(call).leader = (int) in.number();
+                default -> in.skip();
+            }
+        }
+        return new Result((int) partition, sequence, versions);
+    }
+
+    /** Returns the position of the last event, with the ids of all events. */
+    public Appended last(Result answer) {
+        return positionOf(writes.size() - 1, answer, writes.stream().map(Write::id).toList());
+    }
+
+    /** Returns the position of each stream's last event, with the ids of that stream's events. */
+    public Map<String, Appended> byStream(Result answer) {
+        Map<String, List<Integer>> indexes = new LinkedHashMap<>();
+        for (int i = 0; i < writes.size(); i++) {
+            indexes.computeIfAbsent(writes.get(i).stream(), stream -> new ArrayList<>()).add(i);
+        }
+        Map<String, Appended> streams = new LinkedHashMap<>();
+        indexes.forEach((stream, own) -> {
+            List<UUID> ids = own.stream().map(i -> writes.get(i).id()).toList();
+            streams.put(stream, positionOf(own.get(own.size() - 1), answer, ids));
+        });
+        return streams;
+    }
+
+    private Appended positionOf(int index, Result answer, List<UUID> ids) {
+        return new Appended(
+                writes.get(index).stream(),
+                answer.versions().get(index),
+                answer.partition(),
+                answer.lastSequence() - (writes.size() - 1 - index),
+                ids);
+    }
+}

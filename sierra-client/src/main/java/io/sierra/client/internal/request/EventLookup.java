@@ -1,0 +1,213 @@
+package io.sierra.client.internal.request;
+
+import io.sierra.client.Appended;
+import io.sierra.client.IdConflictException;
+import io.sierra.client.internal.connection.RemoteCall;
+import io.sierra.client.internal.connection.RetryingDispatcher;
+import io.sierra.client.resp.RespConnection;
+import io.sierra.client.resp.RespReader;
+import io.sierra.client.resp.RespValue;
+import io.sierra.client.resp.StoredEvent;
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.List;
+import java.util.Optional;
+import java.util.UUID;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
+import java.util.concurrent.TimeUnit;
+import java.util.function.BiPredicate;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+
+/** Looks up single events, stream versions and stream generations. */
+public final class EventLookup {
+    private static final long MAX_BACKOFF_MILLIS = 64;
+
+    /** The replication lag that is considered normal. */
+    private static final long LAG_NANOS = 1_000_000_000;
+
+    private static final Pattern ID = Pattern.compile("[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}");
+
+    private final RetryingDispatcher dispatcher;
+
+    public EventLookup(RetryingDispatcher dispatcher) {
+        this.dispatcher = dispatcher;
+    }
+
+    /** Returns the event with this id, if the node has it. */
+    public Optional<StoredEvent> find(UUID id) {
+        return dispatcher.await(findAsync(id));
+    }
+
+    /** Returns the last version assigned in a stream according to its leader, or -1. */
+    public long lastVersion(String stream) {
+        return dispatcher.await(lastVersionAsync(stream));
+    }
+
+    public CompletableFuture<Long> lastVersionAsync(String stream) {
+        List<Object> command =
+                List.of("ESVER", stream, "PARTITION_KEY", AppendRequest.keyOf(stream));
+        return dispatcher.start(
+                new RemoteCall<>(
+                        RespConnection.encode(command), RemoteCall.READ, EventLookup::readVersion));
+    }
+
+    /** Returns true if the node has an event at this version, even an erased event. */
+    public boolean hasVersion(String stream, long version) {
+        String at = Long.toString(version);
+        return scanFindsEvents(
+                ScanTarget.ofStream(stream, AppendRequest.keyOf(stream)).scan(at, at));
+    }
+
+    private boolean scanFindsEvents(List<Object> scan) {
+        return dispatcher.call(
+                new RemoteCall<>(
+                        RespConnection.encode(scan), RemoteCall.READ, EventLookup::readHasEvents));
+    }
+
+    private static boolean readHasEvents(RespReader in) throws IOException {
+        return in.read().asDictionary().get("events") instanceof RespValue.Array events
+                && !events.elements().isEmpty();
+    }
+
+    public StreamGeneration generation(String stream) {
+        return dispatcher.await(
+                StreamGeneration.of(dispatcher, stream, AppendRequest.keyOf(stream)));
+    }
+
+    /** Returns true if the event that was stored at this sequence has expired. */
+    public boolean hasExpired(String stream, int partition, long sequence) {
+        // After EPSEQ has reached the leader, the node can read the partition up to its end.
+        byte[] command = RespConnection.encode(List.of("EPSEQ", partition));
+        String at = Long.toString(sequence);
+        return dispatcher.call(new RemoteCall<>(command, RemoteCall.READ, EventLookup::readVersion))
+                        > sequence
+                && !scanFindsEvents(ScanTarget.ofPartition(partition).scan(at, at))
+                && generation(stream).expiryEnabled();
+    }
+
+    private static long readVersion(RespReader in) throws IOException {
+        if (in.peek() == ':') {
+            return in.number();
+        }
+        in.skip();
+        return -1;
+    }
+
+    private CompletableFuture<Optional<StoredEvent>> findAsync(UUID id) {
+        return dispatcher.start(
+                new RemoteCall<>(
+                        RespConnection.encode(List.of("EGET", id)),
+                        RemoteCall.READ,
+                        EventLookup::readEvent));
+    }
+
+    private static Optional<StoredEvent> readEvent(RespReader in) throws IOException {
+        if (in.peek() == '%') {
+            return Optional.of(StoredEvent.read(in));
+        }
+        in.skip();
+        return Optional.empty();
+    }
+
+    /** Completes when the appended events are readable on the node or turn out to have expired. */
+    public CompletableFuture<Boolean> whenVisible(Appended appended) {
+        UUID id = appended.ids().get(appended.ids().size() - 1);
+        long since = System.nanoTime();
+        return findAsync(id)
+                .thenCompose(event ->
+                        event.isPresent()
+                                ? CompletableFuture.completedFuture(true)
+                                : haveExpired(appended)
+                                        .thenCompose(expired ->
+                                                expired
+                                                        ? CompletableFuture.completedFuture(true)
+                                                        : whenVisible(
+                                                                id,
+                                                                since,
+                                                                dispatcher.timeoutNanos(),
+                                                                1)));
+    }
+
+    private CompletableFuture<Boolean> haveExpired(Appended appended) {
+        return StreamGeneration.of(
+                        dispatcher, appended.stream(), AppendRequest.keyOf(appended.stream()))
+                .handle((generation, failure) ->
+                        failure == null && generation.firstRetained() > appended.lastVersion());
+    }
+
+    private CompletableFuture<Boolean> whenVisible(
+            UUID id, long since, long timeoutNanos, long pauseMillis) {
+        return findAsync(id)
+                .thenCompose(event -> {
+                    if (event.isPresent()) {
+                        return CompletableFuture.completedFuture(true);
+                    }
+                    if (System.nanoTime() - since > timeoutNanos) {
+                        throw dispatcher
+                                .exceptions()
+                                .unavailable("timed out waiting for a node to return event " + id);
+                    }
+                    long longer = Math.min(2 * pauseMillis, MAX_BACKOFF_MILLIS);
+                    return CompletableFuture.supplyAsync(
+                                    () -> true,
+                                    CompletableFuture.delayedExecutor(
+                                            pauseMillis, TimeUnit.MILLISECONDS))
+                            .thenCompose(elapsed -> whenVisible(id, since, timeoutNanos, longer));
+                });
+    }
+
+    /**
+     * Reconstructs the original reply to an append that is already stored. Metadata is not
+     * compared, because it describes the request and not its effect.
+     *
+     * @param isEquivalent compares events that another release of the application serialized
+     * @param conflict the server's error; rethrown if the stored events differ
+     */
+    public AppendRequest.Result originalResultOf(
+            AppendRequest append,
+            BiPredicate<StoredEvent, AppendRequest.Write> isEquivalent,
+            IdConflictException conflict) {
+        Matcher id = ID.matcher(String.valueOf(conflict.getMessage()));
+        if (id.find()) {
+            awaitBriefly(UUID.fromString(id.group()));
+        }
+        AppendRequest.Result answer = null;
+        List<Long> versions = new ArrayList<>();
+        for (AppendRequest.Write write : append.writes()) {
+            StoredEvent stored = find(write.id()).orElse(null);
+            if (stored == null || !isSame(stored, write, isEquivalent)) {
+                throw conflict;
+            }
+            versions.add(stored.version());
+            answer = new AppendRequest.Result(stored.partition(), stored.sequence(), versions);
+        }
+        if (answer == null) {
+            throw conflict;
+        }
+        return answer;
+    }
+
+    /** Returns true if the events match. For an erased event, only the stream is compared. */
+    private static boolean isSame(
+            StoredEvent stored,
+            AppendRequest.Write write,
+            BiPredicate<StoredEvent, AppendRequest.Write> isEquivalent) {
+        return stored.stream().equals(write.stream())
+                && (stored.isErased()
+                        || (stored.name().equals(write.name())
+                                && Arrays.equals(stored.payload(), write.payload()))
+                        || isEquivalent.test(stored, write));
+    }
+
+    /** Waits briefly for an event, since the node may lag or the user may lack read permission. */
+    private void awaitBriefly(UUID id) {
+        try {
+            var unused = whenVisible(id, System.nanoTime(), LAG_NANOS, 1).join();
+        } catch (CompletionException e) {
+            // The caller then reports a conflict.
+        }
+    }
+}

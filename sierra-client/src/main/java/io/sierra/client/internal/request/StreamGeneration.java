@@ -1,0 +1,55 @@
+package io.sierra.client.internal.request;
+
+import io.sierra.client.RefusedException;
+import io.sierra.client.internal.connection.RemoteCall;
+import io.sierra.client.internal.connection.RetryingDispatcher;
+import io.sierra.client.resp.RespConnection;
+import io.sierra.client.resp.RespReader;
+import io.sierra.client.resp.RespValue;
+import io.sierra.protocol.id.PartitionKey;
+import java.io.IOException;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+
+/**
+ * The current generation of a stream: its events since the stream was last deleted.
+ *
+ * @param startVersion the generation's first version, even if that event has expired or does not
+ *     exist yet
+ * @param firstRetained the version before which all events have expired
+ * @param expiryEnabled true if any event in the store has ever been expired
+ */
+public record StreamGeneration(long startVersion, long firstRetained, boolean expiryEnabled) {
+    /** The generation of every stream in a store where nothing has expired. */
+    public static final StreamGeneration UNTRIMMED =
+            new StreamGeneration(0, 0, /* expiryEnabled= */ false);
+
+    /** Fetches the generation from the stream's leader. */
+    static CompletableFuture<StreamGeneration> of(
+            RetryingDispatcher dispatcher, String stream, PartitionKey key) {
+        byte[] command = RespConnection.encode(List.of("ESLIFE", stream, "PARTITION_KEY", key));
+        return dispatcher
+                .start(new RemoteCall<>(command, RemoteCall.READ, StreamGeneration::read))
+                .exceptionallyCompose(failure ->
+                        isOfOlderServer(failure)
+                                ? CompletableFuture.completedFuture(UNTRIMMED)
+                                : CompletableFuture.failedFuture(failure));
+    }
+
+    private static boolean isOfOlderServer(Throwable failure) {
+        return failure instanceof RefusedException rejection
+                && String.valueOf(rejection.getMessage()).startsWith("ERR unknown command");
+    }
+
+    private static StreamGeneration read(RespReader in) throws IOException {
+        RespValue.Dictionary reply = in.read().asDictionary();
+        if (!reply.get("can_expire").equals(new RespValue.Bool(true))) {
+            return UNTRIMMED; // any gap is then data loss that an operator has accepted
+        }
+        long end = reply.get("last_version") instanceof RespValue.Int last ? last.value() + 1 : 0;
+        long firstRetained =
+                reply.get("first_version") instanceof RespValue.Int first ? first.value() : end;
+        return new StreamGeneration(
+                reply.number("begins"), firstRetained, /* expiryEnabled= */ true);
+    }
+}

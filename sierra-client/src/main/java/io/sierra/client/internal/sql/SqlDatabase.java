@@ -1,0 +1,404 @@
+package io.sierra.client.internal.sql;
+
+import io.sierra.client.Transactions;
+import io.sierra.client.internal.CauseChain;
+import io.sierra.client.internal.Published;
+import java.lang.System.Logger.Level;
+import java.sql.Connection;
+import java.sql.PreparedStatement;
+import java.sql.ResultSet;
+import java.sql.SQLException;
+import java.sql.SQLRecoverableException;
+import java.sql.SQLTimeoutException;
+import java.sql.SQLTransientConnectionException;
+import java.sql.SQLTransientException;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.List;
+import java.util.Locale;
+import java.util.concurrent.Executor;
+import java.util.stream.Collectors;
+import javax.sql.DataSource;
+import org.jspecify.annotations.Nullable;
+
+/** Runs transactions with timeouts, creates the client's tables, and classifies SQL failures. */
+public final class SqlDatabase {
+    private static final System.Logger LOG = System.getLogger("io.sierra.client");
+
+    /**
+     * SQLSTATE prefixes of failures that no event is to blame for: lost connection, rollback, lack
+     * of resources, timeout or shutdown, system error, held lock, read-only standby, idle timeout.
+     */
+    private static final List<String> TRANSIENT =
+            List.of("08", "40", "53", "57", "58", "55P03", "HYT", "25006", "25P03");
+
+    /** SQLSTATE prefixes for missing or forbidden tables, schemas and columns. */
+    private static final List<String> MISSING = List.of("42", "3D", "3F", "90096");
+
+    /** The SQLSTATE prefix for deadlocks and serialization failures. */
+    private static final List<String> CONFLICT = List.of("40");
+
+    /**
+     * SQLSTATE prefixes of failures caused by the written data: warning, cardinality, invalid data,
+     * constraint, an error that the handler swallowed, view check, trigger.
+     */
+    private static final List<String> DATA_ERRORS =
+            List.of("01", "21", "22", "23", "25P02", "44", "45", "P0");
+
+    /** MySQL's error code for a lock timeout, which has no specific SQLSTATE. */
+    private static final int LOCK_WAIT_TIMEOUT = 1205;
+
+    private final Transactions transactions;
+    private final Duration timeLimit;
+    private final List<Table> tables;
+
+    /** True if a framework aborts transactions on timeout, with its own exception type. */
+    private final boolean abortsOnTimeout;
+
+    // Any thread may write these fields, because all would write the same values.
+    @Published private volatile boolean isPrepared;
+    @Published private volatile @Nullable SqlDialect dialect;
+
+    /** Uses plain JDBC transactions. */
+    public SqlDatabase(DataSource source, Duration timeLimit, Table... tables) {
+        this(new JdbcTransactions(source), /* abortsOnTimeout= */ false, timeLimit, tables);
+    }
+
+    /** Uses transactions managed by a framework. */
+    public SqlDatabase(Transactions transactions, Duration timeLimit, Table... tables) {
+        this(transactions, /* abortsOnTimeout= */ true, timeLimit, tables);
+    }
+
+    private SqlDatabase(
+            Transactions transactions,
+            boolean abortsOnTimeout,
+            Duration timeLimit,
+            Table... tables) {
+        this.transactions = transactions;
+        this.abortsOnTimeout = abortsOnTimeout;
+        this.timeLimit = timeLimit;
+        this.tables = List.of(tables);
+    }
+
+    /** The client's tables. All releases of an application share them, so their schema is fixed. */
+    public enum Table {
+        SIERRA_POSITIONS(
+                "processor VARCHAR(200) NOT NULL, partition_id INT NOT NULL,"
+                        + " next_sequence BIGINT NOT NULL, PRIMARY KEY (processor, partition_id)"),
+        SIERRA_PARKED(
+                "processor VARCHAR(200) NOT NULL, partition_id INT NOT NULL,"
+                        + " event_sequence BIGINT NOT NULL, event_id VARCHAR(36) NOT NULL,"
+                        + " stream VARCHAR(255) NOT NULL, reason VARCHAR(1000),"
+                        + " PRIMARY KEY (processor, partition_id, event_sequence)"),
+        SIERRA_LEASES(
+                "processor VARCHAR(200) NOT NULL, instance VARCHAR(36) NOT NULL,"
+                        + " beats BIGINT NOT NULL, PRIMARY KEY (processor, instance)"),
+        SIERRA_SELECTIONS("processor VARCHAR(200) NOT NULL PRIMARY KEY, selection TEXT NOT NULL");
+
+        private final String columns;
+
+        Table(String columns) {
+            this.columns = columns;
+        }
+
+        private String definition(@Nullable SqlDialect dialect) {
+            return this + " (" + columns + ")" + (dialect == null ? "" : dialect.tableOptions);
+        }
+
+        @Override
+        public String toString() {
+            return name().toLowerCase(Locale.ROOT);
+        }
+    }
+
+    @FunctionalInterface
+    public interface Transaction<T> {
+        T run(Connection connection) throws Exception;
+    }
+
+    @FunctionalInterface
+    public interface RowMapper<T> {
+        T read(ResultSet row) throws SQLException;
+    }
+
+    /**
+     * Creates missing tables. If the database is unavailable, the first transaction does so
+     * instead.
+     *
+     * @throws IllegalStateException if the tables can never be created
+     */
+    public void prepare() {
+        try {
+            createTables();
+        } catch (Exception e) {
+            if (e instanceof RuntimeException permanent
+                    && (e instanceof IllegalStateException || !isTransient(e))) {
+                throw permanent;
+            }
+            LOG.log(Level.WARNING, "the database for processors is unavailable: {0}", e.toString());
+        }
+    }
+
+    /** Runs and commits a transaction, or rolls it back if it throws. */
+    public <T> T transact(Transaction<T> transaction) throws Exception {
+        return transact(Transactions.USUAL_ISOLATION, newLimit(), transaction);
+    }
+
+    /** Runs and commits a transaction, and adapts {@code limit} to the time that it took. */
+    public <T> T transact(int isolation, AdaptiveTimeout limit, Transaction<T> transaction)
+            throws Exception {
+        createTables();
+        return run(isolation, limit, transaction);
+    }
+
+    public AdaptiveTimeout newLimit() {
+        return new AdaptiveTimeout(timeLimit);
+    }
+
+    private <T> T run(Transaction<T> transaction) throws Exception {
+        return run(Transactions.USUAL_ISOLATION, newLimit(), transaction);
+    }
+
+    private <T> T run(int isolation, AdaptiveTimeout limit, Transaction<T> transaction)
+            throws Exception {
+        long start = System.nanoTime();
+        Duration allowed = Duration.ofMillis(limit.millis());
+        TransactionAttempt<T> attempt = new TransactionAttempt<>(transaction, limit.millis());
+        try {
+            transactions.run(isolation, allowed, attempt);
+            T result = attempt.result();
+            limit.onSuccess(System.nanoTime() - start);
+            return result;
+        } catch (Exception e) {
+            long tookNanos = System.nanoTime() - start;
+            limit.onFailure(tookNanos);
+            Exception reason = attempt.reasonOf(e);
+            boolean wasEnded = abortsOnTimeout && tookNanos >= allowed.toNanos();
+            throw wasEnded && !isTransient(reason)
+                    ? new SQLTimeoutException(
+                            "the transaction timed out after %s: %s".formatted(allowed, reason),
+                            reason)
+                    : reason;
+        }
+    }
+
+    /** One execution of a transaction. Records its outcome, which frameworks may wrap or drop. */
+    private final class TransactionAttempt<T> implements Transactions.Work {
+        private final Transaction<T> transaction;
+        private final int limitMillis;
+        private boolean hasBegun;
+        private @Nullable T result;
+        private @Nullable Exception failure;
+
+        private TransactionAttempt(Transaction<T> transaction, int limitMillis) {
+            this.transaction = transaction;
+            this.limitMillis = limitMillis;
+        }
+
+        @Override
+        public void run(Connection connection, Executor afterEnd) {
+            try {
+                if (hasBegun || connection.getAutoCommit()) {
+                    throw new IllegalStateException(
+                            "Transactions.run must run its callback exactly once, on a connection"
+                                    + " with an open transaction");
+                }
+                hasBegun = true;
+                result = runLimited(connection, afterEnd);
+            } catch (Exception e) {
+                failure = e;
+                throw CauseChain.unchecked(e);
+            }
+        }
+
+        private T runLimited(Connection connection, Executor afterEnd) throws Exception {
+            int timeout = connection.getNetworkTimeout();
+            if (timeout == 0 || timeout > limitMillis) {
+                connection.setNetworkTimeout(Runnable::run, limitMillis);
+            }
+            try {
+                dialect(connection).setIdleTimeout(connection, limitMillis);
+                return transaction.run(connection);
+            } finally {
+                afterEnd.execute(() -> resetTimeouts(connection, timeout));
+            }
+        }
+
+        private T result() throws Exception {
+            if (failure != null) {
+                throw failure;
+            }
+            if (result == null) {
+                throw new IllegalStateException(
+                        "Transactions.run returned without running its callback");
+            }
+            return result;
+        }
+
+        /**
+         * Returns the actual failure. A failure to begin the transaction is reported as transient.
+         */
+        private Exception reasonOf(Exception thrown) {
+            if (failure != null) {
+                return failure;
+            }
+            return hasBegun
+                            || thrown instanceof IllegalStateException
+                            || thrown instanceof SQLException
+                    ? thrown
+                    : new SQLTransientConnectionException(
+                            "cannot begin a transaction: " + thrown, thrown);
+        }
+    }
+
+    private void resetTimeouts(Connection connection, int timeout) {
+        try {
+            SqlDialect known = dialect;
+            if (known != null) {
+                known.resetIdleTimeout(connection);
+            }
+            connection.setNetworkTimeout(Runnable::run, timeout);
+        } catch (SQLException e) {
+            LOG.log(Level.DEBUG, "a connection is lost after its transaction: {0}", e.toString());
+        }
+    }
+
+    public SqlDialect dialect(Connection connection) throws SQLException {
+        SqlDialect known = dialect;
+        if (known == null) {
+            known = SqlDialect.of(connection);
+            dialect = known;
+        }
+        return known;
+    }
+
+    /** Returns the number of changed rows. */
+    public static int update(Connection connection, String sql, @Nullable Object... values)
+            throws SQLException {
+        try (PreparedStatement statement = prepare(connection, sql, values)) {
+            return statement.executeUpdate();
+        }
+    }
+
+    public static <T> List<T> query(
+            Connection connection, RowMapper<T> row, String sql, @Nullable Object... values)
+            throws SQLException {
+        try (PreparedStatement statement = prepare(connection, sql, values);
+                ResultSet results = statement.executeQuery()) {
+            List<T> rows = new ArrayList<>();
+            while (results.next()) {
+                rows.add(row.read(results));
+            }
+            return rows;
+        }
+    }
+
+    private static PreparedStatement prepare(
+            Connection connection, String sql, @Nullable Object... values) throws SQLException {
+        PreparedStatement statement = connection.prepareStatement(sql);
+        for (int i = 0; i < values.length; i++) {
+            statement.setObject(i + 1, values[i]);
+        }
+        return statement;
+    }
+
+    private void createTables() throws Exception {
+        if (!isPrepared) {
+            for (Table table : tables) {
+                SQLException missing = tryToRead(table);
+                if (missing != null) {
+                    create(table, missing);
+                }
+            }
+            isPrepared = true;
+        }
+    }
+
+    /** Returns why a table cannot be read, or null if it can. */
+    private @Nullable SQLException tryToRead(Table table) throws Exception {
+        try {
+            run(connection ->
+                    query(
+                            connection,
+                            row -> true,
+                            "SELECT 1 FROM %s WHERE 1 = 0".formatted(table)));
+            return null;
+        } catch (SQLException e) {
+            if (hasState(e, MISSING)) {
+                return e;
+            }
+            throw e;
+        }
+    }
+
+    private void create(Table table, SQLException missing) throws Exception {
+        try {
+            run(connection -> update(connection, "CREATE TABLE " + table.definition(dialect)));
+        } catch (SQLException e) {
+            if (hasState(e, TRANSIENT)) {
+                throw e;
+            }
+            if (tryToRead(table) != null) { // otherwise another instance just created the table
+                throw new IllegalStateException(
+                        "the database user can neither read table %s (%s) nor create it (%s). Run these statements as an administrator, filling in the user name: %s"
+                                .formatted(
+                                        table,
+                                        missing.getMessage(),
+                                        e.getMessage(),
+                                        setupStatements()),
+                        e);
+            }
+        }
+    }
+
+    /** Returns the statements that an administrator must run if the user cannot create tables. */
+    private String setupStatements() {
+        return Arrays.stream(Table.values())
+                .map(table ->
+                        "CREATE TABLE IF NOT EXISTS %s; GRANT SELECT, INSERT, UPDATE, DELETE ON %s TO …;"
+                                .formatted(table.definition(dialect), table))
+                .collect(Collectors.joining(" "));
+    }
+
+    /** Returns true if the failure is temporary and unrelated to the written data. */
+    public static boolean isTransient(Throwable failure) {
+        for (Throwable cause : CauseChain.of(failure)) {
+            if (cause instanceof SQLException sql && sql.getSQLState() != null) {
+                return hasState(sql, TRANSIENT)
+                        || hasState(sql, MISSING)
+                        || sql.getErrorCode() == LOCK_WAIT_TIMEOUT;
+            }
+            if (cause instanceof SQLRecoverableException
+                    || cause instanceof SQLTransientException) {
+                return true;
+            }
+        }
+        return false;
+    }
+
+    /** Returns true for a SQL failure whose SQLSTATE does not blame the written data. */
+    public static boolean isAmbiguous(Throwable failure) {
+        for (Throwable cause : CauseChain.of(failure)) {
+            if (cause instanceof SQLException sql) {
+                return !hasState(sql, DATA_ERRORS);
+            }
+        }
+        return false;
+    }
+
+    /** Returns true if the transaction lost a deadlock or a serialization conflict. */
+    public static boolean isConflict(Throwable failure) {
+        for (Throwable cause : CauseChain.of(failure)) {
+            if (cause instanceof SQLException sql && hasState(sql, CONFLICT)) {
+                return true;
+            }
+        }
+        return false;
+    }
+
+    private static boolean hasState(SQLException failure, List<String> prefixes) {
+        String state = failure.getSQLState();
+        return state != null && prefixes.stream().anyMatch(state::startsWith);
+    }
+}

@@ -1,0 +1,102 @@
+package io.sierra.client.internal.sql;
+
+import java.sql.Connection;
+import java.sql.SQLException;
+import java.sql.Statement;
+import java.util.Locale;
+
+/** The behavior that differs between the supported databases. */
+public enum SqlDialect {
+    POSTGRESQL("") {
+        @Override
+        void setIdleTimeout(Connection connection, int millis) throws SQLException {
+            // A session is not idle within a statement batch, so TCP keepalive covers that case.
+            int third = Math.max(1, millis / 3000);
+            execute(
+                    connection,
+                    String.format(
+                            Locale.ROOT,
+                            "SET LOCAL idle_in_transaction_session_timeout = %d; SET LOCAL"
+                                + " tcp_keepalives_idle = %d; SET LOCAL tcp_keepalives_interval ="
+                                + " %d; SET LOCAL tcp_keepalives_count = 2",
+                            millis,
+                            third,
+                            third));
+        }
+
+        @Override
+        public boolean hasNoImplicitTransactionEnd() {
+            return true;
+        }
+    },
+    /** Also MariaDB. The binary collation compares names exactly, including case. */
+    MYSQL(" ENGINE = InnoDB CHARACTER SET utf8mb4 COLLATE utf8mb4_bin") {
+        @Override
+        void setIdleTimeout(Connection connection, int millis) throws SQLException {
+            execute(
+                    connection,
+                    "SET @sierra_timeout = @@SESSION.wait_timeout, SESSION wait_timeout = "
+                            + Math.max(1, millis / 1000));
+        }
+
+        @Override
+        void resetIdleTimeout(Connection connection) throws SQLException {
+            execute(connection, "SET SESSION wait_timeout = @sierra_timeout");
+        }
+
+        @Override
+        public String latestReadSuffix() {
+            return " LOCK IN SHARE MODE";
+        }
+    },
+    H2("");
+
+    /** The suffix for {@code CREATE TABLE} statements. */
+    final String tableOptions;
+
+    SqlDialect(String tableOptions) {
+        this.tableOptions = tableOptions;
+    }
+
+    /** Detects the dialect, or throws {@link IllegalStateException} if it is not supported. */
+    static SqlDialect of(Connection connection) throws SQLException {
+        String product = connection.getMetaData().getDatabaseProductName();
+        return switch (product.toLowerCase(Locale.ROOT)) {
+            case "postgresql" -> POSTGRESQL;
+            case "mysql", "mariadb" -> MYSQL;
+            case "h2" -> H2;
+            default ->
+                    throw new IllegalStateException(
+                            product
+                                    + " is not supported: processors store checkpoints in"
+                                    + " PostgreSQL, MySQL, MariaDB or H2");
+        };
+    }
+
+    /** Makes the database abort an idle transaction, which could otherwise hold locks for hours. */
+    void setIdleTimeout(Connection connection, int millis) throws SQLException {}
+
+    /** Restores the idle timeout, if the setting outlives the transaction. */
+    void resetIdleTimeout(Connection connection) throws SQLException {}
+
+    /**
+     * Returns the suffix for a query that must see commits made after the transaction began. Only
+     * MySQL needs one: other databases see such commits, or fail the update of a changed row.
+     */
+    public String latestReadSuffix() {
+        return "";
+    }
+
+    /**
+     * Returns true if neither {@code CREATE TABLE} nor a deadlock ends a transaction implicitly.
+     */
+    public boolean hasNoImplicitTransactionEnd() {
+        return false;
+    }
+
+    private static void execute(Connection connection, String sql) throws SQLException {
+        try (Statement statement = connection.createStatement()) {
+            statement.execute(sql);
+        }
+    }
+}

@@ -1,0 +1,71 @@
+package io.sierra.client.internal.subscription;
+
+import io.sierra.client.Positions;
+import io.sierra.client.internal.connection.ExceptionFactory;
+import io.sierra.client.internal.connection.NodeAddress;
+import io.sierra.client.internal.connection.NodeConnector;
+import io.sierra.client.internal.connection.RemoteCall;
+import io.sierra.client.internal.connection.RetryingDispatcher;
+import io.sierra.client.resp.RespConnection;
+import io.sierra.client.resp.RespReader;
+import io.sierra.client.resp.RespValue;
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ThreadLocalRandom;
+
+/**
+ * The parts of a client that subscriptions need in order to open their own connections.
+ *
+ * @param subscriptions the running tasks, which are closed with the client; thread-safe
+ */
+public record ClientContext(
+        List<NodeAddress> nodes,
+        NodeConnector connector,
+        RetryingDispatcher dispatcher,
+        Set<SubscriptionTask> subscriptions) {
+    public ExceptionFactory exceptions() {
+        return dispatcher.exceptions();
+    }
+
+    int firstNode() {
+        return ThreadLocalRandom.current().nextInt(nodes.size());
+    }
+
+    NodeAddress node(int index) {
+        return nodes.get(index % nodes.size());
+    }
+
+    /** Asks the leaders of all partitions for the positions after their last events. */
+    public CompletableFuture<Positions> endPositions() {
+        return dispatcher.ping().thenCompose(answered -> endPositions(dispatcher.partitions()));
+    }
+
+    private CompletableFuture<Positions> endPositions(int partitions) {
+        List<CompletableFuture<Long>> ends = new ArrayList<>();
+        for (int partition = 0; partition < partitions; partition++) {
+            ends.add(
+                    dispatcher.start(
+                            new RemoteCall<>(
+                                    RespConnection.encode(List.of("EPSEQ", partition)),
+                                    RemoteCall.READ,
+                                    ClientContext::readEnd)));
+        }
+        return CompletableFuture.allOf(ends.toArray(CompletableFuture[]::new))
+                .thenApply(done -> {
+                    Map<Integer, Long> next = new HashMap<>();
+                    for (int partition = 0; partition < partitions; partition++) {
+                        next.put(partition, ends.get(partition).join());
+                    }
+                    return new Positions(next);
+                });
+    }
+
+    private static long readEnd(RespReader in) throws IOException {
+        return in.read() instanceof RespValue.Int last ? last.value() + 1 : 0;
+    }
+}
