@@ -39,9 +39,9 @@ public final class Jackson3Codec implements Codec {
     /** Ignores unknown fields, but fails on missing fields. */
     private final ObjectReader completeReader;
 
-    /** Creates a codec with the {@link #usualMapper}. */
+    /** Creates a codec with the {@link #defaultMapper}. */
     public Jackson3Codec() {
-        this(usualMapper().build());
+        this(defaultMapper().build());
     }
 
     /**
@@ -64,7 +64,7 @@ public final class Jackson3Codec implements Codec {
      * Values of {@code java.time}, which that mapper rejects, are written as ISO 8601 and keep
      * their offsets.
      */
-    public static JsonMapper.Builder usualMapper() {
+    public static JsonMapper.Builder defaultMapper() {
         JsonMapper.Builder mapper =
                 JsonMapper.builderWithJackson2Defaults()
                         .enable(MapperFeature.DETECT_PARAMETER_NAMES)
@@ -81,6 +81,16 @@ public final class Jackson3Codec implements Codec {
         asBefore.addSerializer(Locale.class, ToStringSerializer.instance);
         asBefore.addSerializer(Month.class, ToStringSerializer.instance);
         return mapper.addModule(asBefore);
+    }
+
+    /**
+     * The former name of {@link #defaultMapper}.
+     *
+     * @deprecated use {@link #defaultMapper}
+     */
+    @Deprecated
+    public static JsonMapper.Builder usualMapper() {
+        return defaultMapper();
     }
 
     @Override

@@ -54,7 +54,7 @@ public final class Processor<E> {
     private PartitionAssignor share;
     private @Nullable DataSource leases;
     private Duration timeLimit = AdaptiveTimeout.DEFAULT;
-    private int isolation = Transactions.USUAL_ISOLATION;
+    private int isolation = Transactions.DEFAULT_ISOLATION;
     private MissedEvents missed = MissedEvents.FAIL;
     private RetryPolicy retries = new RetryPolicy(5, Duration.ofSeconds(1));
 
@@ -196,7 +196,7 @@ public final class Processor<E> {
      * @param level {@link Connection#TRANSACTION_READ_COMMITTED} or a stricter level
      */
     public Processor<E> isolation(int level) {
-        if (level != Transactions.USUAL_ISOLATION
+        if (level != Transactions.DEFAULT_ISOLATION
                 && level != Connection.TRANSACTION_READ_COMMITTED
                 && level != Connection.TRANSACTION_REPEATABLE_READ
                 && level != Connection.TRANSACTION_SERIALIZABLE) {

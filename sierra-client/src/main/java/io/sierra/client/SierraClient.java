@@ -45,7 +45,7 @@ import org.jspecify.annotations.Nullable;
  * }
  * }</pre>
  *
- * <p>A call that exceeds its {@linkplain Builder#patience timeout} throws {@link
+ * <p>A call that exceeds its {@linkplain Builder#timeout timeout} throws {@link
  * UnavailableException} if nothing was stored, and {@link OutcomeUnknownException} otherwise.
  */
 public final class SierraClient implements AutoCloseable {
@@ -313,13 +313,23 @@ public final class SierraClient implements AutoCloseable {
          * Sets the timeout of {@link #connect} and of each call, including retries and
          * reconnection. The default is 15 seconds.
          */
-        public Builder patience(Duration newTimeout) {
+        public Builder timeout(Duration newTimeout) {
             if (newTimeout.isNegative() || newTimeout.isZero()) {
                 throw new IllegalArgumentException(
-                        "patience must be positive, but got " + newTimeout);
+                        "timeout must be positive, but got " + newTimeout);
             }
             timeout = newTimeout;
             return this;
+        }
+
+        /**
+         * The former name of {@link #timeout}.
+         *
+         * @deprecated use {@link #timeout}
+         */
+        @Deprecated
+        public Builder patience(Duration newTimeout) {
+            return timeout(newTimeout);
         }
 
         /** Sets an action that runs after the client has closed. */

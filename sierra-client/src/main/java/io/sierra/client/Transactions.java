@@ -11,13 +11,20 @@ import java.util.concurrent.Executor;
 @FunctionalInterface
 public interface Transactions {
     /** Stands for the connection's default isolation level. */
-    int USUAL_ISOLATION = -1;
+    int DEFAULT_ISOLATION = -1;
+
+    /**
+     * The former name of {@link #DEFAULT_ISOLATION}.
+     *
+     * @deprecated use {@link #DEFAULT_ISOLATION}
+     */
+    @Deprecated int USUAL_ISOLATION = DEFAULT_ISOLATION;
 
     /**
      * Runs {@code work} in a new transaction on the calling thread and commits, or rolls back if
      * {@code work} throws. Must return normally only after a commit.
      *
-     * @param isolation an isolation level of {@link Connection}, or {@link #USUAL_ISOLATION}
+     * @param isolation an isolation level of {@link Connection}, or {@link #DEFAULT_ISOLATION}
      * @param timeLimit the earliest time at which the framework may abort the transaction
      * @throws IllegalStateException if no transaction can ever start, for example because of a
      *     misconfiguration. The processor retries after any other failure

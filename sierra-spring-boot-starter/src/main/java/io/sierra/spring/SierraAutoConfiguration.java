@@ -88,13 +88,13 @@ public final class SierraAutoConfiguration {
             client.tls(store.getSslBundle().createSslContext());
         }
         try {
-            client.nodes(store.getNodes().toArray(String[]::new)).patience(properties.patience());
+            client.nodes(store.getNodes().toArray(String[]::new)).timeout(properties.timeout());
             return (properties.lazy() ? client.lazy() : client).connect();
         } catch (IllegalArgumentException | SierraException e) {
             throw new SierraSetupException(
                     "Cannot connect to SierraDB: " + e.getMessage(),
                     "Check sierra.nodes, sierra.username, sierra.password, sierra.ssl-bundle and"
-                            + " sierra.patience");
+                            + " sierra.timeout");
         }
     }
 
@@ -102,7 +102,7 @@ public final class SierraAutoConfiguration {
     @Bean
     @ConditionalOnMissingBean
     Codec sierraCodec() {
-        JsonMapper.Builder mapper = Jackson3Codec.usualMapper();
+        JsonMapper.Builder mapper = Jackson3Codec.defaultMapper();
         if (ClassUtils.isPresent(KOTLIN_MODULE, getClass().getClassLoader())) {
             Kotlin.addTo(mapper);
         }

@@ -5,6 +5,8 @@ import java.time.temporal.ChronoUnit;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 import org.springframework.boot.context.properties.ConfigurationProperties;
+import org.springframework.boot.context.properties.DeprecatedConfigurationProperty;
+import org.springframework.boot.context.properties.bind.ConstructorBinding;
 import org.springframework.boot.context.properties.bind.DefaultValue;
 import org.springframework.boot.convert.DurationUnit;
 
@@ -15,19 +17,58 @@ import org.springframework.boot.convert.DurationUnit;
  * @param username User name to authenticate with. Ignored if no password is set.
  * @param password Password of the user. If it is not set, the client does not authenticate.
  * @param sslBundle Name of the SSL bundle to use for TLS connections.
- * @param patience How long a call is retried while no node is reachable.
+ * @param patience Former name of the timeout property.
  * @param lazy Whether the application can start while SierraDB is unavailable.
  * @param processors Settings of projections and reactions.
  */
 @ConfigurationProperties("sierra")
 public record SierraProperties(
-        @DefaultValue("localhost:9090") List<String> nodes,
-        @DefaultValue("default") String username,
+        List<String> nodes,
+        String username,
         @Nullable String password,
         @Nullable String sslBundle,
-        @DefaultValue("15s") @DurationUnit(ChronoUnit.SECONDS) Duration patience,
-        @DefaultValue("true") boolean lazy,
-        @DefaultValue Processing processors) {
+        Duration patience,
+        boolean lazy,
+        Processing processors) {
+    /**
+     * Binds {@code sierra.timeout} as well, which takes precedence over {@code sierra.patience}.
+     */
+    @ConstructorBinding
+    SierraProperties(
+            @DefaultValue("localhost:9090") List<String> nodes,
+            @DefaultValue("default") String username,
+            @Nullable String password,
+            @Nullable String sslBundle,
+            @Nullable @DurationUnit(ChronoUnit.SECONDS) Duration timeout,
+            @DefaultValue("15s") @DurationUnit(ChronoUnit.SECONDS) Duration patience,
+            @DefaultValue("true") boolean lazy,
+            @DefaultValue Processing processors) {
+        this(
+                nodes,
+                username,
+                password,
+                sslBundle,
+                timeout == null ? patience : timeout,
+                lazy,
+                processors);
+    }
+
+    /** Returns the timeout of a call, including retries. */
+    public Duration timeout() {
+        return patience;
+    }
+
+    /**
+     * The former name of {@link #timeout}.
+     *
+     * @deprecated use {@link #timeout}
+     */
+    @Deprecated
+    @DeprecatedConfigurationProperty(replacement = "sierra.timeout")
+    @Override
+    public Duration patience() {
+        return patience;
+    }
 
     /**
      * Settings of projections and reactions.

@@ -272,6 +272,7 @@ class BeanInjectionTest extends AbstractStarterTest {
                 .contains(
                         "\"sierra.ssl-bundle\"",
                         "\"sierra.processors.retry-pause\"",
+                        "\"sierra.timeout\"",
                         "Addresses of the nodes");
     }
 }

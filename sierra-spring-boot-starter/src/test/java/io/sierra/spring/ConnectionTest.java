@@ -11,6 +11,8 @@ import java.nio.file.Path;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.springframework.boot.autoconfigure.AutoConfigurations;
 import org.springframework.boot.autoconfigure.ssl.SslAutoConfiguration;
 import org.springframework.boot.health.contributor.Status;
@@ -21,13 +23,30 @@ import org.springframework.boot.ssl.jks.JksSslStoreDetails;
 class ConnectionTest extends AbstractStarterTest {
     private static final InetAddress LOOPBACK = InetAddress.getLoopbackAddress();
 
+    @ParameterizedTest
+    @CsvSource({
+        "'', 15",
+        "sierra.timeout=2, 2",
+        "sierra.patience=3, 3",
+        "sierra.timeout=2s sierra.patience=3s, 2"
+    })
+    @SuppressWarnings("deprecation")
+    void timeout_isBoundFromNewOrDeprecatedProperty(String properties, long seconds) {
+        application
+                .withPropertyValues(properties.split(" ", -1))
+                .run(context -> {
+                    SierraProperties bound = context.getBean(SierraProperties.class);
+                    assertThat(bound.timeout()).hasSeconds(seconds).isEqualTo(bound.patience());
+                });
+    }
+
     @Test
     void unavailableStore_failsStartupOnlyIfNotLazy() throws IOException {
         try (ServerSocket silent = new ServerSocket(0, 50, LOOPBACK)) {
             var unavailable =
                     application.withPropertyValues(
                             "sierra.nodes=127.0.0.1:" + silent.getLocalPort(),
-                            "sierra.patience=100ms");
+                            "sierra.timeout=100ms");
             unavailable.run(context ->
                     assertThat(context.getBean(SierraHealthIndicator.class).health().getStatus())
                             .isEqualTo(Status.DOWN));

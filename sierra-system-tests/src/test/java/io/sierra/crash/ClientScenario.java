@@ -97,7 +97,7 @@ final class ClientScenario {
         try (SierraClient client =
                         SierraClient.builder()
                                 .nodes(nodes)
-                                .patience(Duration.ofSeconds(5))
+                                .timeout(Duration.ofSeconds(5))
                                 .connect();
                 Consumer consumer = startConsumer(directory)) {
             TypedEvents<RawEvent> events = client.store(EventTypes.raw());

@@ -26,7 +26,7 @@ class PaymentTest {
                 .then(new PaymentReceived("p-1", TEN));
         payment.given(new PaymentAsked(TEN), new PaymentReceived("p-1", TEN))
                 .when(new Pay("p-2", TEN))
-                .thenRefused(IllegalStateException.class, "only 0 is left to pay");
+                .thenRejected(IllegalStateException.class, "only 0 is left to pay");
     }
 
     @Test

@@ -20,7 +20,7 @@ class AccountRulesTest {
         account.given(new Deposited(100)).when(new Withdraw(100)).then(new Withdrawn(100));
         account.given(new Deposited(100))
                 .when(new Withdraw(101))
-                .thenRefused(AccountRules.RejectedException.class, "at most 100");
+                .thenRejected(AccountRules.RejectedException.class, "at most 100");
     }
 
     @Test

@@ -71,7 +71,7 @@ public final class Scenario<C, S, E> {
         public final void then(E... expected) {
             if (rejection != null) {
                 throw new AssertionError(
-                        "expected %s, but %s was refused"
+                        "expected %s, but %s was rejected"
                                 .formatted(Arrays.asList(expected), command),
                         rejection);
             }
@@ -91,16 +91,26 @@ public final class Scenario<C, S, E> {
          * Asserts that the command was rejected with this exception and a message containing the
          * text.
          */
-        public void thenRefused(Class<? extends RuntimeException> type, String text) {
+        public void thenRejected(Class<? extends RuntimeException> type, String text) {
             if (rejection == null) {
                 throw new AssertionError(
-                        "expected that %s is refused, but got %s".formatted(command, events));
+                        "expected that %s is rejected, but got %s".formatted(command, events));
             }
             if (!type.isInstance(rejection)
                     || !String.valueOf(rejection.getMessage()).contains(text)) {
                 throw new AssertionError(
                         "expected %s with \"%s\"".formatted(type.getSimpleName(), text), rejection);
             }
+        }
+
+        /**
+         * The former name of {@link #thenRejected}.
+         *
+         * @deprecated use {@link #thenRejected}
+         */
+        @Deprecated
+        public void thenRefused(Class<? extends RuntimeException> type, String text) {
+            thenRejected(type, text);
         }
     }
 }

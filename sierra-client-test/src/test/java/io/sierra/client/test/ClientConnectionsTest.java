@@ -88,7 +88,7 @@ class ClientConnectionsTest {
 
     @Test
     void silentConnections_areReplacedWellBeforeTimeout() {
-        try (SierraClient client = builder().patience(TIMEOUT).connect()) {
+        try (SierraClient client = builder().timeout(TIMEOUT).connect()) {
             TypedEvents<Orders.Event> orders = client.store(Orders.TYPES);
             for (int i = 0; i < 3; i++) {
                 orders.append("s", ExpectedVersion.any(), PLACED);
@@ -109,7 +109,7 @@ class ClientConnectionsTest {
     void lazyClient_storeUnavailable_startsSubscriptionsAndProcessors(@TempDir Path folder) {
         proxy.isDown = true;
         List<String> seen = new CopyOnWriteArrayList<>();
-        try (SierraClient client = builder().patience(Duration.ofSeconds(3)).lazy().connect()) {
+        try (SierraClient client = builder().timeout(Duration.ofSeconds(3)).lazy().connect()) {
             TypedEvents<Orders.Event> orders = client.store(Orders.TYPES);
             Subscription followed = orders.follow().start(event -> seen.add("followed"));
             Subscription processed =

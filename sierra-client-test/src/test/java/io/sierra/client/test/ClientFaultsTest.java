@@ -80,7 +80,7 @@ class ClientFaultsTest {
         assertThatThrownBy(() ->
                         SierraClient.builder()
                                 .nodes("127.0.0.1:" + port, "not-there.invalid")
-                                .patience(SHORT_TIMEOUT)
+                                .timeout(SHORT_TIMEOUT)
                                 .connect())
                 .isInstanceOf(UnavailableException.class)
                 .hasMessageContaining("127.0.0.1:" + port + ": Connection refused")
@@ -311,7 +311,7 @@ class ClientFaultsTest {
     private static SierraClient connect(Duration timeout, FaultyProxy... proxies) {
         return SierraClient.builder()
                 .nodes(Arrays.stream(proxies).map(FaultyProxy::address).toArray(String[]::new))
-                .patience(timeout)
+                .timeout(timeout)
                 .connect();
     }
 

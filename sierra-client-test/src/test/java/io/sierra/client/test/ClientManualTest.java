@@ -52,6 +52,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** Checks that the client's examples in docs/java are in this file, compile and work. */
 @IntegrationTest
+@SuppressWarnings("deprecation") // the manual calls thenRefused
 class ClientManualTest {
     private static final Path MANUAL = Path.of("..", "docs", "java");
     private static final Path HERE =

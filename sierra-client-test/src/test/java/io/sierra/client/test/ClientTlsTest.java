@@ -98,7 +98,7 @@ class ClientTlsTest {
             assertThatThrownBy(() ->
                             SierraClient.builder()
                                     .nodes("127.0.0.1:" + port)
-                                    .patience(Duration.ofMillis(300))
+                                    .timeout(Duration.ofMillis(300))
                                     .connect())
                     .isInstanceOf(UnavailableException.class)
                     .hasMessageContaining("if the server requires TLS, call tls()");

@@ -21,7 +21,7 @@ class ScenarioTest {
         order.given(PLACED).when(new Orders.Place("c", BigDecimal.TEN)).thenNothing();
         order.given(PLACED, new Orders.Paid("p"))
                 .when(new Orders.Pay("q"))
-                .thenRefused(IllegalStateException.class, "nothing to pay");
+                .thenRejected(IllegalStateException.class, "nothing to pay");
     }
 
     @Test
@@ -31,13 +31,13 @@ class ScenarioTest {
                 .hasMessageContaining("but got [Paid[payment=p]]");
         assertThatThrownBy(() -> order.when(new Orders.Pay("p")).then(PLACED))
                 .isInstanceOf(AssertionError.class)
-                .hasMessageContaining("was refused")
+                .hasMessageContaining("was rejected")
                 .hasRootCauseMessage("nothing to pay");
         assertThatThrownBy(() ->
                         order.given(PLACED)
                                 .when(new Orders.Pay("p"))
-                                .thenRefused(IllegalStateException.class, ""))
-                .hasMessageContaining("expected that Pay[payment=p] is refused");
+                                .thenRejected(IllegalStateException.class, ""))
+                .hasMessageContaining("expected that Pay[payment=p] is rejected");
     }
 
     @Test

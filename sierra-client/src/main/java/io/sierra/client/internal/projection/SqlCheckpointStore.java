@@ -56,7 +56,7 @@ public final class SqlCheckpointStore implements CheckpointStore {
 
     @Override
     public <T> T transact(Transaction<T> transaction) throws Exception {
-        return transact(Transactions.USUAL_ISOLATION, newLimit(), transaction::run);
+        return transact(Transactions.DEFAULT_ISOLATION, newLimit(), transaction::run);
     }
 
     AdaptiveTimeout newLimit() {

@@ -27,7 +27,7 @@ final class JdbcTransactions implements Transactions {
     public void run(int isolation, Duration timeLimit, Work work) throws SQLException {
         boolean hasFailed = true;
         try (Connection connection = connect()) {
-            if (isolation == USUAL_ISOLATION) {
+            if (isolation == DEFAULT_ISOLATION) {
                 run(connection, work);
             } else {
                 runIsolated(connection, isolation, timeLimit, work);

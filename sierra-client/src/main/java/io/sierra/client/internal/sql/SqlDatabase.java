@@ -142,7 +142,7 @@ public final class SqlDatabase {
 
     /** Runs and commits a transaction, or rolls it back if it throws. */
     public <T> T transact(Transaction<T> transaction) throws Exception {
-        return transact(Transactions.USUAL_ISOLATION, newLimit(), transaction);
+        return transact(Transactions.DEFAULT_ISOLATION, newLimit(), transaction);
     }
 
     /** Runs and commits a transaction, and adapts {@code limit} to the time that it took. */
@@ -157,7 +157,7 @@ public final class SqlDatabase {
     }
 
     private <T> T run(Transaction<T> transaction) throws Exception {
-        return run(Transactions.USUAL_ISOLATION, newLimit(), transaction);
+        return run(Transactions.DEFAULT_ISOLATION, newLimit(), transaction);
     }
 
     private <T> T run(int isolation, AdaptiveTimeout limit, Transaction<T> transaction)
