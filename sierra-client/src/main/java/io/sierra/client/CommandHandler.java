@@ -330,10 +330,7 @@ public final class CommandHandler<C, S, E> {
         return snapshot == null ? new VersionedState<>(decider.initial(), -1) : snapshot;
     }
 
-    /**
-     * Applies the events after {@code known}, at least up to {@code version}, and caches the
-     * result.
-     */
+    /** Updates {@code known} to at least {@code version}, and caches the new state. */
     private VersionedState<S> catchUp(String stream, VersionedState<S> known, long version) {
         VersionedState<S> current = replay(stream).catchUp(known, version);
         cache(stream, known.version(), current);

@@ -45,9 +45,7 @@ public final class Metadata {
         return NONE.with(CORRELATION_ID, id);
     }
 
-    /**
-     * Creates metadata with the id of {@code event} as causation id, and with its correlation id.
-     */
+    /** Creates metadata with the event's id as causation id, and with its correlation id. */
     public static Metadata causedBy(Recorded<?> event) {
         String correlation = event.metadata().correlationId();
         Metadata caused = NONE.with(CAUSATION_ID, event.id().toString());

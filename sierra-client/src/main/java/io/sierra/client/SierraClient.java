@@ -122,7 +122,7 @@ public final class SierraClient implements AutoCloseable {
         int keyHash =
                 NEEDS_EVENT_ID.contains(name.toUpperCase(Locale.ROOT))
                         ? RemoteCall.UNKNOWN
-                        : RemoteCall.REPEATABLE;
+                        : RemoteCall.IDEMPOTENT;
         return dispatcher.startAsync(
                 new RemoteCall<>(RespConnection.encode(words), keyHash, RespReader::read),
                 reply -> reply);
@@ -294,7 +294,7 @@ public final class SierraClient implements AutoCloseable {
          * @param authorities PEM files; if there are none, the JVM's default trust store is used
          */
         public Builder tls(Path... authorities) {
-            return tls(SslContextFactory.in(authorities));
+            return tls(SslContextFactory.trusting(authorities));
         }
 
         /** Enables TLS with a custom context, for example one with a client certificate. */

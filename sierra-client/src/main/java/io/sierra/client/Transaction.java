@@ -217,9 +217,7 @@ public final class Transaction<E> {
         return append;
     }
 
-    /**
-     * Returns true if an event stored by another application release re-encodes to {@code write}.
-     */
+    /** Returns true if an event that another release stored re-encodes to {@code write}. */
     private boolean isSameAfterUpcast(StoredEvent stored, AppendRequest.Write write) {
         try {
             E event = types.read(stored).event();

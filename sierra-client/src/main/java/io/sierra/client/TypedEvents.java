@@ -126,9 +126,7 @@ public final class TypedEvents<E> {
         return new EventQuery<>(dispatcher, types, ScanTarget.ofTag(tag));
     }
 
-    /**
-     * Returns a builder for a subscription to stored and live events, by default of all streams.
-     */
+    /** Returns a builder for a subscription to stored and live events, by default all streams. */
     public Following<E> follow() {
         return new Following<>(client, types);
     }

@@ -25,9 +25,7 @@ public final class Workers<E> {
     /** Handles the events delivered to a worker. */
     @FunctionalInterface
     public interface Handler<E> {
-        /**
-         * Handles an event. The event is redelivered if this throws, and possibly after a crash.
-         */
+        /** Handles an event, which is redelivered if this throws, and possibly after a crash. */
         void handle(Recorded<E> event) throws Exception;
     }
 

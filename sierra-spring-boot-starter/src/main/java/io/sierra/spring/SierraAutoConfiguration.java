@@ -38,9 +38,7 @@ import org.springframework.util.StringUtils;
 import tools.jackson.databind.json.JsonMapper;
 import tools.jackson.module.kotlin.KotlinModule;
 
-/**
- * Defines the starter's beans. Applications can override the client, codec, events and handlers.
- */
+/** Defines the starter's beans. Applications can override client, codec, events and handlers. */
 @AutoConfiguration(
         afterName = {
             "org.springframework.boot.micrometer.tracing.brave.autoconfigure.BraveAutoConfiguration",
@@ -132,9 +130,7 @@ public final class SierraAutoConfiguration {
                         ((DependencyDescriptor) place).getResolvableType().getGeneric(0).toClass());
     }
 
-    /**
-     * Satisfies every {@code CommandHandler<C, S, E>} injection point that has no specific bean.
-     */
+    /** Satisfies every {@code CommandHandler<C, S, E>} injection point without a specific bean. */
     @Bean
     @Fallback
     @Scope(BeanDefinition.SCOPE_PROTOTYPE)

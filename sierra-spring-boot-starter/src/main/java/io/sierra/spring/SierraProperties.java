@@ -30,9 +30,7 @@ public record SierraProperties(
         Duration patience,
         boolean lazy,
         Processing processors) {
-    /**
-     * Binds {@code sierra.timeout} as well, which takes precedence over {@code sierra.patience}.
-     */
+    /** Also binds {@code sierra.timeout}, which takes precedence over {@code sierra.patience}. */
     @ConstructorBinding
     SierraProperties(
             @DefaultValue("localhost:9090") List<String> nodes,

@@ -17,9 +17,7 @@ import org.springframework.beans.factory.BeanFactoryUtils;
 import org.springframework.beans.factory.ListableBeanFactory;
 import org.springframework.core.ResolvableType;
 
-/**
- * Creates the {@link TypedEvents} and {@link CommandHandler}s that beans inject by generic type.
- */
+/** Creates the {@link TypedEvents} and {@link CommandHandler}s that beans inject by type. */
 @SuppressWarnings("unchecked") // types are matched by Spring
 final class TypedBeanFactory {
     /** The name of the fallback bean for every {@link TypedEvents}. */
@@ -35,9 +33,7 @@ final class TypedBeanFactory {
         this.beans = beans;
     }
 
-    /**
-     * Creates the events for a type, using the application's {@link EventTypes} bean if it exists.
-     */
+    /** Creates the events for a type, using the application's {@link EventTypes} bean if any. */
     TypedEvents<Object> open(Class<?> type) {
         SierraClient client = beans.getBean(SierraClient.class);
         EventTypes<Object> types = applicationBean(EventTypes.class, type);

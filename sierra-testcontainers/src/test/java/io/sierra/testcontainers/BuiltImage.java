@@ -43,9 +43,7 @@ public final class BuiltImage {
         return NAME;
     }
 
-    /**
-     * Returns true if Testcontainers can run. It needs helper images, which may be missing offline.
-     */
+    /** Returns true if Testcontainers can run; offline, its helper images may be missing. */
     private static boolean isEngineUsable() {
         try {
             DockerClientFactory engine = DockerClientFactory.instance();

@@ -188,9 +188,7 @@ final class MemoryConnection {
         delete(stream, words, out, (key, id) -> store.erase(stream, key, first, last, id));
     }
 
-    /**
-     * Executes {@code ETRIM stream KEEP n|BEFORE version|ALL [PARTITION_KEY ...] [EVENT_ID ...]}.
-     */
+    /** Executes {@code ETRIM stream KEEP n|BEFORE version|ALL [options]}. */
     private void trim(ArgumentParser words, RespWriter out) throws CommandException {
         String stream = words.next("stream id");
         if (words.skipIf("ALL")) {

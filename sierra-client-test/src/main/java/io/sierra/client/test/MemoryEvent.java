@@ -58,9 +58,7 @@ record MemoryEvent(
         writeTo(out, /* previewBytes= */ -1);
     }
 
-    /**
-     * Writes the event, truncating payload and metadata to {@code previewBytes} unless it is -1.
-     */
+    /** Writes the event, truncating payload and metadata to {@code previewBytes} unless -1. */
     void writeTo(RespWriter out, int previewBytes) {
         boolean isWhole = previewBytes < 0;
         out.map((formerName == null ? 11 : 12) + (isWhole ? 0 : 2));

@@ -65,9 +65,7 @@ final class MemoryLog {
         return events.get(number);
     }
 
-    /**
-     * Returns the first unexpired position at or after {@code number}; it may have no event yet.
-     */
+    /** Returns the first unexpired position from {@code number} on; it may have no event yet. */
     long firstFrom(long number) {
         Long found = events.ceilingKey(number);
         return found == null ? Math.max(number, end) : found;

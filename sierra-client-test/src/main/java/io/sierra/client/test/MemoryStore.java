@@ -140,9 +140,7 @@ class MemoryStore {
         return key.hash() % PARTITIONS;
     }
 
-    /**
-     * Stores events atomically. A retry with the same ids and contents returns the stored events.
-     */
+    /** Stores events atomically. A retry with the same ids and contents returns the originals. */
     List<MemoryEvent> append(PartitionKey key, List<Check> checks, List<NewEvent> events)
             throws CommandException {
         return call(() -> appendAlone(key, checks, events));

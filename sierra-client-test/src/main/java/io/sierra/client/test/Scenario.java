@@ -87,10 +87,7 @@ public final class Scenario<C, S, E> {
             then();
         }
 
-        /**
-         * Asserts that the command was rejected with this exception and a message containing the
-         * text.
-         */
+        /** Asserts a rejection with this exception type and a message containing the text. */
         public void thenRejected(Class<? extends RuntimeException> type, String text) {
             if (rejection == null) {
                 throw new AssertionError(

@@ -142,9 +142,7 @@ class EventSelectionTest {
         return started.getLast();
     }
 
-    /**
-     * Returns the handled events. Without a database, redeliveries are possible and are removed.
-     */
+    /** Returns the handled events, without the redeliveries that occur if there is no database. */
     private List<String> handled() throws SQLException {
         if (database == null) {
             return handled.stream().distinct().toList();

@@ -10,9 +10,7 @@ import java.util.Queue;
 import java.util.Random;
 import javax.sql.DataSource;
 
-/**
- * Proxies that inject faults into a data source, such as connections that break during a commit.
- */
+/** Proxies that inject faults into a data source, such as a connection loss during a commit. */
 final class FaultyDatabase {
     private static final int COMMITS_PER_FAULT = 4;
 

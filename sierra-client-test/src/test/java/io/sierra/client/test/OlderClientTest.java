@@ -24,9 +24,7 @@ import org.junit.jupiter.api.Assumptions;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/**
- * Shows how an older client mishandles trimmed streams, which is why writers are upgraded first.
- */
+/** Shows how an older client mishandles trimmed streams, so writers must be upgraded first. */
 @SystemTest
 class OlderClientTest {
     private static final String RELEASE = "f8244ad8";

@@ -303,9 +303,7 @@ class SchemaEvolutionTest {
         assertThat(stateOf(oldProgram, BalanceAndCount.class, nothing)).isEqualTo(nothing);
     }
 
-    /**
-     * Loads the state with a decider that ignores events, which reveals whether a snapshot is used.
-     */
+    /** Loads the state with a decider that ignores events, to reveal whether a snapshot is used. */
     private static <S, E> S stateOf(TypedEvents<E> program, Class<S> state, S initial) {
         return program.handler(Decider.<Void, S, E>of(initial, (_, _) -> List.of(), (s, _) -> s))
                 .snapshots(1000, state, 1)

@@ -21,9 +21,7 @@ public final class CauseChain {
         return causes;
     }
 
-    /**
-     * Returns the failure, wrapped in an {@link IllegalStateException} unless it is a runtime one.
-     */
+    /** Returns a runtime exception as it is, and wraps any other failure in one. */
     public static RuntimeException unchecked(Throwable failure) {
         return failure instanceof RuntimeException known
                 ? known

@@ -8,9 +8,7 @@ import java.util.stream.Stream;
 public final class RespKeys {
     private final byte[][] names;
 
-    /**
-     * Creates a matcher for simple-string keys, given in the order in which they usually arrive.
-     */
+    /** Creates a matcher for simple-string keys, listed in the order in which they usually come. */
     public RespKeys(String... names) {
         this.names =
                 Stream.of(names)

@@ -82,9 +82,7 @@ public final class SnapshotStore<S> {
         return Utf8.bytes(stream + SUFFIX).length <= StreamId.MAX_LENGTH_BYTES;
     }
 
-    /**
-     * Returns the newest snapshot, or null if it is missing or incompatible with the state class.
-     */
+    /** Returns the newest snapshot, or null if it is missing or does not fit the state class. */
     public @Nullable VersionedState<S> newest(String stream) {
         return find(stream, /* searched= */ 1, /* leastVersion= */ -1);
     }
@@ -141,9 +139,7 @@ public final class SnapshotStore<S> {
         }
     }
 
-    /**
-     * Stores a snapshot if an interval boundary lies between {@code before} and {@code version}.
-     */
+    /** Stores a snapshot if one became due between {@code before} and {@code version}. */
     public void store(String stream, long before, long version, Supplier<VersionedState<S>> state) {
         if ((version + 1) / everyEvents <= (before + 1) / everyEvents || !supports(stream)) {
             return;

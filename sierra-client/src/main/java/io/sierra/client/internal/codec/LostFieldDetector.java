@@ -27,9 +27,7 @@ public final class LostFieldDetector {
         return null;
     }
 
-    /**
-     * Returns the lost path within a value: empty if the whole value is lost, null if nothing is.
-     */
+    /** Returns the lost path within a value: empty if all of it is lost, null if nothing is. */
     private static @Nullable String lostPathIn(@Nullable Object value, @Nullable Object result) {
         if (isEmptyValue(result)) {
             return isEmptyValue(value) ? null : "";

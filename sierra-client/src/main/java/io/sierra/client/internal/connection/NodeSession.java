@@ -128,9 +128,7 @@ final class NodeSession {
         }
     }
 
-    /**
-     * Abandons the session and returns true if a connection is silent, as after a middlebox drop.
-     */
+    /** Abandons the session and returns true if a connection appears to have been dropped. */
     boolean abandonIfSilent() {
         boolean isSilent = pipelines.stream().anyMatch(PipelinedConnection::isSilent);
         if (isSilent) {
@@ -211,9 +209,7 @@ final class NodeSession {
         return pipelines.stream().allMatch(PipelinedConnection::isIdle);
     }
 
-    /**
-     * Returns the longest time for which any connection has had calls in flight without progress.
-     */
+    /** Returns the longest time that any connection has had calls in flight without progress. */
     long silentNanos() {
         long now = System.nanoTime();
         return pipelines.stream().mapToLong(pipeline -> pipeline.silentNanos(now)).max().orElse(0);

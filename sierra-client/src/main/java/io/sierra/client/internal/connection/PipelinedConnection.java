@@ -348,7 +348,7 @@ final class PipelinedConnection {
     void expire(RetryingDispatcher dispatcher, long now) {
         for (SentCall sent : inFlight) {
             RemoteCall<?> call = sent.call();
-            if (now - call.startedNanos > dispatcher.timeoutNanos() && !call.answer.isDone()) {
+            if (now - call.startedNanos > dispatcher.timeoutNanos() && !call.result.isDone()) {
                 call.mayHaveExecuted = true;
                 dispatcher.fail(call, "timed out waiting for a reply");
             }

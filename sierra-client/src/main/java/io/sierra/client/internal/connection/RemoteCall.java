@@ -15,7 +15,7 @@ public final class RemoteCall<T> {
     public static final int UNKNOWN = -2;
 
     /** Value of {@link #keyHash} for an idempotent call that is not an append. */
-    public static final int REPEATABLE = -3;
+    public static final int IDEMPOTENT = -3;
 
     /** Decodes a successful reply. */
     @FunctionalInterface
@@ -23,13 +23,13 @@ public final class RemoteCall<T> {
         T read(RespReader in) throws IOException;
     }
 
-    public final byte[] command;
+    final byte[] command;
 
     /** The hash of an append's partition key, or one of the negative constants. */
     final int keyHash;
 
     final long startedNanos = System.nanoTime();
-    final CompletableFuture<T> answer = new CompletableFuture<>();
+    final CompletableFuture<T> result = new CompletableFuture<>();
     private final int repliesBefore;
     private final Decoder<T> decoder;
 
@@ -98,7 +98,7 @@ public final class RemoteCall<T> {
     }
 
     /** Reads the final reply and completes the call. */
-    public void read(RespReader in) throws IOException {
-        answer.complete(decoder.read(in));
+    void read(RespReader in) throws IOException {
+        result.complete(decoder.read(in));
     }
 }

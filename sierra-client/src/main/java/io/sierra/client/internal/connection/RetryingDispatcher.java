@@ -148,7 +148,7 @@ public final class RetryingDispatcher implements AutoCloseable {
     }
 
     /** Creates a session, which connects on first use. */
-    public NodeSession newSession(NodeAddress node) {
+    NodeSession newSession(NodeAddress node) {
         return newSession(node, route.partitions());
     }
 
@@ -216,7 +216,7 @@ public final class RetryingDispatcher implements AutoCloseable {
     /** Starts a call. The future completes on an I/O thread, which callbacks must not block. */
     public <T> CompletableFuture<T> start(RemoteCall<T> call) {
         send(call);
-        return call.answer;
+        return call.result;
     }
 
     /** Sends a call and waits for its reply. */
@@ -226,19 +226,19 @@ public final class RetryingDispatcher implements AutoCloseable {
 
     /** Starts a call whose future completes in the common pool, where callbacks may block. */
     public <T, R> CompletableFuture<R> startAsync(RemoteCall<T> call, Function<T, R> conversion) {
-        CompletableFuture<R> answer = new CompletableFuture<>();
+        CompletableFuture<R> result = new CompletableFuture<>();
         var unused =
                 start(call)
                         .whenCompleteAsync((value, failure) -> {
                             if (failure == null) {
                                 var unusedAnswer =
-                                        answer.completeAsync(
+                                        result.completeAsync(
                                                 () -> conversion.apply(value), Runnable::run);
                             } else {
-                                answer.completeExceptionally(failure);
+                                result.completeExceptionally(failure);
                             }
                         });
-        return answer;
+        return result;
     }
 
     private void send(RemoteCall<?> call) {
@@ -259,9 +259,9 @@ public final class RetryingDispatcher implements AutoCloseable {
     }
 
     /** Waits for a reply, and rethrows the failure of the call. */
-    public <T> T await(CompletableFuture<T> answer) {
+    public <T> T await(CompletableFuture<T> result) {
         try {
-            return answer.get();
+            return result.get();
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
             throw exceptions.outcomeUnknown("interrupted while waiting for the reply");
@@ -274,7 +274,7 @@ public final class RetryingDispatcher implements AutoCloseable {
         }
     }
 
-    public RespConnection open(NodeAddress node) throws IOException {
+    RespConnection open(NodeAddress node) throws IOException {
         OpenedConnection opened = connector.open(node);
         if (!hasConnected()) {
             runOnTimer(() -> onPartitions(opened.partitions()));
@@ -303,7 +303,7 @@ public final class RetryingDispatcher implements AutoCloseable {
         if (UNKNOWN.contains(code)) {
             call.mayHaveExecuted = true;
         } else if (!TEMPORARY.contains(code) && !hasOvertakenEarlierAppends(call, rejection)) {
-            call.answer.completeExceptionally(failureOf(call, code, rejection));
+            call.result.completeExceptionally(failureOf(call, code, rejection));
             return;
         }
         runOnTimer(() -> recordRejection(call, session, code));
@@ -375,7 +375,7 @@ public final class RetryingDispatcher implements AutoCloseable {
             call.mayHaveExecuted = true;
         }
         if (reason instanceof LoginRejectedException && connector.unreachable().isLoginRejected()) {
-            call.answer.completeExceptionally(
+            call.result.completeExceptionally(
                     failureOf(call, "", String.valueOf(reason.getMessage())));
         } else {
             retry(call, String.valueOf(reason.getMessage()));
@@ -383,7 +383,7 @@ public final class RetryingDispatcher implements AutoCloseable {
     }
 
     private void retry(RemoteCall<?> call, String reason) {
-        if (call.answer.isDone()) {
+        if (call.result.isDone()) {
             return;
         }
         int attempt = call.attempts++;
@@ -416,7 +416,7 @@ public final class RetryingDispatcher implements AutoCloseable {
     /** Fails a call that got no usable reply. */
     void fail(RemoteCall<?> call, String reason) {
         String text = reason + describeNodes();
-        call.answer.completeExceptionally(
+        call.result.completeExceptionally(
                 call.mayHaveStored()
                         ? exceptions.outcomeUnknown(text)
                         : exceptions.unavailable(text));

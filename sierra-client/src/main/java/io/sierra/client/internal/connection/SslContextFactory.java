@@ -17,10 +17,8 @@ import javax.net.ssl.TrustManagerFactory;
 public final class SslContextFactory {
     private SslContextFactory() {}
 
-    /**
-     * Trusts the authorities in the PEM files, or the JVM's default trust store if there are none.
-     */
-    public static SSLContext in(Path... files) {
+    /** Trusts the authorities in the PEM files or, without files, the JVM's default ones. */
+    public static SSLContext trusting(Path... files) {
         try {
             if (files.length == 0) {
                 return SSLContext.getDefault();

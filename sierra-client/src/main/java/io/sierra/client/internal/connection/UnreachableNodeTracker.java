@@ -49,7 +49,7 @@ public final class UnreachableNodeTracker {
         }
     }
 
-    public boolean contains(NodeAddress node) {
+    boolean contains(NodeAddress node) {
         return reasons.containsKey(node);
     }
 

@@ -95,10 +95,7 @@ final class ConsumerConnection {
         return firstOf(call("XPENDING", stream, group, "-", "+", 1, consumer));
     }
 
-    /**
-     * Lists entries idle for the claim time, including parked ones, after an id (null: from the
-     * start).
-     */
+    /** Lists claimable and parked entries after an id, or from the start if the id is null. */
     List<PendingEntry> idle(@Nullable String after, int count) throws IOException {
         String start = after == null ? "-" : "(" + after;
         return PendingEntry.listOf(

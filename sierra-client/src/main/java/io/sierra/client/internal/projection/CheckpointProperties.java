@@ -14,7 +14,7 @@ import java.util.UUID;
  * and {@code parked.<partition>.<sequence>}. The value for a parked event is its id, reason and
  * stream, separated by line feeds.
  */
-public record CheckpointProperties(Properties properties) implements CheckpointStore.Operations {
+record CheckpointProperties(Properties properties) implements CheckpointStore.Operations {
     static final String POSITION = "position.";
     private static final String SELECTIONS = "selections";
     private static final String PARKED = "parked.";

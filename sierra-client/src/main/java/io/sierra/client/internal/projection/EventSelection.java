@@ -39,7 +39,7 @@ public record EventSelection(String prefix, Map<String, Integer> versions) {
     }
 
     /** Parses the format of {@link #toString}. */
-    public static EventSelection parse(String line) {
+    static EventSelection parse(String line) {
         String[] words = line.split(" ", -1);
         Map<String, Integer> versions = new HashMap<>();
         for (int i = 1; i < words.length; i++) {

@@ -13,7 +13,7 @@ import java.util.concurrent.TimeUnit;
  */
 public final class KeyedExecutor {
     /** Returned by a task that has finished. */
-    public static final long DONE = -1;
+    static final long DONE = -1;
 
     /** A task that can reschedule itself. It must handle its own exceptions. */
     @FunctionalInterface
@@ -23,7 +23,7 @@ public final class KeyedExecutor {
     }
 
     /** The processor's name, for thread names and log messages. */
-    public final String name;
+    final String name;
 
     private final ScheduledThreadPoolExecutor threads;
 
@@ -43,7 +43,7 @@ public final class KeyedExecutor {
         threads.setExecuteExistingDelayedTasksAfterShutdownPolicy(false);
     }
 
-    public void add(Object key, Task task) {
+    void add(Object key, Task task) {
         CompletableFuture<Void> end = new CompletableFuture<>();
         CompletableFuture<Void> before = lastEnds.put(key, end);
         if (before == null) {
@@ -80,7 +80,7 @@ public final class KeyedExecutor {
     }
 
     /** Lets running tasks finish and discards delayed tasks. */
-    public void end() {
+    void end() {
         threads.shutdown();
     }
 }

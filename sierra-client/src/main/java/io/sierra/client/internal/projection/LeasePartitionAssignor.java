@@ -129,10 +129,7 @@ public final class LeasePartitionAssignor implements PartitionAssignor {
             }
         }
 
-        /**
-         * Deletes expired leases and returns the live instances, sorted so that all instances
-         * agree.
-         */
+        /** Deletes expired leases and returns the live instances, sorted so that all agree. */
         private List<String> running(Connection connection, long now) throws SQLException {
             Map<String, Long> counts = new TreeMap<>();
             SqlDatabase.query(

@@ -9,7 +9,7 @@ import org.jspecify.annotations.Nullable;
  * Limits the memory used by queued events. The thread that receives events owns the byte count, and
  * other threads update the count through a message queue.
  */
-public final class MemoryBudget {
+final class MemoryBudget {
     private static final long MAX_BYTES = 16L << 20;
 
     /** The estimated size of an event without its payload and metadata. */
@@ -31,7 +31,7 @@ public final class MemoryBudget {
     }
 
     /** Blocks while the budget is exceeded. Receiver thread only. */
-    public void await() {
+    void await() {
         try {
             for (Runnable message = next(); message != null; message = next()) {
                 message.run();
@@ -51,7 +51,7 @@ public final class MemoryBudget {
     }
 
     /** Suspends or restores the limit. While it is suspended, {@link #await} does not block. */
-    public void setUnlimited(boolean unlimited) {
+    void setUnlimited(boolean unlimited) {
         messages.add(() -> isUnlimited = unlimited);
     }
 }

@@ -68,9 +68,7 @@ public final class ParkedEntryFactory {
                 : beginning + "; caused by " + root;
     }
 
-    /**
-     * Returns true if the event was parked because the application could not deserialize an event.
-     */
+    /** Returns true if the event was parked because an event could not be deserialized. */
     static boolean wasUnreadable(Entry entry) {
         String reason = entry.reason();
         return reason != null && reason.contains(UnreadableEventException.class.getName());

@@ -24,7 +24,7 @@ import org.jspecify.annotations.Nullable;
  * the queue is closed and idle and the processor's thread takes over. Events stay in a sorted map
  * until they are handled.
  */
-public final class PartitionQueue {
+final class PartitionQueue {
     /** The sign bit of {@link #running}, set when no new work may start. */
     private static final int CLOSED = Integer.MIN_VALUE;
 
@@ -84,8 +84,7 @@ public final class PartitionQueue {
     /** The last known stored checkpoint. {@code epoch} counts how often it was rewound. */
     private record StoredCheckpoint(int epoch, long position) {}
 
-    public PartitionQueue(
-            int partition, long stored, SelectionRegistry selections, MemoryBudget memory) {
+    PartitionQueue(int partition, long stored, SelectionRegistry selections, MemoryBudget memory) {
         this.partition = partition;
         this.selections = selections;
         this.start = stored;
@@ -135,7 +134,7 @@ public final class PartitionQueue {
     }
 
     /** Advances past events that the subscription filtered out. */
-    public void skipTo(long sequence) {
+    void skipTo(long sequence) {
         if (sequence > received.end() && isReceiving()) {
             received = received.upTo(sequence, /* newUnsupported= */ null);
             waits.onMoved();
@@ -143,7 +142,7 @@ public final class PartitionQueue {
     }
 
     /** Prepares for a new subscription, and returns the sequence at which it must start. */
-    public long prepareResubscribe() {
+    long prepareResubscribe() {
         StoredCheckpoint now = stored;
         ReceivedEvents before = received;
         if (before.epoch() == now.epoch()) {
@@ -162,7 +161,7 @@ public final class PartitionQueue {
     }
 
     /** Drops the unhandled events to free their memory, without advancing the position. */
-    public void clear() {
+    void clear() {
         assert isClosed() : this;
         ReceivedEvents before = received;
         received = ReceivedEvents.nothing(before.epoch(), handledPosition());
@@ -171,10 +170,8 @@ public final class PartitionQueue {
 
     // Called by the partition's task.
 
-    /**
-     * Returns the next batch, after which the caller must call {@link #end}; empty ends the task.
-     */
-    public List<StoredEvent> begin(int limit) {
+    /** Starts the next batch, which must finish with {@link #end}. Empty if there is no work. */
+    List<StoredEvent> begin(int limit) {
         List<StoredEvent> events = first(limit);
         if (events.isEmpty()) {
             isScheduled.set(false);
@@ -197,7 +194,7 @@ public final class PartitionQueue {
     }
 
     /** Adopts a stored checkpoint, which another instance or an operator may have changed. */
-    public void moveTo(long position) {
+    void moveTo(long position) {
         StoredCheckpoint before = stored;
         if (position < before.position()) {
             ReceivedEvents outdated =
@@ -217,32 +214,30 @@ public final class PartitionQueue {
      * Like {@link #begin()}, but returns false if this copy of the event is no longer queued. A
      * redelivered copy has its own task.
      */
-    public boolean begin(StoredEvent event) {
+    boolean begin(StoredEvent event) {
         return event.equals(received.waiting().get(event.sequence())) && begin();
     }
 
-    /**
-     * Registers work, which must finish with {@link #end}. Returns false if the queue is closed.
-     */
-    public boolean begin() {
+    /** Starts work, which must finish with {@link #end}. Returns false if the queue is closed. */
+    boolean begin() {
         return running.getAndUpdate(count -> count < 0 ? count : count + 1) >= 0;
     }
 
-    public void end() {
+    void end() {
         assert !isIdle() : this;
         running.decrementAndGet();
     }
 
-    public boolean isIdle() {
+    boolean isIdle() {
         return (running.get() & ~CLOSED) == 0;
     }
 
     /** Prevents new work from starting. */
-    public void close() {
+    void close() {
         running.updateAndGet(count -> count | CLOSED);
     }
 
-    public boolean isClosed() {
+    boolean isClosed() {
         return running.get() < 0;
     }
 
@@ -266,7 +261,7 @@ public final class PartitionQueue {
     }
 
     /** Returns true if the checkpoint changed in a way that requires resubscribing. */
-    public boolean needsResubscribe() {
+    boolean needsResubscribe() {
         ReceivedEvents seen = received;
         StoredEvent unsupported = seen.unsupported();
         StoredCheckpoint now = stored;
@@ -281,7 +276,7 @@ public final class PartitionQueue {
      * they publish the end after it, and publish a new snapshot before they drop unhandled events.
      * So the end is read before the queue, and both snapshots are read after it.
      */
-    public long handledPosition() {
+    long handledPosition() {
         ReceivedEvents before = received;
         Map.Entry<Long, StoredEvent> first = before.waiting().firstEntry();
         long end = Math.min(before.end(), received.end());
@@ -304,7 +299,7 @@ public final class PartitionQueue {
         return first == null ? null : first.timestampMillis();
     }
 
-    public long stored() {
+    long stored() {
         return stored.position();
     }
 

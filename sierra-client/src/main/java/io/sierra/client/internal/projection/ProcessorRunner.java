@@ -66,9 +66,7 @@ public final class ProcessorRunner extends SubscriptionTask {
     @Published
     private volatile PublishedState view = new PublishedState(SelectionRegistry.NONE, null, "", 0);
 
-    /**
-     * The partitions' end positions, requested after a partition is opened; null once validated.
-     */
+    /** The partitions' end positions, requested when a partition opens; null once validated. */
     private @Nullable CompletableFuture<Positions> ends;
 
     /** The end positions cached for the lag metrics. Guarded by {@link #closing}. */
@@ -192,9 +190,7 @@ public final class ProcessorRunner extends SubscriptionTask {
         }
     }
 
-    /**
-     * Fails if a checkpoint is beyond the end of its partition, since new events would be missed.
-     */
+    /** Fails if a checkpoint is past the end of its partition, as new events would be missed. */
     private void requireSameStore() {
         CompletableFuture<Positions> answer = ends;
         if (answer == null || !answer.isDone()) {
@@ -215,9 +211,7 @@ public final class ProcessorRunner extends SubscriptionTask {
         }
     }
 
-    /**
-     * Returns true once this release may handle events, or false if the processor is closed first.
-     */
+    /** Returns true once this release may handle events, or false if the processor is closed. */
     private boolean renewSelections() throws Exception {
         while (closing.getCount() > 0) {
             SelectionRegistry present;
@@ -238,9 +232,7 @@ public final class ProcessorRunner extends SubscriptionTask {
         return false;
     }
 
-    /**
-     * Restarts from the stored checkpoints, since the new selections may include skipped events.
-     */
+    /** Restarts from the stored checkpoints, as the new selections may include skipped events. */
     private void adopt(SelectionRegistry present) {
         unsubscribe();
         release(Set.copyOf(partitions.keySet()), HANDOVER_MILLIS);

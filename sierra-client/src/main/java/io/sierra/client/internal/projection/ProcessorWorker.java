@@ -25,9 +25,7 @@ import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.IntConsumer;
 import org.jspecify.annotations.Nullable;
 
-/**
- * Handles a processor's events and stores its checkpoints. Retries and then parks failed events.
- */
+/** Handles a processor's events, stores its checkpoints, and retries or parks failed events. */
 public abstract class ProcessorWorker<E> {
     private static final System.Logger LOG = System.getLogger("io.sierra.client");
 
@@ -153,7 +151,7 @@ public abstract class ProcessorWorker<E> {
     }
 
     /** Opens a queue for each partition at its stored checkpoint. */
-    public Map<Integer, PartitionQueue> open(
+    Map<Integer, PartitionQueue> open(
             Set<Integer> partitions, SelectionRegistry selections, MemoryBudget memory)
             throws Exception {
         return store.transact(changes -> {
@@ -275,10 +273,7 @@ public abstract class ProcessorWorker<E> {
             }
         }
 
-        /**
-         * Records a transient failure, and returns the delay in milliseconds before the next
-         * attempt.
-         */
+        /** Records a transient failure, and returns the retry delay in milliseconds. */
         long onTransient(PartitionQueue queue, StoredEvent event, Throwable reason) {
             add(event);
             transientCount++;
@@ -352,8 +347,7 @@ public abstract class ProcessorWorker<E> {
      *
      * @param onParked receives the number of parked events across all instances
      */
-    public void onTick(Map<Integer, PartitionQueue> partitions, IntConsumer onParked)
-            throws Exception {
+    void onTick(Map<Integer, PartitionQueue> partitions, IntConsumer onParked) throws Exception {
         for (PartitionQueue queue : partitions.values()) {
             if (queue.handledPosition() > queue.stored() || queue.unsupported() != null) {
                 executor.addIfIdle(queue.partition, () -> saveIfOpen(queue));
@@ -378,7 +372,7 @@ public abstract class ProcessorWorker<E> {
     }
 
     /** Flushes buffered checkpoints at shutdown. */
-    public void end() throws Exception {
+    void end() throws Exception {
         store.flush();
     }
 
@@ -398,10 +392,8 @@ public abstract class ProcessorWorker<E> {
         return KeyedExecutor.DONE;
     }
 
-    /**
-     * Stores the checkpoint. Runs as the partition's task, or once the queue is closed and idle.
-     */
-    public void savePosition(PartitionQueue queue) {
+    /** Stores the checkpoint, in the partition's task or once the queue is closed and idle. */
+    void savePosition(PartitionQueue queue) {
         long from = queue.stored();
         long done = queue.handledPosition();
         try {

@@ -18,10 +18,8 @@ import java.util.stream.Stream;
  */
 public record SelectionRegistry(
         String revision, List<EventSelection> checked, List<EventSelection> unchecked) {
-    /**
-     * The state before the first start, or with checkpoints of a client that stored no selection.
-     */
-    public static final SelectionRegistry NONE = new SelectionRegistry("", List.of(), List.of());
+    /** The state before the first start, or if the client that ran so far stored no selection. */
+    static final SelectionRegistry NONE = new SelectionRegistry("", List.of(), List.of());
 
     /** The line prefix that marks an unchecked selection. */
     private static final String UNCHECKED = "? ";

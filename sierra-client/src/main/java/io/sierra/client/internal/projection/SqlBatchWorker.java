@@ -28,9 +28,7 @@ public final class SqlBatchWorker<E> extends ProcessorWorker<E> {
     /** The maximum number of events per transaction. */
     private static final int MAX_TRANSACTION_EVENTS = 4 * MAX_BATCH_EVENTS;
 
-    /**
-     * A transaction takes more batches for this long, as a commit often costs more than a batch.
-     */
+    /** A transaction adds batches for this long, because commits often cost more than batches. */
     private static final long TRANSACTION_NANOS = 50_000_000;
 
     private final SqlCheckpointStore store;

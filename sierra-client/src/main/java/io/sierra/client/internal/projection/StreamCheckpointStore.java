@@ -214,9 +214,7 @@ public final class StreamCheckpointStore implements CheckpointStore {
                 : Long.MAX_VALUE;
     }
 
-    /**
-     * Stores the state again and returns its version. The store must not be shared between threads.
-     */
+    /** Stores the state again and returns its version. Only for a store that is not shared. */
     private long renew() {
         isUrgent = true;
         try {

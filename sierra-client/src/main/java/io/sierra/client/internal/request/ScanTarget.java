@@ -66,9 +66,7 @@ public record ScanTarget(@Nullable String stream, @Nullable PartitionKey key, in
         return isStream() || key == null || AppendRequest.keyOf(event.stream()).equals(key);
     }
 
-    /**
-     * Returns the partition that holds the events, given a function that maps keys to partitions.
-     */
+    /** Returns the partition of the events, given a function that maps keys to partitions. */
     public int partitionIn(ToIntFunction<PartitionKey> partitionOf) {
         return key == null ? partition : partitionOf.applyAsInt(key);
     }

@@ -236,9 +236,7 @@ public final class SqlDatabase {
             return result;
         }
 
-        /**
-         * Returns the actual failure. A failure to begin the transaction is reported as transient.
-         */
+        /** Returns the actual failure. A failure to begin the transaction counts as transient. */
         private Exception reasonOf(Exception thrown) {
             if (failure != null) {
                 return failure;

@@ -87,9 +87,7 @@ public enum SqlDialect {
         return "";
     }
 
-    /**
-     * Returns true if neither {@code CREATE TABLE} nor a deadlock ends a transaction implicitly.
-     */
+    /** Returns true if neither {@code CREATE TABLE} nor a deadlock silently ends a transaction. */
     public boolean hasNoImplicitTransactionEnd() {
         return false;
     }

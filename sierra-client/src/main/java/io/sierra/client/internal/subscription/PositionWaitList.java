@@ -20,9 +20,7 @@ public final class PositionWaitList {
 
     private final Queue<Wait> waits = new ConcurrentLinkedQueue<>();
 
-    /**
-     * Waits until {@code isReached}, which any thread may evaluate, is true or the timeout expires.
-     */
+    /** Waits until the timeout or until {@code isReached}, which any thread may call, is true. */
     public void await(BooleanSupplier isReached, long nanos) throws InterruptedException {
         Wait wait = new Wait(isReached, new CompletableFuture<>());
         waits.add(wait);
