@@ -85,7 +85,7 @@ final class EventFeed implements AutoCloseable {
         List<Recorded<RawEvent>> read() {
             if (notifications.state().status() == Subscription.Status.ENDED) {
                 throw new IllegalStateException(
-                        "the engine hears of no events any more: "
+                        "the subscription to new events has ended: "
                                 + notifications.state().reason());
             }
             while (next < end.get()) {
