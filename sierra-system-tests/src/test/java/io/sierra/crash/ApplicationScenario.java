@@ -1,7 +1,7 @@
 package io.sierra.crash;
 
 import com.fasterxml.jackson.databind.JsonNode;
-import io.sierra.crash.StoreUnderTest.Shape;
+import io.sierra.crash.StoreUnderTest.StoreLayout;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -13,9 +13,10 @@ import java.util.SplittableRandom;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Two instances of a {@link ShopMain}, whose releases are rolled back and forth among faults. A
- * selection grows only once, so after some rounds another story begins, with a new store and a new
- * database. At the end of each the read model equals the one that is made of an export.
+ * Runs two instances of {@link ShopMain} and upgrades and downgrades them while injecting faults. A
+ * processor's stream selection can widen only once, so every few rounds the scenario restarts with
+ * a new store and database. After each such cycle, the read model must equal one computed from an
+ * export.
  */
 final class ApplicationScenario implements AutoCloseable {
     private static final int INSTANCES = 2;
@@ -24,13 +25,13 @@ final class ApplicationScenario implements AutoCloseable {
     private static final int LOCK_SECONDS = 15;
     private static final int FREEZE_ATTEMPTS = 30;
 
-    /** Time for the read model to catch up: several of the client's limits of 30 seconds. */
-    private static final int PATIENCE_SECONDS = 240;
+    /** Time allowed for the read model to catch up: several of the client's 30-second timeouts. */
+    private static final int WAIT_TIMEOUT_SECONDS = 240;
 
-    /** What happens in a round. */
+    /** The deployment change or fault of one round. */
     private enum Step {
-        ROLL_FORTH,
-        ROLL_BACK,
+        UPGRADE,
+        DOWNGRADE,
         KILL_INSTANCE,
         LOSE_MACHINE,
         KILL_NODE,
@@ -40,23 +41,23 @@ final class ApplicationScenario implements AutoCloseable {
         SILENCE_NODES
     }
 
-    private record Instance(Consumer process, int release) {}
+    private record Instance(ConsumerProcess process, int release) {}
 
-    private final Run run;
+    private final ScenarioContext run;
     private final SplittableRandom random;
     private final Path directory;
     private final ClusterUnderTest cluster;
-    private final Postgres database;
+    private final PostgresServer database;
     private final ShopModel model;
-    private final Forwarder toDatabase;
-    private final List<Forwarder> toNodes = new ArrayList<>();
+    private final TcpProxy databaseProxy;
+    private final List<TcpProxy> nodeProxies = new ArrayList<>();
     private final List<Instance> instances = new ArrayList<>();
 
-    /** Instances that stand still, with their connections open. */
-    private final List<Consumer> lost = new ArrayList<>();
+    /** Instances suspended with SIGSTOP, whose connections remain open. */
+    private final List<ConsumerProcess> suspended = new ArrayList<>();
 
     private ApplicationScenario(
-            Run run, Path directory, ClusterUnderTest cluster, Postgres database)
+            ScenarioContext run, Path directory, ClusterUnderTest cluster, PostgresServer database)
             throws IOException {
         this.run = run;
         this.random = run.random();
@@ -64,32 +65,32 @@ final class ApplicationScenario implements AutoCloseable {
         this.cluster = cluster;
         this.database = database;
         this.model = new ShopModel(database);
-        this.toDatabase = new Forwarder(database.address());
+        this.databaseProxy = new TcpProxy(database.address());
         for (ClusterNode node : cluster.nodes()) {
-            toNodes.add(new Forwarder(node.address()));
+            nodeProxies.add(new TcpProxy(node.address()));
         }
     }
 
-    static void run(Run run) throws IOException, InterruptedException {
+    static void run(ScenarioContext run) throws IOException, InterruptedException {
         for (int left = run.rounds(); left > 0; ) {
             List<Step> steps = new ArrayList<>(List.of(Step.values()));
-            steps.addAll(List.of(Step.ROLL_FORTH, Step.ROLL_FORTH, Step.ROLL_BACK));
+            steps.addAll(List.of(Step.UPGRADE, Step.UPGRADE, Step.DOWNGRADE));
             Collections.shuffle(steps, run.random());
             steps = steps.subList(0, Math.min(left, steps.size()));
             left -= steps.size();
             Path directory = run.newDirectory("cluster");
-            List<ClusterPlace> places = ClusterPlace.here(directory, run);
-            try (ClusterUnderTest cluster = new ClusterUnderTest(run, Shape.SMALL, places);
-                    Postgres database = new Postgres(run.home());
-                    var story = new ApplicationScenario(run, directory, cluster, database)) {
+            List<NodeLocation> places = NodeLocation.allocate(directory, run);
+            try (ClusterUnderTest cluster = new ClusterUnderTest(run, StoreLayout.SMALL, places);
+                    PostgresServer database = new PostgresServer(run.home());
+                    var scenario = new ApplicationScenario(run, directory, cluster, database)) {
                 cluster.start();
-                story.tell(steps);
+                scenario.runSteps(steps);
             }
-            Directories.delete(directory);
+            DirectoryTrees.delete(directory);
         }
     }
 
-    private void tell(List<Step> steps) throws IOException, InterruptedException {
+    private void runSteps(List<Step> steps) throws IOException, InterruptedException {
         for (int i = 0; i < INSTANCES; i++) {
             instances.add(start(/* release= */ 1));
         }
@@ -97,40 +98,40 @@ final class ApplicationScenario implements AutoCloseable {
         awaitHandled(export());
         for (Step step : steps) {
             pause();
-            take(step);
-            run.say("%s; releases: %s", step, instances.stream().map(Instance::release).toList());
+            execute(step);
+            run.log("%s; releases: %s", step, instances.stream().map(Instance::release).toList());
             pause();
-            // Otherwise the next fault comes while this one lasts.
+            // If this wait is skipped, the next fault overlaps the current one.
             if (random.nextBoolean() && instances.stream().anyMatch(one -> one.release() == 2)) {
                 awaitHandled(export());
             }
         }
         while (instances.stream().anyMatch(one -> one.release() == 1)) {
-            take(Step.ROLL_FORTH);
+            execute(Step.UPGRADE);
         }
         pause();
-        Files.createFile(endOfOrders());
+        Files.createFile(stopFile());
         Map<String, JsonNode> events = Map.of();
         for (Map<String, JsonNode> more = export(); more.size() != events.size(); more = export()) {
-            events = more; // appends were under way
+            events = more; // appends were still in flight
             awaitHandled(events);
         }
         model.check(events);
-        run.count("stories", 1);
+        run.count("cycles", 1);
         run.count("events", events.size());
     }
 
-    private void take(Step step) throws IOException, InterruptedException {
-        int any = random.nextInt(INSTANCES);
+    private void execute(Step step) throws IOException, InterruptedException {
+        int candidate = random.nextInt(INSTANCES);
         switch (step) {
-            case ROLL_FORTH -> roll(any, /* release= */ 2);
-            case ROLL_BACK -> roll(any, /* release= */ 1);
-            case KILL_INSTANCE -> instances.get(any).process().restart();
+            case UPGRADE -> roll(candidate, /* release= */ 2);
+            case DOWNGRADE -> roll(candidate, /* release= */ 1);
+            case KILL_INSTANCE -> instances.get(candidate).process().restart();
             case LOSE_MACHINE -> {
-                Instance gone = instances.get(any);
-                freeze(gone.process());
-                lost.add(gone.process());
-                instances.set(any, start(gone.release()));
+                Instance victim = instances.get(candidate);
+                freeze(victim.process());
+                suspended.add(victim.process());
+                instances.set(candidate, start(victim.release()));
             }
             case KILL_NODE -> {
                 cluster.nodes().get(random.nextInt(cluster.nodes().size())).kill();
@@ -139,13 +140,13 @@ final class ApplicationScenario implements AutoCloseable {
             }
             case KILL_DATABASE -> database.crash();
             case LOCK_TABLE -> model.lock(LOCK_SECONDS);
-            case SILENCE_DATABASE -> toDatabase.silence();
-            case SILENCE_NODES -> toNodes.forEach(Forwarder::silence);
+            case SILENCE_DATABASE -> databaseProxy.silence();
+            case SILENCE_NODES -> nodeProxies.forEach(TcpProxy::silence);
         }
     }
 
-    /** Stops an instance, within a transaction unless it stands by. */
-    private void freeze(Consumer instance) throws IOException, InterruptedException {
+    /** Suspends an instance, in the middle of a database transaction unless it is a standby. */
+    private void freeze(ConsumerProcess instance) throws IOException, InterruptedException {
         instance.signal("STOP");
         for (int left = FREEZE_ATTEMPTS; left > 0 && !model.isWrittenBy(instance.pid()); left--) {
             instance.signal("CONT");
@@ -154,10 +155,16 @@ final class ApplicationScenario implements AutoCloseable {
         }
     }
 
-    /** Replaces an instance, if possible one of the other release. Both run for a moment. */
-    private void roll(int any, int release) throws IOException, InterruptedException {
-        int index = instances.get(any).release() == release ? (any + 1) % INSTANCES : any;
-        try (Consumer before = instances.set(index, start(release)).process()) {
+    /**
+     * Replaces an instance, preferring one that runs the other release. The old and the new process
+     * overlap briefly.
+     */
+    private void roll(int candidate, int release) throws IOException, InterruptedException {
+        int index =
+                instances.get(candidate).release() == release
+                        ? (candidate + 1) % INSTANCES
+                        : candidate;
+        try (ConsumerProcess before = instances.set(index, start(release)).process()) {
             pause();
             before.requireAlive();
         }
@@ -168,19 +175,21 @@ final class ApplicationScenario implements AutoCloseable {
         arguments.add(Integer.toString(release));
         arguments.add(
                 database.url()
-                        .replace(":" + database.address().getPort(), ":" + toDatabase.port()));
-        arguments.add(endOfOrders().toString());
-        toNodes.forEach(node -> arguments.add("127.0.0.1:" + node.port()));
+                        .replace(":" + database.address().getPort(), ":" + databaseProxy.port()));
+        arguments.add(stopFile().toString());
+        nodeProxies.forEach(node -> arguments.add("127.0.0.1:" + node.port()));
         run.count("instances", 1);
         Instance instance =
-                new Instance(new Consumer(ShopMain.class, directory, arguments), release);
-        Path sign = ShopMain.signOfStart(endOfOrders(), instance.process().pid());
-        Violation.unlessWithin(
-                PATIENCE_SECONDS, () -> Files.exists(sign), () -> "an instance has not started");
+                new Instance(new ConsumerProcess(ShopMain.class, directory, arguments), release);
+        Path marker = ShopMain.startMarker(stopFile(), instance.process().pid());
+        InvariantViolation.unlessWithin(
+                WAIT_TIMEOUT_SECONDS,
+                () -> Files.exists(marker),
+                () -> "an instance has not started");
         return instance;
     }
 
-    private Path endOfOrders() {
+    private Path stopFile() {
         return directory.resolve("end");
     }
 
@@ -194,24 +203,24 @@ final class ApplicationScenario implements AutoCloseable {
     private void awaitHandled(Map<String, JsonNode> events)
             throws IOException, InterruptedException {
         long start = System.nanoTime();
-        for (List<JsonNode> left = model.lacks(events);
+        for (List<JsonNode> left = model.missingEvents(events);
                 !left.isEmpty();
-                left = model.lacks(events)) {
+                left = model.missingEvents(events)) {
             for (Instance instance : instances) {
                 instance.process().requireAlive();
             }
-            if (System.nanoTime() - start > TimeUnit.SECONDS.toNanos(PATIENCE_SECONDS)) {
-                throw new Violation(
+            if (System.nanoTime() - start > TimeUnit.SECONDS.toNanos(WAIT_TIMEOUT_SECONDS)) {
+                throw new InvariantViolation(
                         "after %d s the read model lacks %d events, such as %s; parked: %s"
                                 .formatted(
-                                        PATIENCE_SECONDS,
+                                        WAIT_TIMEOUT_SECONDS,
                                         left.size(),
                                         left.getFirst(),
                                         model.parked().stream().limit(3).toList()));
             }
             TimeUnit.MILLISECONDS.sleep(500);
         }
-        run.say("up to date after %d s", TimeUnit.NANOSECONDS.toSeconds(System.nanoTime() - start));
+        run.log("up to date after %d s", TimeUnit.NANOSECONDS.toSeconds(System.nanoTime() - start));
     }
 
     private void pause() throws InterruptedException {
@@ -221,9 +230,9 @@ final class ApplicationScenario implements AutoCloseable {
     @Override
     public void close() throws IOException {
         instances.forEach(instance -> instance.process().close());
-        lost.forEach(Consumer::close);
-        toDatabase.close();
-        for (Forwarder node : toNodes) {
+        suspended.forEach(ConsumerProcess::close);
+        databaseProxy.close();
+        for (TcpProxy node : nodeProxies) {
             node.close();
         }
     }

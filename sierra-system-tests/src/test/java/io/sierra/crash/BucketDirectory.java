@@ -8,11 +8,11 @@ import java.util.List;
 import java.util.SplittableRandom;
 import java.util.stream.Stream;
 
-/** The files of a bucket in a store that no server has open, with ways to damage them. */
+/** Locates and corrupts the files of a bucket while no server has the store open. */
 final class BucketDirectory {
     private static final int BLOCK_BYTES = 4_096;
 
-    /** Length of the last frame after a stop: only a header, which ends in zeros. */
+    /** Length of the last frame after a clean shutdown: only a header, which ends in zeros. */
     private static final int FRAME_HEADER_BYTES = 104;
 
     private final Path data;
@@ -29,7 +29,7 @@ final class BucketDirectory {
         return data.resolve(name);
     }
 
-    /** Data files, the open one last. */
+    /** Returns the segment files, with the open segment last. */
     List<Path> segments() throws IOException {
         try (Stream<Path> paths = Files.list(bucket.resolve("segments"))) {
             return paths.sorted().map(segment -> segment.resolve("data.evts")).toList();
@@ -40,13 +40,13 @@ final class BucketDirectory {
         return segments().getLast();
     }
 
-    /** A sealed segment in the middle. */
+    /** Returns the middle one of the segment files. */
     Path sealedSegment() throws IOException {
         return segments().get(segments().size() / 2);
     }
 
     List<Path> indexes() throws IOException {
-        return Directories.list(bucket).stream()
+        return DirectoryTrees.list(bucket).stream()
                 .filter(path -> path.toString().endsWith("idx"))
                 .toList();
     }
@@ -62,7 +62,7 @@ final class BucketDirectory {
         }
     }
 
-    /** Flips a random bit in the middle of a file's content. */
+    /** Flips a random bit in the middle half of a file, ignoring trailing zeros. */
     void flipBit(Path file) throws IOException {
         long end = contentEnd(file);
         flipBitAt(file, end / 4 + random.nextLong(Math.max(1, end / 2)));
@@ -84,7 +84,7 @@ final class BucketDirectory {
         }
     }
 
-    /** Truncates a file in the middle of its content. */
+    /** Truncates a file to half of its length, ignoring trailing zeros. */
     void truncate(Path file) throws IOException {
         truncateTo(file, contentEnd(file) / 2);
     }
@@ -95,25 +95,25 @@ final class BucketDirectory {
         }
     }
 
-    void writeBehindEnd(Path file) throws IOException {
+    void writePastEnd(Path file) throws IOException {
         try (RandomAccessFile access = new RandomAccessFile(file.toFile(), "rw")) {
             access.seek(framesEnd(file) + 16);
-            access.write(rubbish(300));
+            access.write(garbage(300));
         }
     }
 
-    byte[] rubbish(int lengthBytes) {
+    byte[] garbage(int lengthBytes) {
         byte[] bytes = new byte[lengthBytes];
         random.nextBytes(bytes);
         return bytes;
     }
 
-    /** An offset shortly after the last frame. */
+    /** Returns an offset shortly after the last frame. */
     static long framesEnd(Path file) throws IOException {
         return (contentEnd(file) + FRAME_HEADER_BYTES + Long.BYTES - 1) & -Long.BYTES;
     }
 
-    /** Exclusive end of a file's content, without the zeros after it. */
+    /** Returns the length of a file without its trailing zeros. */
     private static long contentEnd(Path file) throws IOException {
         byte[] bytes = Files.readAllBytes(file);
         int end = bytes.length;

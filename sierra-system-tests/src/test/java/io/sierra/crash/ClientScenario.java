@@ -9,7 +9,7 @@ import io.sierra.client.RawEvent;
 import io.sierra.client.SierraClient;
 import io.sierra.client.TypedEvents;
 import io.sierra.client.UnavailableException;
-import io.sierra.crash.StoreUnderTest.Shape;
+import io.sierra.crash.StoreUnderTest.StoreLayout;
 import io.sierra.protocol.version.ExpectedVersion;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
@@ -27,22 +27,22 @@ import java.util.concurrent.locks.LockSupport;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The Java client with nodes that are killed, and a subscriber whose process is killed too. Each
- * writer numbers its events and names the version that its stream must have, which reveals lost and
- * duplicate events at once.
+ * Tests the Java client while nodes and a subscriber process are killed. Each writer numbers its
+ * events and sets the expected stream version, so a lost or duplicate event is detected
+ * immediately.
  */
 final class ClientScenario {
     private static final int WRITERS = 16;
     private static final int MAX_PAUSE_MILLIS = 2_000;
-    private static final int PATIENCE_SECONDS = 90;
+    private static final int WAIT_TIMEOUT_SECONDS = 90;
 
-    /** Longest pause of a writer if there are projections, which do more work for each event. */
-    private static final int MAX_REST_MILLIS = 100;
+    /** Maximum pause between appends when projections run, which need more time per event. */
+    private static final int MAX_DELAY_MILLIS = 100;
 
-    /** Beginning of the streams' names. */
+    /** Prefix of the order streams' ids. */
     static final String ORDERS = "größe-";
 
-    private final Run run;
+    private final ScenarioContext run;
     private final @Nullable ProjectionDatabase database;
     private final SplittableRandom random;
     private final String[] nodes;
@@ -54,42 +54,43 @@ final class ClientScenario {
             new ConcurrentLinkedQueue<>();
     private volatile boolean stopping;
 
-    private ClientScenario(Run run, @Nullable ProjectionDatabase database, String... nodes) {
+    private ClientScenario(
+            ScenarioContext run, @Nullable ProjectionDatabase database, String... nodes) {
         this.run = run;
         this.database = database;
         this.random = run.random();
         this.nodes = nodes;
     }
 
-    /** Runs with a subscription. */
-    static void run(Run run) throws IOException, InterruptedException {
+    /** Runs the scenario with a plain subscription as the consumer. */
+    static void run(ScenarioContext run) throws IOException, InterruptedException {
         run(run, /* database= */ null);
     }
 
-    /** Runs with a projection and a reaction, and cuts their connections to the database. */
-    static void runWithProjections(Run run) throws IOException, InterruptedException {
-        try (Postgres postgres = new Postgres(run.home())) {
+    /** Runs the scenario with a projection and a reaction, and drops their database connections. */
+    static void runWithProjections(ScenarioContext run) throws IOException, InterruptedException {
+        try (PostgresServer postgres = new PostgresServer(run.home())) {
             run(run, new ProjectionDatabase(postgres));
         }
     }
 
-    private static void run(Run run, @Nullable ProjectionDatabase database)
+    private static void run(ScenarioContext run, @Nullable ProjectionDatabase database)
             throws IOException, InterruptedException {
         Path directory = run.newDirectory("cluster");
-        List<ClusterPlace> places = ClusterPlace.here(directory, run);
-        try (ClusterUnderTest cluster = new ClusterUnderTest(run, Shape.SMALL, places)) {
+        List<NodeLocation> places = NodeLocation.allocate(directory, run);
+        try (ClusterUnderTest cluster = new ClusterUnderTest(run, StoreLayout.SMALL, places)) {
             cluster.start();
             new ClientScenario(
                             run,
                             database,
                             places.stream()
-                                    .map(place -> ClusterPlace.text(place.clients()))
+                                    .map(place -> NodeLocation.text(place.clients()))
                                     .toArray(String[]::new))
                     .run(cluster, directory);
             cluster.awaitEqualLogs();
             cluster.stopAndVerify();
         }
-        Directories.delete(directory);
+        DirectoryTrees.delete(directory);
     }
 
     private void run(ClusterUnderTest cluster, Path directory)
@@ -99,7 +100,7 @@ final class ClientScenario {
                                 .nodes(nodes)
                                 .timeout(Duration.ofSeconds(5))
                                 .connect();
-                Consumer consumer = startConsumer(directory)) {
+                ConsumerProcess consumer = startConsumer(directory)) {
             TypedEvents<RawEvent> events = client.store(EventTypes.raw());
             List<Thread> writers = new ArrayList<>();
             for (int i = 0; i < WRITERS; i++) {
@@ -107,7 +108,8 @@ final class ClientScenario {
                 SplittableRandom choices = random.split();
                 writers.add(
                         Thread.ofPlatform()
-                                .start(() -> guard(() -> write(events, stream, choices))));
+                                .start(() ->
+                                        recordingFailure(() -> write(events, stream, choices))));
             }
             for (int round = 1; round <= run.rounds(); round++) {
                 pause();
@@ -124,7 +126,7 @@ final class ClientScenario {
                 pause();
                 cluster.start();
                 requireNoViolation();
-                run.say("round %d: killed %s", round, victim);
+                run.log("round %d: killed %s", round, victim);
             }
             stopping = true;
             for (Thread writer : writers) {
@@ -132,9 +134,9 @@ final class ClientScenario {
             }
             requireNoViolation();
             check(events);
-            consumer.awaitAll(acknowledged, () -> handled(directory), PATIENCE_SECONDS);
+            consumer.awaitAll(acknowledged, () -> handled(directory), WAIT_TIMEOUT_SECONDS);
             if (database != null) {
-                consumer.awaitAll(acknowledged, () -> charged(events), PATIENCE_SECONDS);
+                consumer.awaitAll(acknowledged, () -> charged(events), WAIT_TIMEOUT_SECONDS);
                 Path export = directory.resolve("export.jsonl");
                 cluster.nodes().getFirst().export(export);
                 database.check(export);
@@ -145,10 +147,10 @@ final class ClientScenario {
         }
     }
 
-    private Consumer startConsumer(Path directory) throws IOException {
+    private ConsumerProcess startConsumer(Path directory) throws IOException {
         List<String> arguments = new ArrayList<>(List.of(nodes));
         arguments.addFirst(database == null ? stateIn(directory).toString() : database.url());
-        return new Consumer(
+        return new ConsumerProcess(
                 database == null ? ConsumerMain.class : ProjectionMain.class, directory, arguments);
     }
 
@@ -158,7 +160,7 @@ final class ClientScenario {
 
     private Map<String, Long> handled(Path directory) throws IOException {
         return database == null
-                ? ConsumerMain.State.read(stateIn(directory)).lastVersions()
+                ? ConsumerMain.ConsumerState.read(stateIn(directory)).lastVersions()
                 : database.lastVersions();
     }
 
@@ -177,7 +179,7 @@ final class ClientScenario {
         TimeUnit.MILLISECONDS.sleep(random.nextInt(MAX_PAUSE_MILLIS));
     }
 
-    private void guard(Runnable writer) {
+    private void recordingFailure(Runnable writer) {
         try {
             writer.run();
         } catch (RuntimeException e) {
@@ -201,7 +203,7 @@ final class ClientScenario {
             ExpectedVersion expected =
                     version == 0 ? ExpectedVersion.empty() : ExpectedVersion.at(version - 1);
             Appended first = append(events, stream, expected, event, id);
-            Violation.unless(
+            InvariantViolation.unless(
                     first.lastVersion() == version,
                     "event %d of %s is at version %d",
                     version,
@@ -209,17 +211,17 @@ final class ClientScenario {
                     first.lastVersion());
             if (choices.nextInt(10) == 0) {
                 Appended again = append(events, stream, ExpectedVersion.any(), event, id);
-                Violation.unless(
+                InvariantViolation.unless(
                         again.equals(first), "%s was answered by %s, then %s", id, first, again);
             }
             acknowledged.put(stream, version);
             if (database != null) {
-                LockSupport.parkNanos(choices.nextInt(MAX_REST_MILLIS) * 1_000_000L);
+                LockSupport.parkNanos(choices.nextInt(MAX_DELAY_MILLIS) * 1_000_000L);
             }
         }
     }
 
-    /** Sends a command until its outcome is known, as the manual recommends. */
+    /** Retries an append until its outcome is known, as the manual recommends. */
     private static Appended append(
             TypedEvents<RawEvent> events,
             String stream,
@@ -230,7 +232,7 @@ final class ClientScenario {
             try {
                 return events.append(stream, expected, List.of(event), id, Metadata.NONE);
             } catch (OutcomeUnknownException | UnavailableException _) {
-                // The next attempt gives the outcome.
+                // The retry will return the outcome.
             }
         }
     }
@@ -241,7 +243,7 @@ final class ClientScenario {
             events.read(stream)
                     .forEach(event -> {
                         String number = new String(event.event().payload(), StandardCharsets.UTF_8);
-                        Violation.unless(
+                        InvariantViolation.unless(
                                 event.version() == next[0] && number.equals(Long.toString(next[0])),
                                 "%s has event %s at version %d, and %d was to come",
                                 stream,
@@ -250,7 +252,7 @@ final class ClientScenario {
                                 next[0]);
                         next[0]++;
                     });
-            Violation.unless(
+            InvariantViolation.unless(
                     next[0] == last + 1, "%s has %d events of %d", stream, next[0], last + 1);
         });
     }

@@ -3,17 +3,17 @@ package io.sierra.crash;
 import io.sierra.testing.SystemTest;
 import org.junit.jupiter.api.Test;
 
-/** Nodes of a cluster that are killed. */
+/** Runs the short scenarios that kill cluster nodes. */
 @SystemTest
-final class ClusterCrashTest extends ShortScenarios {
+final class ClusterCrashTest extends AbstractScenarioTest {
     /** The leader is killed in the first round, and all nodes in the second. */
     @Test
-    void clusterKeepsWhatItHasAcknowledged() throws Exception {
+    void killedNodes_loseNoAcknowledgedEvent() throws Exception {
         run("cluster-kill", /* rounds= */ 2);
     }
 
     @Test
-    void workersGetEachEntryAndStoreOneResult() throws Exception {
+    void killedWorkers_processEveryEntry_andStoreEachResultOnce() throws Exception {
         run("workers", /* rounds= */ 1);
     }
 }

@@ -10,16 +10,16 @@ import java.util.List;
 import java.util.Set;
 
 /**
- * A network namespace for each node of a cluster, all on one bridge. This machine is on the bridge
- * as well, so clients reach every node, whatever is cut between the nodes.
+ * Puts each cluster node in its own network namespace, all on one bridge. The host is on the bridge
+ * too, so clients reach every node during a network partition.
  *
- * <p>To cut a node off from another one, it gets a wrong hardware address for it. Its packets are
- * then lost silently, in this direction only, and also on existing connections.
+ * <p>A link is cut by giving the sender a wrong MAC address for the receiver. Packets are then
+ * dropped silently, in that direction only, including on established connections.
  */
 final class ClusterNetwork implements AutoCloseable {
     private static final String NAME = "sierratest";
     private static final String NETWORK = "10.213.77.";
-    private static final String NOBODY = "02:00:00:00:00:01";
+    private static final String UNUSED_MAC_ADDRESS = "02:00:00:00:00:01";
     private static final int OWN_HOST = 254;
     private static final int CLIENT_PORT = 9090;
     private static final int CLUSTER_PORT = 7000;
@@ -31,10 +31,10 @@ final class ClusterNetwork implements AutoCloseable {
         this.size = size;
     }
 
-    /** Creates a network with this number of namespaces. */
+    /** Creates a network with {@code size} namespaces. */
     static ClusterNetwork create(int size) throws IOException, InterruptedException {
         ClusterNetwork network = new ClusterNetwork(size);
-        network.close(); // remains of a killed run
+        network.close(); // removes the leftovers of a killed run
         ip("link add %s type bridge", NAME);
         ip("addr add %s%d/24 dev %s", NETWORK, OWN_HOST, NAME);
         ip("link set %s up", NAME);
@@ -50,7 +50,7 @@ final class ClusterNetwork implements AutoCloseable {
         return network;
     }
 
-    /** Whether this process may create a network. */
+    /** Returns true if this process is permitted to create network namespaces. */
     static boolean isPossible() {
         try (ClusterNetwork _ = create(1)) {
             return true;
@@ -66,12 +66,12 @@ final class ClusterNetwork implements AutoCloseable {
         return node + 1;
     }
 
-    List<ClusterPlace> places(Path directory) throws IOException {
-        List<ClusterPlace> places = new ArrayList<>();
+    List<NodeLocation> places(Path directory) throws IOException {
+        List<NodeLocation> places = new ArrayList<>();
         for (int node = 0; node < size; node++) {
             InetAddress address = InetAddress.getByName(NETWORK + host(node));
             places.add(
-                    new ClusterPlace(
+                    new NodeLocation(
                             directory.resolve("node" + node),
                             new InetSocketAddress(address, CLIENT_PORT),
                             new InetSocketAddress(address, CLUSTER_PORT),
@@ -80,45 +80,45 @@ final class ClusterNetwork implements AutoCloseable {
         return places;
     }
 
-    /** Cuts the way from one node to another. */
+    /** Drops all packets from one node to another. */
     void cut(int from, int to) throws IOException, InterruptedException {
         ip(
                 "-n %s%d neigh replace %s%d lladdr %s nud permanent dev eth0",
-                NAME, from, NETWORK, host(to), NOBODY);
+                NAME, from, NETWORK, host(to), UNUSED_MAC_ADDRESS);
     }
 
-    /** Cuts both directions. */
+    /** Drops all packets between two nodes, in both directions. */
     void separate(int one, int other) throws IOException, InterruptedException {
         cut(one, other);
         cut(other, one);
     }
 
-    /** Restores all connections to full speed. */
+    /** Restores all links and removes all rate limits. */
     void heal() throws IOException, InterruptedException {
         for (int node = 0; node < size; node++) {
             ip("-n %s%d neigh flush nud permanent dev eth0", NAME, node);
             if (slowNodes.remove(node)) {
-                Shell.run("tc", "-n", NAME + node, "qdisc", "del", "dev", "eth0", "root");
+                ShellCommands.run("tc", "-n", NAME + node, "qdisc", "del", "dev", "eth0", "root");
             }
         }
     }
 
-    /** Limits the rate at which a node sends, so that its data waits. */
+    /** Limits a node's outgoing bandwidth, so that its packets queue up. */
     void slowDown(int node, int kilobitsPerSecond) throws IOException, InterruptedException {
-        Shell.run(
+        ShellCommands.run(
                 "tc -n %s%d qdisc replace dev eth0 root tbf rate %dkbit burst 8kb latency 500ms"
                         .formatted(NAME, node, kilobitsPerSecond)
                         .split(" "));
         slowNodes.add(node);
     }
 
-    @SuppressWarnings("AnnotateFormatMethod") // the annotation is not among the libraries
+    @SuppressWarnings("AnnotateFormatMethod") // the annotation is not on the class path
     private static void ip(String format, Object... arguments)
             throws IOException, InterruptedException {
-        Shell.run(("ip " + format.formatted(arguments)).split(" "));
+        ShellCommands.run(("ip " + format.formatted(arguments)).split(" "));
     }
 
-    /** Removes the existing parts of the network. */
+    /** Removes the namespaces, links and bridge, where they exist. */
     @Override
     public void close() {
         for (int node = 0; node < size; node++) {
@@ -132,7 +132,7 @@ final class ClusterNetwork implements AutoCloseable {
         try {
             ip("%s", command);
         } catch (IOException _) {
-            // The part does not exist.
+            // Already removed, or never created.
         } catch (InterruptedException _) {
             Thread.currentThread().interrupt();
         }

@@ -9,11 +9,11 @@ import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
-/** One node of a cluster: its data directory, and the processes that run on it in turn. */
+/** One node of a test cluster: its data directory and its current server process. */
 final class ClusterNode implements AutoCloseable {
-    private final Run run;
+    private final ScenarioContext run;
     private final int index;
-    private final ClusterPlace place;
+    private final NodeLocation place;
     private final Path logFile;
     private final Map<String, String> settings;
     private Path program;
@@ -25,7 +25,7 @@ final class ClusterNode implements AutoCloseable {
      *
      * @param settings environment variables
      */
-    ClusterNode(Run run, int index, ClusterPlace place, Map<String, String> settings) {
+    ClusterNode(ScenarioContext run, int index, NodeLocation place, Map<String, String> settings) {
         this.run = run;
         this.index = index;
         this.place = place;
@@ -33,16 +33,16 @@ final class ClusterNode implements AutoCloseable {
         this.logFile = run.directory().resolve("node" + index + ".log");
         this.settings = new HashMap<>(settings);
         this.settings.put("SIERRA_NODE_INDEX", Integer.toString(index));
-        this.settings.put("SIERRA_NETWORK_CLUSTER_ADDRESS", ClusterPlace.text(place.others()));
-        this.settings.put(ServerProcess.CLIENT_ADDRESS, ClusterPlace.text(place.clients()));
+        this.settings.put("SIERRA_NETWORK_CLUSTER_ADDRESS", NodeLocation.text(place.peers()));
+        this.settings.put(ServerProcess.CLIENT_ADDRESS, NodeLocation.text(place.clients()));
     }
 
-    /** Sets the directory of the version for later starts. */
+    /** Selects the server version for later starts, by its project directory. */
     void use(Path home) {
         use(home, Map.of());
     }
 
-    /** The same, with settings that other versions may not know. */
+    /** Selects the server version, with extra settings that other versions may not support. */
     void use(Path home, Map<String, String> more) {
         program = home;
         settingsOfProgram = more;
@@ -56,7 +56,7 @@ final class ClusterNode implements AutoCloseable {
         return place.data();
     }
 
-    /** Address for clients. */
+    /** Returns the address that clients connect to. */
     InetSocketAddress address() {
         return place.clients();
     }
@@ -65,7 +65,7 @@ final class ClusterNode implements AutoCloseable {
         return server != null && server.isAlive();
     }
 
-    /** The latest process. */
+    /** Returns the most recently started process. */
     ServerProcess server() {
         ServerProcess started = server;
         if (started == null) {
@@ -83,21 +83,21 @@ final class ClusterNode implements AutoCloseable {
     }
 
     /**
-     * Starts a server without other nodes, and waits until it accepts connections.
+     * Starts a standalone server, and waits until it accepts connections.
      *
-     * @param shape settings of its store
+     * @param shape the settings for segment size, buckets and partitions
      */
-    void startAlone(Map<String, String> shape) throws IOException, InterruptedException {
-        Map<String, String> few = new HashMap<>(shape);
-        few.put(ServerProcess.CLIENT_ADDRESS, ClusterPlace.text(place.clients()));
+    void startStandalone(Map<String, String> shape) throws IOException, InterruptedException {
+        Map<String, String> standalone = new HashMap<>(shape);
+        standalone.put(ServerProcess.CLIENT_ADDRESS, NodeLocation.text(place.clients()));
         run.count("starts", 1);
-        server = new ServerProcess(program, data(), place.limits(), few, logFile);
+        server = new ServerProcess(program, data(), place.limits(), standalone, logFile);
         awaitReady();
     }
 
     /** Waits until the node accepts connections; fails if it does not. */
     void awaitReady() throws IOException, InterruptedException {
-        Violation.unless(
+        InvariantViolation.unless(
                 server().awaitReady(),
                 "node %d did not start, it said\n  %s",
                 index,
@@ -113,29 +113,30 @@ final class ClusterNode implements AutoCloseable {
     /** Sends SIGTERM, which must end the process with exit code 0. */
     void terminate() throws IOException, InterruptedException {
         int exitCode = server().terminate();
-        Violation.unless(exitCode == 0, "node %d: exit code %d after SIGTERM", index, exitCode);
+        InvariantViolation.unless(
+                exitCode == 0, "node %d: exit code %d after SIGTERM", index, exitCode);
         run.count("stops", 1);
     }
 
-    /** Writes all events to a file. */
+    /** Exports all events to a file. */
     void export(Path file) throws IOException, InterruptedException {
-        tool("export", "--address", ClusterPlace.text(place.clients()), "-o", file.toString());
+        tool("export", "--address", NodeLocation.text(place.clients()), "-o", file.toString());
     }
 
-    /** Runs {@code sierradb verify} on the files, which must find nothing. */
+    /** Runs {@code sierradb verify} on the data directory, and fails if it finds a problem. */
     void verify() throws IOException, InterruptedException {
         try {
             tool("verify", "--dir", data().toString());
         } catch (IOException e) {
-            throw new Violation(this + ": " + e.getMessage());
+            throw new InvariantViolation(this + ": " + e.getMessage());
         }
     }
 
-    /** Runs a command of the program, which has to succeed. */
+    /** Runs a {@code sierradb} subcommand, which must succeed. */
     void tool(String... arguments) throws IOException, InterruptedException {
         List<String> command = new ArrayList<>(ServerProcess.program(program));
         command.addAll(List.of(arguments));
-        Shell.run(command.toArray(String[]::new));
+        ShellCommands.run(command.toArray(String[]::new));
     }
 
     @Override

@@ -4,17 +4,17 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Options of all clusters of a run.
+ * Options for all clusters of a run.
  *
- * @param nodes of each cluster
- * @param releases commits of the versions that are upgraded, in turn
- * @param firstPort null to look for free ports
+ * @param nodes number of nodes per cluster
+ * @param releases commits of the releases to upgrade from, used in rotation
+ * @param firstPort first port to use, or null to search for free ports
  */
 record ClusterOptions(int nodes, List<String> releases, @Nullable Integer firstPort) {
     static final ClusterOptions DEFAULTS =
-            new ClusterOptions(3, List.of(Release.WITH_CLUSTERS.split(",")), null);
+            new ClusterOptions(3, List.of(ReleaseBuilder.WITH_CLUSTERS.split(",")), null);
 
-    /** The flags that differ from the defaults, each after a space. */
+    /** Returns the command-line flags that differ from the defaults, each preceded by a space. */
     String asFlags() {
         return (nodes == DEFAULTS.nodes ? "" : " --nodes " + nodes)
                 + (releases.equals(DEFAULTS.releases)

@@ -15,16 +15,16 @@ import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A client that reads what others append to a cluster, sometimes on another node. It reads the
- * exact ends of streams and partitions, and their last events. Those may be outdated, but must
- * never go back on one connection.
+ * A client that reads from a cluster under load, and occasionally switches nodes. It queries the
+ * latest stream versions and partition sequences, and scans the newest events. Scans may be stale,
+ * but must be monotonic on one connection.
  */
 final class ClusterReader {
     private static final int MAX_PAUSE_MILLIS = 30;
     private static final int READS_OF_CONNECTION = 50;
 
-    private final RoamingClient client;
-    private final ClientKnowledge knowledge;
+    private final FailoverClient client;
+    private final ReplyHistory replyHistory;
     private final int partitionCount;
     private final SplittableRandom random;
 
@@ -34,17 +34,17 @@ final class ClusterReader {
     private long connection;
 
     ClusterReader(
-            RoamingClient client,
-            ClientKnowledge knowledge,
+            FailoverClient client,
+            ReplyHistory replyHistory,
             int partitionCount,
             SplittableRandom random) {
         this.client = client;
-        this.knowledge = knowledge;
+        this.replyHistory = replyHistory;
         this.partitionCount = partitionCount;
         this.random = random;
     }
 
-    /** Reads until {@code isStopping}, with pauses that are longer by this factor. */
+    /** Reads until {@code isStopping} is true. Pauses are multiplied by {@code slowness}. */
     void run(BooleanSupplier isStopping, int slowness) throws InterruptedException {
         while (!isStopping.getAsBoolean()) {
             int partition = random.nextInt(partitionCount);
@@ -54,7 +54,7 @@ final class ClusterReader {
                 default -> scan(partition);
             }
             if (random.nextInt(READS_OF_CONNECTION) == 0) {
-                client.move();
+                client.failOver();
             }
             TimeUnit.MILLISECONDS.sleep(random.nextInt(slowness * MAX_PAUSE_MILLIS + 1));
         }
@@ -67,7 +67,7 @@ final class ClusterReader {
         RespValue reply =
                 client.call("ESVER", stream, "PARTITION_KEY", ClusterWriter.keyOf(partition));
         if (isAnswer(reply)) {
-            knowledge.wasLast(stream, numberOf(reply), begin, client.node());
+            replyHistory.observedLatest(stream, numberOf(reply), begin, client.node());
         }
     }
 
@@ -75,7 +75,7 @@ final class ClusterReader {
         long begin = System.nanoTime();
         RespValue reply = client.call("EPSEQ", partition);
         if (isAnswer(reply)) {
-            knowledge.wasLastOf(partition, numberOf(reply), begin, client.node());
+            replyHistory.observedLatestSequence(partition, numberOf(reply), begin, client.node());
         }
     }
 
@@ -94,7 +94,7 @@ final class ClusterReader {
             lastSeen.clear(); // another node may lag
         }
         StoredEvent last = lastSeen.get(partition);
-        long from = last == null ? knowledge.lengthOf(stream) - 1 : last.streamVersion();
+        long from = last == null ? replyHistory.lengthOf(stream) - 1 : last.streamVersion();
         RespValue reply =
                 client.call(
                         "ESCAN",
@@ -107,7 +107,7 @@ final class ClusterReader {
             return;
         }
         List<StoredEvent> events = eventsOf(reply);
-        Violation.unless(
+        InvariantViolation.unless(
                 last == null
                         || client.connections() != connection
                         || (!events.isEmpty() && events.getFirst().isSameAs(last)),
@@ -115,7 +115,7 @@ final class ClusterReader {
                 client.node(),
                 last,
                 events);
-        events.forEach(event -> knowledge.seen(event, client.node()));
+        events.forEach(event -> replyHistory.seen(event, client.node()));
         if (!events.isEmpty() && client.connections() == connection) {
             lastSeen.put(partition, events.getLast());
         }

@@ -1,6 +1,6 @@
 package io.sierra.crash;
 
-import io.sierra.crash.StoreUnderTest.Shape;
+import io.sierra.crash.StoreUnderTest.StoreLayout;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -11,37 +11,37 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 
 /**
- * Clusters whose nodes die, hang, lose their disks and return. Meanwhile clients append, read and
- * follow, and go to another node when theirs does not answer.
+ * Scenarios in which cluster nodes crash, hang or lose their disks, and then recover. Meanwhile
+ * clients append, read and subscribe, and fail over when their node does not reply.
  */
 final class ClusterScenarios {
-    private static final int ROUNDS_OF_CLUSTER = 12;
+    private static final int ROUNDS_PER_CLUSTER = 12;
     private static final int MIN_PAUSE_MILLIS = 300;
     private static final int MAX_PAUSE_MILLIS = 3_000;
     private static final int MAX_HANG_MILLIS = 20_000;
     private static final int CHECK_EVERY = 5;
     private static final int DISK_MEGABYTES = 160;
 
-    private final Run run;
+    private final ScenarioContext run;
     private final SplittableRandom random;
 
-    private ClusterScenarios(Run run) {
+    private ClusterScenarios(ScenarioContext run) {
         this.run = run;
         this.random = run.random();
     }
 
-    /** A fault in a cluster under load, which is over at the end. */
-    interface Trouble {
-        /** Causes the fault and returns its description. */
-        String make(ClusterUnderTest cluster) throws IOException, InterruptedException;
+    /** A temporary fault in a cluster under load. */
+    interface Fault {
+        /** Injects the fault, recovers from it, and returns a description. */
+        String inject(ClusterUnderTest cluster) throws IOException, InterruptedException;
     }
 
-    /** SIGKILL of some or all nodes at once, which start again at different times. */
-    static void kill(Run run) throws IOException, InterruptedException {
+    /** Kills some or all nodes simultaneously, and restarts them at different times. */
+    static void kill(ScenarioContext run) throws IOException, InterruptedException {
         AtomicInteger rounds = new AtomicInteger();
         new ClusterScenarios(run)
                 .repeat(
-                        ROUNDS_OF_CLUSTER,
+                        ROUNDS_PER_CLUSTER,
                         1,
                         cluster -> {
                             SplittableRandom random = run.random();
@@ -64,7 +64,7 @@ final class ClusterScenarios {
                         });
     }
 
-    /** The leader first, then all nodes, so that two rounds cover both; later random nodes. */
+    /** Picks the nodes to kill: the leader in round 1, all in round 2, then random nodes. */
     private static List<ClusterNode> victims(
             ClusterUnderTest cluster, int round, SplittableRandom random) {
         List<ClusterNode> nodes = new ArrayList<>(cluster.nodes());
@@ -73,23 +73,23 @@ final class ClusterScenarios {
         if (round == 2 || (round > 2 && dice == 7)) {
             return nodes;
         }
-        ClusterNode leader = cluster.mostLeading();
+        ClusterNode leader = cluster.busiestLeader();
         if (leader != null && (round == 1 || dice < 3)) {
             return List.of(leader);
         }
         return nodes.subList(0, dice < 5 ? 1 : 2);
     }
 
-    /** SIGKILL of the node that leads most partitions, to measure the time without a leader. */
-    static void killLeader(Run run) throws IOException, InterruptedException {
+    /** Kills the node that leads the most partitions, to measure the failover time. */
+    static void killLeader(ScenarioContext run) throws IOException, InterruptedException {
         List<Long> gaps = new ArrayList<>();
         new ClusterScenarios(run)
                 .repeat(
                         Integer.MAX_VALUE,
                         CHECK_EVERY,
                         cluster -> {
-                            cluster.awaitCaughtUp(); // appends must only wait for a leader
-                            ClusterNode leader = cluster.mostLeading();
+                            cluster.awaitCaughtUp(); // so that only the election delays appends
+                            ClusterNode leader = cluster.busiestLeader();
                             if (leader == null) {
                                 return "nobody leads";
                             }
@@ -99,15 +99,15 @@ final class ClusterScenarios {
                             cluster.start();
                             return "killed " + leader + ", longest gap " + gap + " ms";
                         });
-        tell(run, "after SIGKILL of the leader", gaps);
+        reportGaps(run, "after SIGKILL of the leader", gaps);
     }
 
-    /** SIGTERM of each node in turn, as for an upgrade. */
-    static void restart(Run run) throws IOException, InterruptedException {
+    /** Performs a rolling restart with SIGTERM, as in an upgrade. */
+    static void restart(ScenarioContext run) throws IOException, InterruptedException {
         List<Long> gaps = new ArrayList<>();
         new ClusterScenarios(run)
                 .repeat(
-                        ROUNDS_OF_CLUSTER,
+                        ROUNDS_PER_CLUSTER,
                         1,
                         cluster -> {
                             List<Long> ofRound = new ArrayList<>();
@@ -120,14 +120,14 @@ final class ClusterScenarios {
                             gaps.addAll(ofRound);
                             return "restarted all, longest gaps " + ofRound + " ms";
                         });
-        tell(run, "at a planned stop", gaps);
+        reportGaps(run, "at a planned stop", gaps);
     }
 
-    private static void tell(Run run, String when, List<Long> gaps) {
+    private static void reportGaps(ScenarioContext run, String when, List<Long> gaps) {
         List<Long> sorted = gaps.stream().sorted().toList();
         int size = sorted.size();
         if (size > 0) {
-            run.say(
+            run.log(
                     "longest time without an acknowledgement in any partition %s, %d times:"
                             + " median %d ms, all but one in fifty %d ms, longest %d ms",
                     when,
@@ -139,15 +139,15 @@ final class ClusterScenarios {
         }
     }
 
-    /** SIGSTOP for some seconds, then SIGCONT: the node does not notice that time has passed. */
-    static void pause(Run run) throws IOException, InterruptedException {
+    /** Suspends a node with SIGSTOP for some seconds, then resumes it with SIGCONT. */
+    static void pause(ScenarioContext run) throws IOException, InterruptedException {
         new ClusterScenarios(run)
                 .repeat(
-                        ROUNDS_OF_CLUSTER,
+                        ROUNDS_PER_CLUSTER,
                         1,
                         cluster -> {
                             SplittableRandom random = run.random();
-                            ClusterNode leader = cluster.mostLeading();
+                            ClusterNode leader = cluster.busiestLeader();
                             ClusterNode node =
                                     leader != null && random.nextBoolean()
                                             ? leader
@@ -161,18 +161,18 @@ final class ClusterScenarios {
                         });
     }
 
-    /** SIGKILL and loss of the disk: the node copies everything from the others. */
-    static void wipe(Run run) throws IOException, InterruptedException {
+    /** Kills a node and deletes its data, so that it must replicate everything from its peers. */
+    static void wipe(ScenarioContext run) throws IOException, InterruptedException {
         new ClusterScenarios(run)
                 .repeat(
-                        ROUNDS_OF_CLUSTER,
+                        ROUNDS_PER_CLUSTER,
                         1,
                         cluster -> {
-                            cluster.awaitMembers(); // another loss before that may be too much
+                            cluster.awaitMembers(); // an earlier second loss could lose data
                             ClusterNode node =
                                     cluster.nodes().get(run.random().nextInt(run.nodes()));
                             node.kill();
-                            Directories.delete(node.data());
+                            DirectoryTrees.delete(node.data());
                             pause(run.random(), MAX_PAUSE_MILLIS);
                             cluster.start();
                             cluster.awaitMembers();
@@ -181,11 +181,12 @@ final class ClusterScenarios {
                         });
     }
 
-    /** A full disk on one node for a while. */
-    static void fillDisk(Run run) throws IOException, InterruptedException {
-        try (Mounts disk = Mounts.tmpfs(run.directory().resolve("disk"), DISK_MEGABYTES)) {
+    /** Temporarily fills the disk of one node. */
+    static void fillDisk(ScenarioContext run) throws IOException, InterruptedException {
+        try (MountedFileSystem disk =
+                MountedFileSystem.tmpfs(run.directory().resolve("disk"), DISK_MEGABYTES)) {
             Path directory = run.newDirectory("cluster");
-            List<ClusterPlace> places = new ArrayList<>(ClusterPlace.here(directory, run));
+            List<NodeLocation> places = new ArrayList<>(NodeLocation.allocate(directory, run));
             places.set(1, places.get(1).withData(disk.point().resolve("data")));
             Path ballast = disk.point().resolve("ballast");
             new ClusterScenarios(run)
@@ -210,8 +211,8 @@ final class ClusterScenarios {
         }
     }
 
-    /** Messages between some nodes are lost or late. */
-    static void cutNetwork(Run run) throws IOException, InterruptedException {
+    /** Drops or delays packets between some nodes. */
+    static void cutNetwork(ScenarioContext run) throws IOException, InterruptedException {
         try (ClusterNetwork network = ClusterNetwork.create(run.nodes())) {
             Path directory = run.newDirectory("cluster");
             new ClusterScenarios(run)
@@ -219,31 +220,31 @@ final class ClusterScenarios {
                             network.places(directory),
                             run.rounds(),
                             1,
-                            new NetworkTrouble(network, run));
+                            new NetworkFault(network, run));
         }
     }
 
-    /** Repeats a fault for all rounds of the run, on a series of new clusters. */
-    private void repeat(int roundsOfCluster, int checkEvery, Trouble trouble)
+    /** Injects a fault in each round, and replaces the cluster every {@code roundsPerCluster}. */
+    private void repeat(int roundsPerCluster, int checkEvery, Fault fault)
             throws IOException, InterruptedException {
         int left = run.rounds();
         while (left > 0) {
-            int rounds = Math.min(left, roundsOfCluster);
+            int rounds = Math.min(left, roundsPerCluster);
             Path directory = run.newDirectory("cluster");
-            repeatOn(ClusterPlace.here(directory, run), rounds, checkEvery, trouble);
-            Directories.delete(directory);
+            repeatOn(NodeLocation.allocate(directory, run), rounds, checkEvery, fault);
+            DirectoryTrees.delete(directory);
             left -= rounds;
         }
     }
 
-    private void repeatOn(List<ClusterPlace> places, int rounds, int checkEvery, Trouble trouble)
+    private void repeatOn(List<NodeLocation> places, int rounds, int checkEvery, Fault fault)
             throws IOException, InterruptedException {
-        try (ClusterUnderTest cluster = new ClusterUnderTest(run, Shape.SMALL, places)) {
+        try (ClusterUnderTest cluster = new ClusterUnderTest(run, StoreLayout.SMALL, places)) {
             cluster.start();
             cluster.startLoad();
             for (int round = 1; round <= rounds; round++) {
                 pause(random, MAX_PAUSE_MILLIS);
-                String what = trouble.make(cluster);
+                String what = fault.inject(cluster);
                 pause(random, MAX_PAUSE_MILLIS);
                 cluster.requireNoViolation();
                 if (round % checkEvery == 0 || round == rounds) {
@@ -251,7 +252,7 @@ final class ClusterScenarios {
                     cluster.check(round == rounds);
                     cluster.startLoad();
                 }
-                run.say(
+                run.log(
                         "round %d: %s, %d attempts so far",
                         round, what, cluster.ledger().attempts().size());
             }

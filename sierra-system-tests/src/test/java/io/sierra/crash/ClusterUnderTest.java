@@ -2,8 +2,8 @@ package io.sierra.crash;
 
 import io.sierra.client.resp.RespValue;
 import io.sierra.cluster.ClusterStatus;
-import io.sierra.crash.Attempt.Outcome;
-import io.sierra.crash.StoreUnderTest.Shape;
+import io.sierra.crash.AppendAttempt.Outcome;
+import io.sierra.crash.StoreUnderTest.StoreLayout;
 import io.sierra.server.info.ClusterInfo;
 import java.io.IOException;
 import java.net.InetSocketAddress;
@@ -21,84 +21,83 @@ import java.util.function.BooleanSupplier;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
-/** A cluster, its clients and their knowledge. */
+/** A running cluster, the clients that put load on it, and the record of their replies. */
 final class ClusterUnderTest implements AutoCloseable {
-    private static final int WRITERS_OF_PARTITION = 3;
+    private static final int WRITERS_PER_PARTITION = 3;
     private static final int READERS = 4;
-    private static final int PATIENCE_SECONDS = 90;
+    private static final int WAIT_TIMEOUT_SECONDS = 90;
     private static final int POLL_MILLIS = 50;
     private static final int STATUS_TIMEOUT_MILLIS = 5_000;
 
-    /** Timeouts after which clients go to another node. */
+    /** Timeouts after which clients fail over to another node. */
     private static final int[] TIMEOUTS_MILLIS = {1_000, 3_000, 15_000};
 
-    private final Run run;
+    private final ScenarioContext run;
     private final SplittableRandom random;
     private final List<ClusterNode> nodes = new ArrayList<>();
-    private final Ledger ledger = new Ledger();
-    private final ClientKnowledge knowledge;
-    private final ErasedStreams erased = new ErasedStreams(ledger, new SplittableRandom());
-    private final List<Checker> checkers = new ArrayList<>();
+    private final AppendLedger ledger = new AppendLedger();
+    private final ReplyHistory replyHistory;
+    private final ErasureTracker erased = new ErasureTracker(ledger, new SplittableRandom());
+    private final List<StoreChecker> checkers = new ArrayList<>();
     private final List<ClusterWriter> writers = new ArrayList<>();
     private final List<ClusterReader> readers = new ArrayList<>();
-    private final List<Follower> followers = new ArrayList<>();
+    private final List<ResumingSubscriber> subscribers = new ArrayList<>();
     private final List<Thread> load = new ArrayList<>();
     private final ConcurrentLinkedQueue<RuntimeException> violations =
             new ConcurrentLinkedQueue<>();
     private volatile boolean stopping;
 
-    /** Prepares a new cluster, with a node in each of these places. */
-    ClusterUnderTest(Run run, Shape shape, List<ClusterPlace> places) {
+    /** Prepares a new cluster with one node per location, without starting it. */
+    ClusterUnderTest(ScenarioContext run, StoreLayout shape, List<NodeLocation> places) {
         this.run = run;
         this.random = run.random();
-        this.knowledge = new ClientKnowledge(shape.partitions());
-        List<InetSocketAddress> addresses = places.stream().map(ClusterPlace::clients).toList();
+        this.replyHistory = new ReplyHistory(shape.partitions());
+        List<InetSocketAddress> addresses = places.stream().map(NodeLocation::clients).toList();
         Map<String, String> settings = new HashMap<>(shape.settings());
         settings.putAll(settingsOf(places));
         for (int i = 0; i < places.size(); i++) {
             nodes.add(new ClusterNode(run, i, places.get(i), settings));
-            checkers.add(new Checker(ledger, erased, shape.partitions(), random.split()));
+            checkers.add(new StoreChecker(ledger, erased, shape.partitions(), random.split()));
         }
-        followers.add(Follower.ofCluster(Map.of(), addresses));
+        subscribers.add(ResumingSubscriber.ofCluster(Map.of(), addresses));
         Map<String, UUID> shared = new HashMap<>();
         for (int i = 0; i < shape.partitions(); i += 2) {
             shared.put(ClusterWriter.sharedStream(i), ClusterWriter.keyOf(i));
         }
-        followers.add(Follower.ofCluster(shared, addresses));
-        for (int i = 0; i < WRITERS_OF_PARTITION * shape.partitions(); i++) {
+        subscribers.add(ResumingSubscriber.ofCluster(shared, addresses));
+        for (int i = 0; i < WRITERS_PER_PARTITION * shape.partitions(); i++) {
             int timeout = TIMEOUTS_MILLIS[i % TIMEOUTS_MILLIS.length];
             writers.add(
                     new ClusterWriter(
                             "w" + i,
                             i % shape.partitions(),
-                            new RoamingClient(addresses, random.split(), timeout),
+                            new FailoverClient(addresses, random.split(), timeout),
                             ledger,
-                            knowledge,
+                            replyHistory,
                             random.split()));
         }
         for (int i = 0; i < READERS; i++) {
             int timeout = TIMEOUTS_MILLIS[i % TIMEOUTS_MILLIS.length];
             readers.add(
                     new ClusterReader(
-                            new RoamingClient(addresses, random.split(), timeout),
-                            knowledge,
+                            new FailoverClient(addresses, random.split(), timeout),
+                            replyHistory,
                             shape.partitions(),
                             random.split()));
         }
     }
 
-    /** Settings that make nodes in these places a cluster, each with all partitions. */
-    static Map<String, String> settingsOf(List<ClusterPlace> places) {
+    /** Returns the settings for a cluster in which every node replicates every partition. */
+    static Map<String, String> settingsOf(List<NodeLocation> places) {
         Map<String, String> settings = new HashMap<>();
         settings.put("SIERRA_NODE_COUNT", Integer.toString(places.size()));
         settings.put("SIERRA_REPLICATION_FACTOR", Integer.toString(places.size()));
         settings.put("SIERRA_CLUSTER_INSECURE", "true");
-        settings.put(
-                "SIERRA_ACCESS_PROTECTED_MODE", "false"); // nodes may have a network of their own
+        settings.put("SIERRA_ACCESS_PROTECTED_MODE", "false"); // nodes may be in network namespaces
         settings.put(
                 "SIERRA_NETWORK_PEERS",
                 places.stream()
-                        .map(place -> ClusterPlace.text(place.others()))
+                        .map(place -> NodeLocation.text(place.peers()))
                         .collect(Collectors.joining(",")));
         return settings;
     }
@@ -107,21 +106,21 @@ final class ClusterUnderTest implements AutoCloseable {
         return nodes;
     }
 
-    ClientKnowledge knowledge() {
-        return knowledge;
+    ReplyHistory replyHistory() {
+        return replyHistory;
     }
 
-    Ledger ledger() {
+    AppendLedger ledger() {
         return ledger;
     }
 
-    ErasedStreams erased() {
+    ErasureTracker erased() {
         return erased;
     }
 
-    /** Creates a client that knows all nodes. */
-    RoamingClient newClient(int timeoutMillis) {
-        return new RoamingClient(
+    /** Creates a client that can fail over between all nodes. */
+    FailoverClient newClient(int timeoutMillis) {
+        return new FailoverClient(
                 nodes.stream().map(ClusterNode::address).toList(), random.split(), timeoutMillis);
     }
 
@@ -141,7 +140,7 @@ final class ClusterUnderTest implements AutoCloseable {
         startLoad(/* slowness= */ 1);
     }
 
-    /** The same, with pauses between their commands that are longer by this factor. */
+    /** Starts the clients, with their pauses multiplied by {@code slowness}. */
     void startLoad(int slowness) {
         stopping = false;
         for (ClusterWriter writer : writers) {
@@ -152,17 +151,17 @@ final class ClusterUnderTest implements AutoCloseable {
         }
     }
 
-    /** A part of the load. */
-    interface Client {
+    /** A client that generates load until it is told to stop. */
+    interface LoadClient {
         void run(BooleanSupplier isStopping) throws InterruptedException;
     }
 
     /** Starts one more client, which runs until {@link #stopLoad}. */
-    void addLoad(Client client) {
+    void addLoad(LoadClient client) {
         load.add(Thread.ofVirtual().start(() -> run(client)));
     }
 
-    private void run(Client client) {
+    private void run(LoadClient client) {
         try {
             client.run(() -> stopping);
         } catch (InterruptedException _) {
@@ -172,7 +171,7 @@ final class ClusterUnderTest implements AutoCloseable {
         }
     }
 
-    /** Stops the clients; every append has an outcome then. */
+    /** Stops the clients. Afterwards the outcome of every append is known. */
     void stopLoad() throws InterruptedException {
         stopping = true;
         for (Thread thread : load) {
@@ -190,9 +189,10 @@ final class ClusterUnderTest implements AutoCloseable {
         }
     }
 
-    /** Status of the cluster according to a node, or null if it does not answer. */
+    /** Returns the cluster status as a node reports it, or null if the node does not reply. */
     @Nullable ClusterStatus status(ClusterNode node) {
-        try (Connection connection = new Connection(node.address(), STATUS_TIMEOUT_MILLIS)) {
+        try (RespConnection connection =
+                new RespConnection(node.address(), STATUS_TIMEOUT_MILLIS)) {
             RespValue reply = connection.call("INFO", "cluster");
             return ClusterInfo.parse(reply.toString()).orElse(null);
         } catch (IOException _) {
@@ -201,7 +201,7 @@ final class ClusterUnderTest implements AutoCloseable {
     }
 
     /** The node that leads most partitions; null if no leader is known. */
-    @Nullable ClusterNode mostLeading() {
+    @Nullable ClusterNode busiestLeader() {
         for (ClusterNode asked : nodes) {
             ClusterStatus status = status(asked);
             if (status != null) {
@@ -218,30 +218,30 @@ final class ClusterUnderTest implements AutoCloseable {
         return null;
     }
 
-    /** A fault in a node. */
-    interface Blow {
-        void strike() throws IOException, InterruptedException;
+    /** An action that kills or stops a node. */
+    interface NodeFault {
+        void inject() throws IOException, InterruptedException;
     }
 
     /**
-     * Causes a fault. Returns the longest time without an acknowledgement in any partition, until
-     * all partitions have had one again.
+     * Injects a fault, and waits until every partition acknowledges appends again. Returns the
+     * longest interval without an acknowledgement in any partition.
      */
-    long longestGapMillis(Blow blow) throws IOException, InterruptedException {
-        knowledge.measureGaps();
-        blow.strike();
+    long longestGapMillis(NodeFault nodeFault) throws IOException, InterruptedException {
+        replyHistory.measureGaps();
+        nodeFault.inject();
         long since = System.nanoTime();
-        Violation.unlessWithin(
-                PATIENCE_SECONDS,
-                () -> knowledge.hasAcknowledgedSince(since),
+        InvariantViolation.unlessWithin(
+                WAIT_TIMEOUT_SECONDS,
+                () -> replyHistory.hasAcknowledgedSince(since),
                 () -> "some partition has acknowledged nothing");
-        return knowledge.longestGapMillis();
+        return replyHistory.longestGapMillis();
     }
 
     /** Waits until every node is a voter in every partition. */
     void awaitMembers() throws InterruptedException {
-        Violation.unlessWithin(
-                PATIENCE_SECONDS,
+        InvariantViolation.unlessWithin(
+                WAIT_TIMEOUT_SECONDS,
                 () -> nodes.stream().map(this::status).allMatch(this::isComplete),
                 () -> "not all nodes are members of all partitions");
     }
@@ -254,7 +254,7 @@ final class ClusterUnderTest implements AutoCloseable {
                                         && partition.voters().size() == nodes.size());
     }
 
-    /** Waits until every node has confirmed all entries that any node has confirmed by now. */
+    /** Waits until every node has committed all entries that any node has committed so far. */
     void awaitCaughtUp() throws InterruptedException {
         Map<Integer, Long> known = new HashMap<>();
         for (ClusterNode node : nodes) {
@@ -265,8 +265,8 @@ final class ClusterUnderTest implements AutoCloseable {
                 }
             }
         }
-        Violation.unlessWithin(
-                PATIENCE_SECONDS,
+        InvariantViolation.unlessWithin(
+                WAIT_TIMEOUT_SECONDS,
                 () ->
                         nodes.stream()
                                 .map(this::status)
@@ -280,23 +280,25 @@ final class ClusterUnderTest implements AutoCloseable {
                         partition.confirmedIndex() >= known.getOrDefault(partition.id(), 0L));
     }
 
-    /** Waits until all nodes have confirmed the same entries, and none are under way. */
+    /** Waits until all nodes have committed the same entries, and no entry is in flight. */
     void awaitEqualLogs() throws InterruptedException {
-        Deadline deadline = new Deadline(PATIENCE_SECONDS);
-        List<String> ends = ends();
+        LoadAwareDeadline deadline = new LoadAwareDeadline(WAIT_TIMEOUT_SECONDS);
+        List<String> ends = logEnds();
         while (Set.copyOf(ends).size() > 1 || ends.contains("")) {
-            Violation.unless(
-                    !deadline.isOver(),
+            InvariantViolation.unless(
+                    !deadline.isExpired(),
                     "after %d s logs still end in different places:\n  %s",
-                    PATIENCE_SECONDS,
+                    WAIT_TIMEOUT_SECONDS,
                     String.join("\n  ", ends));
             TimeUnit.MILLISECONDS.sleep(POLL_MILLIS);
-            ends = ends();
+            ends = logEnds();
         }
     }
 
-    /** Ends of the logs for each node; an empty text if an entry is unconfirmed or unknown. */
-    private List<String> ends() {
+    /**
+     * Returns each node's commit indexes as text; empty if it is down or has uncommitted entries.
+     */
+    private List<String> logEnds() {
         List<String> ends = new ArrayList<>();
         for (ClusterNode node : nodes) {
             ClusterStatus status = status(node);
@@ -313,31 +315,31 @@ final class ClusterUnderTest implements AutoCloseable {
         return ends;
     }
 
-    /** Compares all nodes with each other and with the clients' knowledge. */
+    /** Compares all nodes with each other and with the replies that clients received. */
     void check(boolean thoroughly) throws IOException, InterruptedException {
         awaitEqualLogs();
         for (ClusterNode node : nodes) {
             try {
                 checkers.get(node.index()).check(node.address(), thoroughly, Set.of());
-            } catch (Violation e) {
-                throw new Violation(node + ": " + e.getMessage());
+            } catch (InvariantViolation e) {
+                throw new InvariantViolation(node + ": " + e.getMessage());
             }
         }
         List<List<StoredEvent>> first = checkers.getFirst().partitions();
         for (ClusterNode node : nodes) {
-            Violation.unless(
+            InvariantViolation.unless(
                     checkers.get(node.index()).partitions().equals(first),
                     "%s and node 0 do not have the same events in the same order",
                     node);
         }
-        knowledge.check(first);
-        for (Follower follower : followers) {
-            follower.check(first);
+        replyHistory.check(first);
+        for (ResumingSubscriber subscriber : subscribers) {
+            subscriber.check(first);
         }
         run.count("checks", 1);
     }
 
-    /** Stops all nodes in an orderly way and checks their files. */
+    /** Shuts down all nodes cleanly and verifies their files. */
     void stopAndVerify() throws IOException, InterruptedException {
         for (ClusterNode node : nodes) {
             node.terminate();
@@ -350,13 +352,13 @@ final class ClusterUnderTest implements AutoCloseable {
     /** Adds the clients' results to the summary. */
     void report() {
         run.count("acknowledged", ledger.events(Outcome.STORED));
-        run.count("refused", ledger.events(Outcome.REFUSED));
+        run.count("refused", ledger.events(Outcome.REJECTED));
     }
 
     @Override
     public void close() {
         stopping = true;
-        followers.forEach(Follower::close);
+        subscribers.forEach(ResumingSubscriber::close);
         load.forEach(Thread::interrupt);
         nodes.forEach(ClusterNode::close);
     }

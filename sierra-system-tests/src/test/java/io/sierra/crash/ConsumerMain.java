@@ -15,19 +15,19 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * Follows all events and keeps the last version of each stream in a file, together with the
- * positions. Fails if an event does not directly follow the last one of its stream.
+ * Subscribes to all events, and saves the last version of each stream in a file together with the
+ * checkpoint. Fails if a stream's events arrive with a gap or a duplicate.
  */
 final class ConsumerMain {
-    private static final int EVENTS_BETWEEN = 50;
+    private static final int EVENTS_PER_CHECKPOINT = 50;
 
     private ConsumerMain() {}
 
-    /** Content of the file: positions in the first line, then a line for each stream. */
-    record State(Positions positions, Map<String, Long> lastVersions) {
-        static State read(Path file) throws IOException {
+    /** The state file: the checkpoint in the first line, then one line per stream. */
+    record ConsumerState(Positions positions, Map<String, Long> lastVersions) {
+        static ConsumerState read(Path file) throws IOException {
             if (!Files.exists(file)) {
-                return new State(Positions.START, new HashMap<>());
+                return new ConsumerState(Positions.START, new HashMap<>());
             }
             List<String> lines = Files.readAllLines(file);
             Map<String, Long> versions = new HashMap<>();
@@ -35,7 +35,7 @@ final class ConsumerMain {
                 String[] words = line.split(" ", 2);
                 versions.put(words[1], Long.valueOf(words[0]));
             }
-            return new State(Positions.parse(lines.getFirst()), versions);
+            return new ConsumerState(Positions.parse(lines.getFirst()), versions);
         }
 
         void write(Path file) {
@@ -51,11 +51,11 @@ final class ConsumerMain {
         }
     }
 
-    /** Takes the names of the file and the nodes. */
+    /** Arguments: the path of the state file, then the node addresses. */
     public static void main(String[] arguments) throws IOException {
         Path file = Path.of(arguments[0]);
         String[] nodes = Arrays.copyOfRange(arguments, 1, arguments.length);
-        State start = State.read(file);
+        ConsumerState start = ConsumerState.read(file);
         Map<String, Long> versions = start.lastVersions();
         Map<Integer, Long> next = new HashMap<>(start.positions().next());
         int[] unsaved = {0};
@@ -64,10 +64,11 @@ final class ConsumerMain {
                     client.store(EventTypes.raw())
                             .follow()
                             .from(start.positions())
-                            .onCaughtUp(_ -> new State(new Positions(next), versions).write(file))
+                            .onCaughtUp(_ ->
+                                    new ConsumerState(new Positions(next), versions).write(file))
                             .start(event -> {
                                 long expected = versions.getOrDefault(event.stream(), -1L) + 1;
-                                Violation.unless(
+                                InvariantViolation.unless(
                                         event.version() == expected,
                                         "%s: version %d came instead of %d",
                                         event.stream(),
@@ -75,9 +76,9 @@ final class ConsumerMain {
                                         expected);
                                 versions.put(event.stream(), event.version());
                                 next.put(event.partition(), event.sequence() + 1);
-                                if (++unsaved[0] == EVENTS_BETWEEN) {
+                                if (++unsaved[0] == EVENTS_PER_CHECKPOINT) {
                                     unsaved[0] = 0;
-                                    new State(new Positions(next), versions).write(file);
+                                    new ConsumerState(new Positions(next), versions).write(file);
                                 }
                             });
             subscription.join();

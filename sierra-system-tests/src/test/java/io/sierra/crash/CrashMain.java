@@ -50,7 +50,7 @@ final class CrashMain implements Callable<Integer> {
             names = "--from",
             paramLabel = "COMMIT",
             split = ",",
-            defaultValue = Release.WITH_CLUSTERS,
+            defaultValue = ReleaseBuilder.WITH_CLUSTERS,
             description = "The versions that upgrade begins with, in turn; ${DEFAULT-VALUE}.")
     List<String> releases = new ArrayList<>();
 
@@ -75,7 +75,6 @@ final class CrashMain implements Callable<Integer> {
 
     private CrashMain() {}
 
-    /** Runs the program. */
     public static void main(String[] arguments) {
         System.exit(new CommandLine(new CrashMain()).execute(arguments));
     }
@@ -98,7 +97,7 @@ final class CrashMain implements Callable<Integer> {
         }
         ScenarioRunner.print(results, System.out);
         if (!keep && results.stream().noneMatch(ScenarioRunner.Result::isFailure)) {
-            Directories.delete(work);
+            DirectoryTrees.delete(work);
         }
         return results.stream().anyMatch(ScenarioRunner.Result::isFailure) ? 1 : 0;
     }
@@ -107,7 +106,7 @@ final class CrashMain implements Callable<Integer> {
         List<Scenario> chosen = new ArrayList<>();
         for (String name : names) {
             chosen.add(
-                    Scenarios.ALL.stream()
+                    ScenarioCatalog.ALL.stream()
                             .filter(scenario -> scenario.name().equals(name))
                             .findFirst()
                             .orElseThrow(() ->
@@ -117,7 +116,7 @@ final class CrashMain implements Callable<Integer> {
                                                     + name
                                                     + "'; --list shows them")));
         }
-        return chosen.isEmpty() ? Scenarios.ALL : chosen;
+        return chosen.isEmpty() ? ScenarioCatalog.ALL : chosen;
     }
 
     private static void describe(Scenario scenario) {

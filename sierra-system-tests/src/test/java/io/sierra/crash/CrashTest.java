@@ -4,12 +4,12 @@ import io.sierra.testing.SystemTest;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** A server that is killed, stopped, or has too few files, and a program with a store in it. */
+/** Runs the short single-node scenarios: kill, shutdown, file limit and embedded store. */
 @SystemTest
-final class CrashTest extends ShortScenarios {
+final class CrashTest extends AbstractScenarioTest {
     @ParameterizedTest
     @ValueSource(strings = {"kill", "stop", "few-files", "embedded"})
-    void scenario(String name) throws Exception {
+    void singleNodeScenario_passes(String name) throws Exception {
         run(name, /* rounds= */ 4);
     }
 }

@@ -1,6 +1,6 @@
 package io.sierra.crash;
 
-import io.sierra.crash.WorkerJournal.Step;
+import io.sierra.crash.WorkerJournal.LineType;
 import java.io.IOException;
 import java.io.RandomAccessFile;
 import java.io.UncheckedIOException;
@@ -10,13 +10,15 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 
-/** Holds a {@link WorkerJournal} against the promises of groups, while it grows. One thread. */
+/**
+ * Incrementally checks a {@link WorkerJournal} against the delivery guarantees of consumer groups.
+ * Not thread-safe.
+ */
 final class DeliveryChecker {
-    /** The entries of a stream for one group. */
-    private record Share(String stream, String group) {}
+    private record StreamGroup(String stream, String group) {}
 
-    /** What the journal has said of an entry; lines count from 1, and 0 is none. */
-    private static final class History {
+    /** The journal lines about one entry. Line numbers start at 1; 0 means none. */
+    private static final class EntryHistory {
         long newLine;
         long acknowledgedLine;
         long acknowledgedFirstLine;
@@ -24,11 +26,11 @@ final class DeliveryChecker {
     }
 
     private final Path file;
-    private final Map<Share, Map<Long, History>> entries = new HashMap<>();
+    private final Map<StreamGroup, Map<Long, EntryHistory>> entries = new HashMap<>();
     private final Map<String, Long> lastAskLines = new HashMap<>();
     private final Map<String, Long> lastAcknowledgedLines = new HashMap<>();
 
-    /** Last version that each worker got as new from each stream. */
+    /** Version of the last first-time delivery, by worker and stream. */
     private final Map<List<String>, Long> lastNewVersions = new HashMap<>();
 
     private long checkedBytes;
@@ -38,7 +40,7 @@ final class DeliveryChecker {
         this.file = file;
     }
 
-    /** Checks the lines that have come since the last call; returns the number of the last one. */
+    /** Checks the lines added since the previous call, and returns the last line number. */
     long catchUp() {
         byte[] more;
         try (RandomAccessFile journal = new RandomAccessFile(file.toFile(), "r")) {
@@ -64,28 +66,28 @@ final class DeliveryChecker {
     }
 
     private void check(String[] words) {
-        Step step = Step.valueOf(words[0]);
+        LineType step = LineType.valueOf(words[0]);
         String worker = words[1];
-        if (step == Step.ASKS) {
+        if (step == LineType.ASKS) {
             lastAskLines.put(worker, line);
             return;
         }
-        Share share = new Share(words[2], words[3]);
+        StreamGroup streamGroup = new StreamGroup(words[2], words[3]);
         long version = Long.parseLong(words[4]);
-        History history =
-                entries.computeIfAbsent(share, _ -> new HashMap<>())
-                        .computeIfAbsent(version, _ -> new History());
-        String where = "line %d of %s: entry %d of %s".formatted(line, file, version, share);
-        if (step == Step.GETS_NEW) {
-            Violation.unless(
+        EntryHistory history =
+                entries.computeIfAbsent(streamGroup, _ -> new HashMap<>())
+                        .computeIfAbsent(version, _ -> new EntryHistory());
+        String where = "line %d of %s: entry %d of %s".formatted(line, file, version, streamGroup);
+        if (step == LineType.GETS_NEW) {
+            InvariantViolation.unless(
                     history.newLine == 0, "%s was new in line %d, too", where, history.newLine);
             history.newLine = line;
-            Long before = lastNewVersions.put(List.of(worker, share.stream()), version);
-            Violation.unless(
+            Long before = lastNewVersions.put(List.of(worker, streamGroup.stream()), version);
+            InvariantViolation.unless(
                     before == null || before < version, "%s is new after entry %d", where, before);
         }
-        if (step == Step.GETS_NEW || step == Step.GETS) {
-            Violation.unless(
+        if (step == LineType.GETS_NEW || step == LineType.GETS) {
+            InvariantViolation.unless(
                     history.acknowledgedLine == 0
                             || history.acknowledgedLine > lastAskLines.getOrDefault(worker, 0L),
                     "%s comes after its acknowledgement in line %d",
@@ -94,8 +96,8 @@ final class DeliveryChecker {
             history.deliveries++;
             return;
         }
-        if (step == Step.ACKNOWLEDGED_FIRST) {
-            Violation.unless(
+        if (step == LineType.ACKNOWLEDGED_FIRST) {
+            InvariantViolation.unless(
                     history.acknowledgedFirstLine == 0,
                     "%s has left the list in line %d, too",
                     where,
@@ -105,26 +107,27 @@ final class DeliveryChecker {
         if (history.acknowledgedLine == 0) {
             history.acknowledgedLine = line;
         }
-        lastAcknowledgedLines.put(share.stream() + " " + share.group(), line);
+        lastAcknowledgedLines.put(streamGroup.stream() + " " + streamGroup.group(), line);
     }
 
-    /** Whether a worker of a group has acknowledged an entry behind this line. */
+    /** Returns true if the group acknowledged an entry of the stream after {@code earlierLine}. */
     boolean hasAcknowledgedAfter(long earlierLine, String stream, String group) {
         return lastAcknowledgedLines.getOrDefault(stream + " " + group, 0L) > earlierLine;
     }
 
-    /** Requires that a group's workers got these first versions of a stream, and no others. */
+    /** Fails unless the group received exactly the stream's versions 0 to {@code count - 1}. */
     void requireAllDelivered(String stream, String group, long count) {
-        Map<Long, History> got = entries.getOrDefault(new Share(stream, group), Map.of());
+        Map<Long, EntryHistory> got =
+                entries.getOrDefault(new StreamGroup(stream, group), Map.of());
         for (long version = 0; version < count; version++) {
-            Violation.unless(
+            InvariantViolation.unless(
                     got.containsKey(version),
                     "no worker of %s got entry %d of %s",
                     group,
                     version,
                     stream);
         }
-        Violation.unless(
+        InvariantViolation.unless(
                 got.size() == count,
                 "%s got %d entries of %s, which has %d",
                 group,
@@ -134,9 +137,9 @@ final class DeliveryChecker {
     }
 
     /** Adds the deliveries to the summary. */
-    void report(Run run) {
-        for (Map<Long, History> share : entries.values()) {
-            for (History history : share.values()) {
+    void report(ScenarioContext run) {
+        for (Map<Long, EntryHistory> streamGroup : entries.values()) {
+            for (EntryHistory history : streamGroup.values()) {
                 run.count("first deliveries", 1);
                 run.count("further deliveries", history.deliveries - 1);
             }

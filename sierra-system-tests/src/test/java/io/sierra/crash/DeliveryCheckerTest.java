@@ -11,11 +11,11 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** Journals that break a promise, and one that only looks so. */
+/** Tests the checker with journals that violate a delivery guarantee, and with a valid race. */
 final class DeliveryCheckerTest {
     @TempDir Path directory;
 
-    /** A checker of these lines, in which {@code @} is a stream and a group. */
+    /** Creates a checker for a journal in which {@code @} stands for a stream and group name. */
     private DeliveryChecker checkerOf(String lines) throws IOException {
         String journal = ("\n" + lines).replace("@", "größe g").replace("/", "\n");
         return new DeliveryChecker(Files.writeString(directory.resolve("journal"), journal));
@@ -30,12 +30,12 @@ final class DeliveryCheckerTest {
                 "ACKNOWLEDGED a @ 0;/ASKS b;/GETS b @ 0; | comes after its acknowledgement",
                 "ACKNOWLEDGED_FIRST a @ 0;/ACKNOWLEDGED_FIRST b @ 0; | has left the list"
             })
-    void brokenPromise_isFound(String lines, String complaint) throws IOException {
+    void violatedGuarantee_isReported(String lines, String complaint) throws IOException {
         assertThatThrownBy(checkerOf(lines)::catchUp).hasMessageContaining(complaint);
     }
 
     @Test
-    void deliveryBesideAnAcknowledgement_andLinesCutShort_areNoViolation() throws IOException {
+    void deliveryConcurrentWithAck_andTruncatedLines_areAccepted() throws IOException {
         DeliveryChecker checker =
                 checkerOf("ASKS b;/ACKNOWLEDGED a @ 0;/GETS_N/GETS b @ 0;/GETS b @ 1");
 

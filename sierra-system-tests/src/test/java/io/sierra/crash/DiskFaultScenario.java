@@ -1,7 +1,7 @@
 package io.sierra.crash;
 
-import io.sierra.crash.Attempt.Outcome;
-import io.sierra.crash.StoreUnderTest.Shape;
+import io.sierra.crash.AppendAttempt.Outcome;
+import io.sierra.crash.StoreUnderTest.StoreLayout;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.file.Files;
@@ -10,37 +10,39 @@ import java.util.Objects;
 import java.util.concurrent.TimeUnit;
 
 /**
- * A disk that reports a single error when a batch is synced or written. A preloaded library makes
- * the system calls of one bucket fail.
+ * Injects an I/O error when a batch is written or synced. An LD_PRELOAD library makes the system
+ * calls of one bucket fail.
  */
 final class DiskFaultScenario {
-    private static final Shape SHAPE = Shape.SMALL;
-    private static final Writer.Profile PROFILE = new Writer.Profile(3, 0, 5, 100_000);
+    private static final StoreLayout SHAPE = StoreLayout.SMALL;
+    private static final PipelinedWriter.Workload PROFILE =
+            new PipelinedWriter.Workload(3, 0, 5, 100_000);
     private static final int FAILING_BUCKET = 0;
     private static final String WRITE_FAILED =
             "WRITEERR outcome unknown, bucket 0 rejects writes until the server restarts";
-    private static final String NO_ROOM =
+    private static final String NO_DISK_SPACE =
             "DBOPFAILED database operation failed: bucket 0 gets no room on the disk";
     private static final int EIO = 5;
-    private static final int PATIENCE_SECONDS = 60;
+    private static final int WAIT_TIMEOUT_SECONDS = 60;
     private static final int AFTERWARDS_MILLIS = 700;
 
     private DiskFaultScenario() {}
 
-    static void failedSync(Run run) throws IOException, InterruptedException {
+    static void failedSync(ScenarioContext run) throws IOException, InterruptedException {
         run(run, "fdatasync");
     }
 
-    static void failedWrite(Run run) throws IOException, InterruptedException {
+    static void failedWrite(ScenarioContext run) throws IOException, InterruptedException {
         run(run, "pwrite");
     }
 
-    private static void run(Run run, String call) throws IOException, InterruptedException {
+    private static void run(ScenarioContext run, String call)
+            throws IOException, InterruptedException {
         Path library = build(run.directory());
         Path control = run.directory().resolve("disk-faults");
         try (StoreUnderTest store =
                 new StoreUnderTest(run, run.newDirectory("fault"), SHAPE, PROFILE)) {
-            store.withoutFollowers();
+            store.closeSubscribers();
             store.set("LD_PRELOAD", library.toString());
             store.set("DISK_FAULTS", control.toString());
             store.start();
@@ -49,19 +51,19 @@ final class DiskFaultScenario {
 
             store.startLoad();
             String fault = call + " buckets/00000/segments " + EIO + "\n";
-            while (!meetsBatch(store, control, fault)) {
-                run.say("%s failed where room was made, appends go on", call);
+            while (!injectUntilRejected(store, control, fault)) {
+                run.log("%s failed during preallocation, appends continue", call);
             }
-            run.say("refused: %s", store.refusals());
+            run.log("refused: %s", store.rejections());
             long stored = storedInFailedBucket(store);
-            store.awaitProgress(PATIENCE_SECONDS); // progress in the other bucket
+            store.awaitProgress(WAIT_TIMEOUT_SECONDS); // progress in the other bucket
             TimeUnit.MILLISECONDS.sleep(AFTERWARDS_MILLIS);
             store.stopLoad();
-            Violation.unless(
+            InvariantViolation.unless(
                     storedInFailedBucket(store) == stored,
                     "bucket 0 acknowledged appends after its %s had failed",
                     call);
-            requireFailureIsTold(store);
+            requireFailureIsReported(store);
             store.checkReads();
 
             store.kill();
@@ -75,41 +77,41 @@ final class DiskFaultScenario {
     }
 
     /**
-     * Lets the disk fail until an append is refused.
+     * Injects the I/O error until an append is rejected.
      *
-     * @return false if the fault did not affect a batch but the allocation of a full or new
-     *     segment: no append was acknowledged by that, and appends have resumed
+     * @return true if the error hit a batch; false if it hit the preallocation of a segment, which
+     *     affects no acknowledged append, and appends have resumed
      */
-    private static boolean meetsBatch(StoreUnderTest store, Path control, String fault)
+    private static boolean injectUntilRejected(StoreUnderTest store, Path control, String fault)
             throws IOException, InterruptedException {
-        store.forgetRefusals();
+        store.clearRejections();
         Files.writeString(control, fault);
         try {
-            store.awaitRefusal(PATIENCE_SECONDS, WRITE_FAILED, NO_ROOM);
+            store.awaitRejection(WAIT_TIMEOUT_SECONDS, WRITE_FAILED, NO_DISK_SPACE);
         } finally {
             Files.delete(control);
         }
         long stored = storedInFailedBucket(store);
-        Violation.unlessWithin(
-                PATIENCE_SECONDS,
-                () -> store.wasRefused(WRITE_FAILED) || storedInFailedBucket(store) > stored,
-                () -> "appends to bucket 0 did not resume after " + store.refusals());
-        return store.wasRefused(WRITE_FAILED);
+        InvariantViolation.unlessWithin(
+                WAIT_TIMEOUT_SECONDS,
+                () -> store.wasRejected(WRITE_FAILED) || storedInFailedBucket(store) > stored,
+                () -> "appends to bucket 0 did not resume after " + store.rejections());
+        return store.wasRejected(WRITE_FAILED);
     }
 
-    private static void requireFailureIsTold(StoreUnderTest store) throws IOException {
+    private static void requireFailureIsReported(StoreUnderTest store) throws IOException {
         String failed = store.info("persistence", "bucket_0");
-        Violation.unless(
+        InvariantViolation.unless(
                 failed.contains("state=failed") && failed.contains("reason="),
                 "INFO of the bucket is %s",
                 failed);
-        Violation.unless(
+        InvariantViolation.unless(
                 store.info("persistence", "bucket_1").contains("state=writable"),
                 "the other bucket does not serve");
-        Violation.unless(
+        InvariantViolation.unless(
                 store.info("persistence", "aof_last_write_status").equals("err"),
                 "INFO says that all is well");
-        Violation.unless(
+        InvariantViolation.unless(
                 store.server().logLine("bucket 0 rejects writes until the server is restarted")
                         != null,
                 "the log does not say that the bucket has failed");
@@ -132,7 +134,8 @@ final class DiskFaultScenario {
                         DiskFaultScenario.class.getResourceAsStream("disk-faults.c"))) {
             Files.copy(in, source);
         }
-        Shell.run("gcc", "-O2", "-shared", "-fPIC", "-o", library + "", source + "", "-ldl");
+        ShellCommands.run(
+                "gcc", "-O2", "-shared", "-fPIC", "-o", library + "", source + "", "-ldl");
         return library;
     }
 }

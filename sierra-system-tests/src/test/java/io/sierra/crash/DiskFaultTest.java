@@ -4,12 +4,12 @@ import io.sierra.testing.SystemTest;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** A server whose disk fails or is full. */
+/** Runs the short scenarios with a failing or full disk. */
 @SystemTest
-final class DiskFaultTest extends ShortScenarios {
+final class DiskFaultTest extends AbstractScenarioTest {
     @ParameterizedTest
     @ValueSource(strings = {"failed-sync", "full-tmpfs"})
-    void scenario(String name) throws Exception {
+    void diskFaultScenario_passes(String name) throws Exception {
         run(name, /* rounds= */ 4);
     }
 }

@@ -1,47 +1,51 @@
 package io.sierra.crash;
 
-import io.sierra.crash.StoreUnderTest.Shape;
+import io.sierra.crash.StoreUnderTest.StoreLayout;
 import java.io.FileOutputStream;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 
-/** Disks that are full or read-only. */
+/** Scenarios with a full or read-only disk. */
 final class DiskScenarios {
     private static final int DISK_MEGABYTES = 160;
     private static final int FIRST_BALLAST_MEGABYTES = 90;
-    private static final Shape SHAPE = new Shape(1 << 20, 2, 8);
-    private static final Writer.Profile PROFILE = new Writer.Profile(60, 0, 0, 1_000_000);
-    private static final int PATIENCE_SECONDS = 90;
+    private static final StoreLayout SHAPE = new StoreLayout(1 << 20, 2, 8);
+    private static final PipelinedWriter.Workload PROFILE =
+            new PipelinedWriter.Workload(60, 0, 0, 1_000_000);
+    private static final int WAIT_TIMEOUT_SECONDS = 90;
     private static final String WRITE_FAILED = "WRITEERR outcome unknown";
-    private static final String NO_ROOM = "DBOPFAILED database operation failed: bucket";
+    private static final String NO_DISK_SPACE = "DBOPFAILED database operation failed: bucket";
     private static final String DISK_FULL = "DBOPFAILED database operation failed: disk full";
 
     private DiskScenarios() {}
 
-    static void fullTmpfs(Run run) throws IOException, InterruptedException {
-        try (Mounts disk = Mounts.tmpfs(run.directory().resolve("disk"), DISK_MEGABYTES)) {
+    static void fullTmpfs(ScenarioContext run) throws IOException, InterruptedException {
+        try (MountedFileSystem disk =
+                MountedFileSystem.tmpfs(run.directory().resolve("disk"), DISK_MEGABYTES)) {
             full(run, disk.point());
         }
     }
 
-    static void fullExt4(Run run) throws IOException, InterruptedException {
-        try (Mounts disk = Mounts.ext4(run.directory().resolve("disk"), DISK_MEGABYTES)) {
+    static void fullExt4(ScenarioContext run) throws IOException, InterruptedException {
+        try (MountedFileSystem disk =
+                MountedFileSystem.ext4(run.directory().resolve("disk"), DISK_MEGABYTES)) {
             full(run, disk.point());
         }
     }
 
-    private static void full(Run run, Path disk) throws IOException, InterruptedException {
+    private static void full(ScenarioContext run, Path disk)
+            throws IOException, InterruptedException {
         Path ballast = disk.resolve("ballast");
         Path rest = disk.resolve("rest");
         fill(ballast, FIRST_BALLAST_MEGABYTES);
         try (StoreUnderTest store = new StoreUnderTest(run, disk.resolve("data"), SHAPE, PROFILE)) {
             store.start();
-            run.say("the store fills the disk");
+            run.log("the store fills the disk");
             store.startLoad();
             requireDiskFull(store);
 
-            run.say("others fill what was left, restart on the full disk");
+            run.log("another file takes the remaining space, restart on the full disk");
             fill(rest, Integer.MAX_VALUE);
             store.kill();
             store.start();
@@ -49,28 +53,28 @@ final class DiskScenarios {
             store.startLoad();
             requireDiskFull(store);
 
-            run.say("others make room: it resumes by itself");
+            run.log("space is freed: appends resume automatically");
             store.startLoad();
             Files.delete(ballast);
             Files.delete(rest);
-            store.awaitProgress(PATIENCE_SECONDS);
+            store.awaitProgress(WAIT_TIMEOUT_SECONDS);
             store.stopLoad();
             requireWritable(store);
             store.check(false);
 
-            run.say("others fill the disk to the last byte while it writes");
+            run.log("another file fills the disk during appends");
             store.startLoad();
-            store.awaitProgress(PATIENCE_SECONDS);
+            store.awaitProgress(WAIT_TIMEOUT_SECONDS);
             fill(rest, Integer.MAX_VALUE);
             requireDiskFull(store);
             store.startLoad();
             Files.delete(rest);
-            store.awaitProgress(PATIENCE_SECONDS);
+            store.awaitProgress(WAIT_TIMEOUT_SECONDS);
             store.stopLoad();
             store.check(true);
             requireWritable(store);
 
-            run.say("stop and start on the full disk");
+            run.log("stop and start on the full disk");
             fill(rest, Integer.MAX_VALUE);
             store.terminate();
             store.start();
@@ -80,36 +84,37 @@ final class DiskScenarios {
         }
     }
 
-    /** Waits for a refusal because of the full disk, and ends the load. */
+    /** Waits until an append is rejected because the disk is full, then stops the load. */
     private static void requireDiskFull(StoreUnderTest store)
             throws IOException, InterruptedException {
-        store.awaitRefusal(PATIENCE_SECONDS, DISK_FULL);
+        store.awaitRejection(WAIT_TIMEOUT_SECONDS, DISK_FULL);
         store.stopLoad();
         store.check(false);
-        Violation.unless(
+        InvariantViolation.unless(
                 store.server().logLine("appends are rejected") != null,
                 "the log does not say that the disk is full");
-        Violation.unless(
+        InvariantViolation.unless(
                 store.info("persistence", "aof_last_write_status").equals("err"),
                 "INFO does not say that something is wrong");
         String buckets =
                 store.info("persistence", "bucket_0") + " " + store.info("persistence", "bucket_1");
-        Violation.unless(
+        InvariantViolation.unless(
                 buckets.contains("state=read-only") && buckets.contains("reason=disk full"),
                 "INFO does not say that the disk is full: %s",
                 buckets);
-        Violation.unless(!buckets.contains("state=failed"), "a bucket has failed: %s", buckets);
+        InvariantViolation.unless(
+                !buckets.contains("state=failed"), "a bucket has failed: %s", buckets);
     }
 
     private static void requireWritable(StoreUnderTest store) throws IOException {
         String status = store.info("persistence", "aof_last_write_status");
-        Violation.unless(status.equals("ok"), "INFO says %s though there is room", status);
-        Violation.unless(
+        InvariantViolation.unless(status.equals("ok"), "INFO says %s though there is room", status);
+        InvariantViolation.unless(
                 store.server().logLine("disk space is available again") != null,
                 "the log does not say that appends resume");
     }
 
-    /** Writes a file up to this size, or until the disk is completely full. */
+    /** Writes a file of the given size, or stops when the disk is completely full. */
     static void fill(Path file, int megabytes) throws IOException {
         byte[] block = new byte[1 << 20];
         try (FileOutputStream out = new FileOutputStream(file.toFile())) {
@@ -129,31 +134,32 @@ final class DiskScenarios {
         }
     }
 
-    /** A file system that turns read-only under load, as ext4 does after an error of its disk. */
-    static void readOnly(Run run) throws IOException, InterruptedException {
-        try (Mounts disk = Mounts.ext4(run.directory().resolve("disk"), DISK_MEGABYTES);
+    /** Makes the file system read-only under load, as ext4 does after a disk error. */
+    static void readOnly(ScenarioContext run) throws IOException, InterruptedException {
+        try (MountedFileSystem disk =
+                        MountedFileSystem.ext4(run.directory().resolve("disk"), DISK_MEGABYTES);
                 StoreUnderTest store =
                         new StoreUnderTest(run, disk.point().resolve("data"), SHAPE, PROFILE)) {
             store.start();
             store.startLoad();
-            store.awaitProgress(PATIENCE_SECONDS);
-            disk.remount("abort"); // the system refuses ro alone while files are open for writing
-            store.awaitRefusal(PATIENCE_SECONDS, WRITE_FAILED, NO_ROOM);
+            store.awaitProgress(WAIT_TIMEOUT_SECONDS);
+            disk.remount("abort"); // a plain "ro" fails while files are open for writing
+            store.awaitRejection(WAIT_TIMEOUT_SECONDS, WRITE_FAILED, NO_DISK_SPACE);
             store.stopLoad();
-            run.say("refused: %s", store.refusals());
+            run.log("refused: %s", store.rejections());
             store.checkReads();
-            Violation.unless(
+            InvariantViolation.unless(
                     store.info("persistence", "aof_last_write_status").equals("err"),
                     "INFO does not say that something is wrong");
             int exitCode = store.server().terminate();
-            run.say("exit code on the read-only disk: %d", exitCode);
+            run.log("exit code on the read-only disk: %d", exitCode);
 
             disk.unmount();
             disk.mount();
             disk.remount("ro");
-            try (ServerProcess refused = store.launch()) {
-                StopScenarios.requireRefusal(refused, "ead-only file system");
-                run.say("start: %s", refused.log().getLast());
+            try (ServerProcess rejected = store.launch()) {
+                StopScenarios.requireStartupFailure(rejected, "ead-only file system");
+                run.log("start: %s", rejected.log().getLast());
             }
             disk.remount("rw");
             store.start();

@@ -20,29 +20,29 @@ import java.util.concurrent.atomic.AtomicLongArray;
 import java.util.concurrent.locks.LockSupport;
 import org.jspecify.annotations.Nullable;
 
-/** One thread of {@link EmbeddedMain}: appends or reads, again and again. */
+/** One thread of {@link EmbeddedMain}, which appends and reads in a loop. */
 final class EmbeddedClient implements Runnable {
     private static final int ORDERS = 200;
     private static final int MAX_TRANSACTION_EVENTS = 6;
-    private static final int MAX_UNDER_WAY = 50;
+    private static final int MAX_IN_FLIGHT = 50;
     private static final int PAGE_EVENTS = 50;
     private static final long PAUSE_AFTER_FAILURE_NANOS = 1_000_000;
 
-    /** Last acknowledged version of each order, or -1. */
-    private static final AtomicLongArray KNOWN = new AtomicLongArray(ORDERS);
+    /** Last acknowledged version of each {@code order-N} stream, or -1. */
+    private static final AtomicLongArray ACKNOWLEDGED_VERSIONS = new AtomicLongArray(ORDERS);
 
     static {
         for (int order = 0; order < ORDERS; order++) {
-            KNOWN.set(order, -1);
+            ACKNOWLEDGED_VERSIONS.set(order, -1);
         }
     }
 
     private final EmbeddedMain program;
-    private final EmbeddedLedger.Writer ledger;
+    private final EmbeddedLedger.Recorder ledger;
     private final SplittableRandom random;
     private volatile @Nullable FutureTask<?> request;
 
-    EmbeddedClient(EmbeddedMain program, EmbeddedLedger.Writer ledger, SplittableRandom random) {
+    EmbeddedClient(EmbeddedMain program, EmbeddedLedger.Recorder ledger, SplittableRandom random) {
         this.program = program;
         this.ledger = ledger;
         this.random = random;
@@ -56,23 +56,25 @@ final class EmbeddedClient implements Runnable {
                 request = next;
                 next.run();
             } catch (VirtualMachineError _) {
-                // No memory for a request.
+                // Not enough memory to create the request.
             }
-            var _ = Thread.interrupted(); // that was for the request
+            var _ = Thread.interrupted(); // clears an interrupt meant for the request
         }
     }
 
-    /** Interrupts the present request, as a time-out does. */
+    /** Interrupts the current request, as a timeout would. */
     void cancel() {
-        FutureTask<?> present = request;
-        if (present != null) {
-            present.cancel(/* mayInterruptIfRunning= */ true);
+        FutureTask<?> current = request;
+        if (current != null) {
+            current.cancel(/* mayInterruptIfRunning= */ true);
         }
     }
 
-    /** Does one request. What fails must have a reason in what the program is going through. */
+    /**
+     * Performs one random request. A failure is a violation unless an injected fault explains it.
+     */
     void request() {
-        EmbeddedMain.Opened opened = program.opened();
+        EmbeddedMain.OpenStore opened = program.opened();
         try {
             switch (random.nextInt(8)) {
                 case 0 -> readStream(opened.store());
@@ -80,23 +82,23 @@ final class EmbeddedClient implements Runnable {
                 case 2 -> appendAsync(opened);
                 default -> append(opened);
             }
-        } catch (Violation e) {
+        } catch (InvariantViolation e) {
             ledger.violation(e);
-        } catch (Throwable e) { // errors, too
+        } catch (Throwable e) { // including Errors
             onFailure(opened, e);
         }
     }
 
-    private void onFailure(EmbeddedMain.Opened opened, Throwable failure) {
-        if (!opened.mayFail() && !program.isBeyondRepair(failure)) {
+    private void onFailure(EmbeddedMain.OpenStore opened, Throwable failure) {
+        if (!opened.mayFail() && !program.requiresRestart(failure)) {
             ledger.violation(failure);
         }
         LockSupport.parkNanos(PAUSE_AFTER_FAILURE_NANOS);
     }
 
-    private void append(EmbeddedMain.Opened opened) {
+    private void append(EmbeddedMain.OpenStore opened) {
         int order = random.nextInt(ORDERS);
-        long known = KNOWN.get(order);
+        long known = ACKNOWLEDGED_VERSIONS.get(order);
         ExpectedVersion expected =
                 known >= 0 && random.nextInt(8) == 0
                         ? ExpectedVersion.at(known)
@@ -118,31 +120,31 @@ final class EmbeddedClient implements Runnable {
     }
 
     /**
-     * Has several appends under way at a time. Waits for the store's own futures: the JDK never
-     * completes a later stage whose action has found the heap full.
+     * Keeps several appends in flight. Waits on the store's own futures, because the JDK never
+     * completes a dependent stage whose action ran out of memory.
      */
-    private void appendAsync(EmbeddedMain.Opened opened) {
-        List<Runnable> underWay = new ArrayList<>();
-        for (int left = random.nextInt(MAX_UNDER_WAY); left > 0; left--) {
+    private void appendAsync(EmbeddedMain.OpenStore opened) {
+        List<Runnable> inFlight = new ArrayList<>();
+        for (int left = random.nextInt(MAX_IN_FLIGHT); left > 0; left--) {
             int order = random.nextInt(ORDERS);
             NewEvent event = newEvent(streamOf(order), ExpectedVersion.any());
             CompletableFuture<AppendResult> answer = opened.store().appendAsync(event);
-            underWay.add(() -> onResult(opened, order, List.of(event), answer.join()));
+            inFlight.add(() -> onResult(opened, order, List.of(event), answer.join()));
         }
-        underWay.forEach(Runnable::run);
+        inFlight.forEach(Runnable::run);
     }
 
     private void onResult(
-            EmbeddedMain.Opened opened, int order, List<NewEvent> events, AppendResult result) {
+            EmbeddedMain.OpenStore opened, int order, List<NewEvent> events, AppendResult result) {
         switch (result) {
             case AppendResult.Appended appended -> {
                 ledger.stored(appended);
                 long version = appended.events().getFirst().streamVersion();
-                KNOWN.accumulateAndGet(order, version, Math::max);
+                ACKNOWLEDGED_VERSIONS.accumulateAndGet(order, version, Math::max);
             }
             case AppendResult.Refused(Failure failure) -> {
                 if (!failure.isOutcomeUnknown()) {
-                    ledger.refused(events);
+                    ledger.rejected(events);
                 }
                 if (!(failure instanceof Failure.WrongExpectedVersion)) {
                     onFailure(opened, new IllegalStateException("refused: " + failure));
@@ -152,21 +154,21 @@ final class EmbeddedClient implements Runnable {
     }
 
     private NewEvent newEvent(StreamId stream, ExpectedVersion expected) {
-        UUID id = Content.newId(random, /* large= */ random.nextInt(200) == 0);
+        UUID id = EventContent.newId(random, /* large= */ random.nextInt(200) == 0);
         return new NewEvent(
                 stream,
-                Content.nameOf(id).getBytes(StandardCharsets.UTF_8),
+                EventContent.nameOf(id).getBytes(StandardCharsets.UTF_8),
                 EventId.of(id),
                 expected,
                 NewEvent.NOW,
-                Content.payloadOf(id),
-                Content.metadataOf(id));
+                EventContent.payloadOf(id),
+                EventContent.metadataOf(id));
     }
 
-    /** Reads the end of a stream, which must have everything that was acknowledged before. */
+    /** Reads the end of a stream, which must include every event acknowledged before the read. */
     private void readStream(EventStore store) throws IOException {
         int order = random.nextInt(ORDERS);
-        long known = KNOWN.get(order);
+        long known = ACKNOWLEDGED_VERSIONS.get(order);
         long[] next = {Math.max(0, known - PAGE_EVENTS)};
         store.scanStream(
                 streamOf(order),
@@ -174,7 +176,7 @@ final class EmbeddedClient implements Runnable {
                 Long.MAX_VALUE,
                 Long.MAX_VALUE,
                 event -> isNext(event.streamVersion(), next, event));
-        Violation.unless(
+        InvariantViolation.unless(
                 next[0] > known,
                 "a read of %s ended before version %d, and %d was acknowledged",
                 streamOf(order),
@@ -194,13 +196,14 @@ final class EmbeddedClient implements Runnable {
     }
 
     private static boolean isNext(long number, long[] next, EventView event) {
-        Violation.unless(number == next[0], "a read gave %d instead of %d", number, next[0]);
+        InvariantViolation.unless(
+                number == next[0], "a read gave %d instead of %d", number, next[0]);
         var _ = idOf(event);
         next[0]++;
         return true;
     }
 
-    /** The event's id, whose content it must have. */
+    /** Returns the event's id, after checking that the content matches the id. */
     static UUID idOf(EventView event) {
         UUID id = new UUID(event.eventIdMostSignificantBits(), event.eventIdLeastSignificantBits());
         byte[] metadata = new byte[event.metadataLengthBytes()];
@@ -208,8 +211,8 @@ final class EmbeddedClient implements Runnable {
         byte[] payload = new byte[event.payloadLengthBytes()];
         event.copyPayload(payload, 0);
         String name = new String(event.storedName(), StandardCharsets.UTF_8);
-        Violation.unless(
-                Content.isOf(id, name, metadata, payload),
+        InvariantViolation.unless(
+                EventContent.matches(id, name, metadata, payload),
                 "%s has other content than was appended",
                 id);
         return id;

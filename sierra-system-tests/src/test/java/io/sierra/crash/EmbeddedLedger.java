@@ -21,29 +21,28 @@ import java.util.Set;
 import java.util.UUID;
 
 /**
- * Answers that programs got from their store. Each is in a file before its thread goes on, and
- * stays there if the process is killed.
+ * The append results that {@link EmbeddedMain} processes received. Each result is written to a file
+ * before the appending thread continues, so it survives SIGKILL.
  */
 final class EmbeddedLedger {
     private static final String STORED = "stored";
-    private static final String REFUSED = "refused";
+    private static final String REJECTED = "refused";
     private static final String VIOLATION = "violation";
 
-    /** Stands for the end of a line within a violation. */
+    /** Replaces the line breaks in a violation's stack trace, so that it fits on one line. */
     private static final char LINE_END = '\0';
 
-    private final Map<UUID, Place> stored = new HashMap<>();
-    private final Set<UUID> refused = new HashSet<>();
+    private final Map<UUID, EventLocation> stored = new HashMap<>();
+    private final Set<UUID> rejected = new HashSet<>();
 
-    /** Where an event stands. */
-    record Place(String stream, long version, int partition, long sequence) {}
+    record EventLocation(String stream, long version, int partition, long sequence) {}
 
-    /** The file of one program. Any thread. */
-    static final class Writer implements AutoCloseable {
-        /** Not a channel, which an interrupt would close. */
+    /** Writes the ledger file of one process. Thread-safe. */
+    static final class Recorder implements AutoCloseable {
+        /** A stream rather than a FileChannel, which an interrupt would close. */
         private final FileOutputStream file;
 
-        Writer(Path path) throws IOException {
+        Recorder(Path path) throws IOException {
             file = new FileOutputStream(path.toFile(), /* append= */ true);
         }
 
@@ -58,9 +57,9 @@ final class EmbeddedLedger {
             write(lines.toString());
         }
 
-        void refused(List<NewEvent> events) {
+        void rejected(List<NewEvent> events) {
             StringBuilder lines = new StringBuilder();
-            events.forEach(event -> lines.append(REFUSED + " " + event.id() + "\n"));
+            events.forEach(event -> lines.append(REJECTED + " " + event.id() + "\n"));
             write(lines.toString());
         }
 
@@ -72,7 +71,7 @@ final class EmbeddedLedger {
 
         private void write(String lines) {
             try {
-                file.write(lines.getBytes(UTF_8)); // at once, so that no two threads mix theirs
+                file.write(lines.getBytes(UTF_8)); // one write, so threads do not interleave
             } catch (IOException e) {
                 throw new UncheckedIOException(e);
             }
@@ -84,7 +83,7 @@ final class EmbeddedLedger {
         }
     }
 
-    /** Adds the file of a program that has ended. */
+    /** Loads the ledger file of a process that has exited. */
     void add(Path path) throws IOException {
         String text = Files.readString(path);
         String whole = text.substring(0, text.lastIndexOf('\n') + 1);
@@ -94,14 +93,14 @@ final class EmbeddedLedger {
                 case STORED ->
                         stored.put(
                                 UUID.fromString(words[1]),
-                                new Place(
+                                new EventLocation(
                                         words[2],
                                         Long.parseLong(words[3]),
                                         Integer.parseInt(words[4]),
                                         Long.parseLong(words[5])));
-                case REFUSED -> refused.add(UUID.fromString(words[1]));
+                case REJECTED -> rejected.add(UUID.fromString(words[1]));
                 default ->
-                        throw new Violation(
+                        throw new InvariantViolation(
                                 line.substring(VIOLATION.length() + 1).replace(LINE_END, '\n'));
             }
         }
@@ -111,19 +110,19 @@ final class EmbeddedLedger {
         return stored.size();
     }
 
-    /** Requires that a store has all that it acknowledged, and nothing that it refused. */
-    void compare(Map<UUID, Place> events) {
+    /** Fails unless {@code events} has every acknowledged event and no rejected event. */
+    void compare(Map<UUID, EventLocation> events) {
         stored.forEach((id, place) -> {
-            Place found = events.get(id);
-            Violation.unless(
+            EventLocation found = events.get(id);
+            InvariantViolation.unless(
                     Objects.equals(found, place),
                     "event %s was acknowledged at %s, and is at %s",
                     id,
                     place,
                     found);
         });
-        refused.forEach(id ->
-                Violation.unless(
+        rejected.forEach(id ->
+                InvariantViolation.unless(
                         !events.containsKey(id),
                         "event %s was refused, and is at %s",
                         id,

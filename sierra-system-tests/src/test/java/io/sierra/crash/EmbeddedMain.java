@@ -23,11 +23,12 @@ import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A program with a store in it, which many threads use. It reads names of {@link Trouble} from its
- * input, gets into each and answers when it is over, and ends in an orderly way with its input.
+ * An application with an embedded store that many threads use. It reads {@link Fault} names from
+ * standard input, injects each fault, and prints a line when the fault is over. It shuts down
+ * cleanly at the end of the input.
  */
 final class EmbeddedMain {
-    /** Small segments, so that there are many. */
+    /** Uses small segments, so that they roll over often. */
     static final StoreOptions OPTIONS =
             StoreOptions.defaults().withPartitioning(8, 2).withSegmentSizeBytes(2 << 20);
 
@@ -37,73 +38,73 @@ final class EmbeddedMain {
     private static final int MAX_FREE_BYTES = 6_000;
     private static final int SMALL_STACK_BYTES = 512 << 10;
     private static final int CALLS_NEAR_END = 100;
-    private static final int PATIENCE_SECONDS = 150;
+    private static final int WAIT_TIMEOUT_SECONDS = 150;
 
     private static final Pattern LINKAGE_ERROR =
             Pattern.compile("BootstrapMethodError|NoClassDefFoundError");
 
     private final Path directory;
-    private final EmbeddedLedger.Writer ledger;
+    private final EmbeddedLedger.Recorder ledger;
     private final SplittableRandom random;
     private final List<EmbeddedClient> clients = new ArrayList<>();
     private final List<Thread> threads = new ArrayList<>();
-    private volatile Opened opened;
+    private volatile OpenStore opened;
     private volatile boolean stopping;
 
-    /** Whether heap or stack have ever been full. */
+    /** True once the heap or a stack has been exhausted. */
     private volatile boolean wasExhausted;
 
-    /** What takes all memory for a moment. */
-    private @Nullable Object hog;
+    /** Holds the allocations that fill the heap. */
+    private @Nullable Object heapFiller;
 
-    /** What programs do to their store, mostly without knowing. */
-    enum Trouble {
+    /** Faults that an application can inflict on its embedded store, usually by accident. */
+    enum Fault {
         INTERRUPTS {
             @Override
-            void happenTo(EmbeddedMain program) {
+            void injectInto(EmbeddedMain program) {
                 program.interrupt();
             }
         },
         CLOSE_AND_OPEN {
             @Override
-            void happenTo(EmbeddedMain program) throws IOException {
+            void injectInto(EmbeddedMain program) throws IOException {
                 program.reopen();
             }
         },
         SECOND_CLASS_LOADER {
             @Override
-            void happenTo(EmbeddedMain program) throws Exception {
+            void injectInto(EmbeddedMain program) throws Exception {
                 program.openInSecondClassLoader();
             }
         },
         COPY {
             @Override
-            void happenTo(EmbeddedMain program) throws IOException {
+            void injectInto(EmbeddedMain program) throws IOException {
                 program.copy();
             }
         },
         FULL_HEAP {
             @Override
-            void happenTo(EmbeddedMain program) {
+            void injectInto(EmbeddedMain program) {
                 program.fillHeap();
             }
         },
         FULL_STACK {
             @Override
-            void happenTo(EmbeddedMain program) throws InterruptedException {
+            void injectInto(EmbeddedMain program) throws InterruptedException {
                 program.fillStack();
             }
         };
 
-        abstract void happenTo(EmbeddedMain program) throws Exception;
+        abstract void injectInto(EmbeddedMain program) throws Exception;
     }
 
-    /** The store from an open to its close. */
-    static final class Opened {
+    /** One open instance of the store. Reopening creates a new instance. */
+    static final class OpenStore {
         private final EventStore store;
         private volatile boolean mayFail;
 
-        Opened(EventStore store) {
+        OpenStore(EventStore store) {
             this.store = store;
         }
 
@@ -111,45 +112,43 @@ final class EmbeddedMain {
             return store;
         }
 
-        /**
-         * Whether it was closed, or its callers ran out of memory: requests may fail from then on.
-         */
+        /** Returns true once requests may fail, because the store closed or memory ran out. */
         boolean mayFail() {
             return mayFail;
         }
     }
 
-    private EmbeddedMain(Path directory, EmbeddedLedger.Writer ledger, long seed)
+    private EmbeddedMain(Path directory, EmbeddedLedger.Recorder ledger, long seed)
             throws IOException {
         this.directory = directory;
         this.ledger = ledger;
         this.random = new SplittableRandom(seed);
-        this.opened = new Opened(EventStore.open(directory, OPTIONS));
+        this.opened = new OpenStore(EventStore.open(directory, OPTIONS));
     }
 
     /**
-     * Takes the store's directory, the ledger's file, a seed, and whether half of the threads are
+     * Arguments: the store directory, the ledger file, a seed, and whether half of the threads are
      * virtual.
      */
     public static void main(String[] arguments) throws Exception {
         PrintStream answers = System.out;
-        System.setOut(System.err); // for what is logged
-        BufferedReader troubles =
+        System.setOut(System.err); // keeps log output out of the replies
+        BufferedReader faults =
                 new BufferedReader(new InputStreamReader(System.in, StandardCharsets.UTF_8));
-        try (EmbeddedLedger.Writer ledger = new EmbeddedLedger.Writer(Path.of(arguments[1]))) {
+        try (EmbeddedLedger.Recorder ledger = new EmbeddedLedger.Recorder(Path.of(arguments[1]))) {
             EmbeddedMain program = null;
             try {
                 long seed = Long.parseLong(arguments[2]);
                 program = new EmbeddedMain(Path.of(arguments[0]), ledger, seed);
                 program.start(Boolean.parseBoolean(arguments[3]));
                 answers.println("started");
-                for (String name; (name = troubles.readLine()) != null; ) {
-                    Trouble.valueOf(name).happenTo(program);
+                for (String name; (name = faults.readLine()) != null; ) {
+                    Fault.valueOf(name).injectInto(program);
                     answers.println("over");
                 }
                 program.stop();
             } catch (Throwable e) {
-                if (program == null || !program.isBeyondRepair(e)) {
+                if (program == null || !program.requiresRestart(e)) {
                     ledger.violation(e);
                 }
                 Runtime.getRuntime().halt(1);
@@ -157,15 +156,15 @@ final class EmbeddedMain {
         }
     }
 
-    Opened opened() {
+    OpenStore opened() {
         return opened;
     }
 
     /**
-     * Whether the failure is one that only another process is rid of. A class or lambda that the
-     * JVM could not link for lack of heap or stack fails from then on (JVMS 5.4.3 and 5.5).
+     * Returns true if only a restart can cure the failure. A class or lambda that the JVM could not
+     * link for lack of heap or stack fails permanently (JVMS 5.4.3 and 5.5).
      */
-    boolean isBeyondRepair(Throwable failure) {
+    boolean requiresRestart(Throwable failure) {
         return wasExhausted && LINKAGE_ERROR.matcher(failure.toString()).find();
     }
 
@@ -189,10 +188,11 @@ final class EmbeddedMain {
     private void stop() throws IOException, InterruptedException {
         stopping = true;
         for (Thread thread : threads) {
-            if (!thread.join(Duration.ofSeconds(PATIENCE_SECONDS))) {
-                Violation hangs = new Violation(thread.getName() + " gets no answer");
+            if (!thread.join(Duration.ofSeconds(WAIT_TIMEOUT_SECONDS))) {
+                InvariantViolation hangs =
+                        new InvariantViolation(thread.getName() + " gets no answer");
                 for (Thread any : Thread.getAllStackTraces().keySet()) {
-                    Violation place = new Violation(any.getName());
+                    InvariantViolation place = new InvariantViolation(any.getName());
                     place.setStackTrace(any.getStackTrace());
                     hangs.addSuppressed(place);
                 }
@@ -217,7 +217,7 @@ final class EmbeddedMain {
 
     private void reopen() throws IOException {
         close();
-        opened = new Opened(EventStore.open(directory, OPTIONS));
+        opened = new OpenStore(EventStore.open(directory, OPTIONS));
     }
 
     private void interrupt() {
@@ -244,7 +244,7 @@ final class EmbeddedMain {
             loader.loadClass(EventStore.class.getName())
                     .getMethod("open", Path.class, options)
                     .invoke(null, directory, options.getMethod("defaults").invoke(null));
-            throw new Violation("a second class loader can open the store");
+            throw new InvariantViolation("a second class loader can open the store");
         } catch (InvocationTargetException e) {
             if (!(e.getCause() instanceof IOException)) {
                 throw e;
@@ -254,60 +254,61 @@ final class EmbeddedMain {
 
     private void copy() throws IOException {
         Path copy = directory.resolveSibling("copy");
-        Directories.delete(copy);
-        for (Path file : Directories.list(directory)) {
+        DirectoryTrees.delete(copy);
+        for (Path file : DirectoryTrees.list(directory)) {
             try {
                 Files.copy(file, copy.resolve(directory.relativize(file)));
             } catch (NoSuchFileException _) {
-                // The store has deleted it meanwhile.
+                // The store deleted the file during the copy.
             }
         }
     }
 
-    /** The few bytes; nobody reads them. */
+    /** A small reserve that is released once the heap is full. Never read. */
     @SuppressWarnings("unused")
-    private byte @Nullable [] free;
+    private byte @Nullable [] reserve;
 
-    /** Takes all memory but a few bytes, and gives it back. */
+    /** Briefly allocates all but a few bytes of the heap. */
     private void fillHeap() {
         opened.mayFail = true;
         wasExhausted = true;
-        free = new byte[random.nextInt(MAX_FREE_BYTES)];
+        reserve = new byte[random.nextInt(MAX_FREE_BYTES)];
         for (int length = 100_000; length > 0; length /= 10) {
             try {
                 while (true) {
                     @Nullable Object[] next = new Object[length];
-                    next[0] = hog;
-                    hog = next;
+                    next[0] = heapFiller;
+                    heapFiller = next;
                 }
             } catch (OutOfMemoryError _) {
-                // Shorter ones may fit.
+                // Continue with smaller arrays.
             }
         }
-        free = null;
+        reserve = null;
         LockSupport.parkNanos(random.nextInt(MAX_FULL_MILLIS) * 1_000_000L);
-        hog = null;
+        heapFiller = null;
     }
 
     private void fillStack() throws InterruptedException {
         opened.mayFail = true;
         wasExhausted = true;
         EmbeddedClient client = newClient();
-        Thread thread = new Thread(null, () -> requestFromEnd(client), "deep", SMALL_STACK_BYTES);
+        Thread thread =
+                new Thread(null, () -> requestNearStackLimit(client), "deep", SMALL_STACK_BYTES);
         thread.start();
         thread.join();
     }
 
     /**
-     * Descends to the end of the stack, and does some requests there on the way back.
+     * Recurses until the stack overflows, and performs requests while unwinding.
      *
-     * @return number of calls from the end
+     * @return the number of frames between this call and the stack limit
      */
-    @SuppressWarnings("InfiniteRecursion") // until the stack ends
-    private static int requestFromEnd(EmbeddedClient client) {
+    @SuppressWarnings("InfiniteRecursion") // ends with a StackOverflowError
+    private static int requestNearStackLimit(EmbeddedClient client) {
         int calls;
         try {
-            calls = requestFromEnd(client) + 1;
+            calls = requestNearStackLimit(client) + 1;
         } catch (StackOverflowError _) {
             calls = 0;
         }

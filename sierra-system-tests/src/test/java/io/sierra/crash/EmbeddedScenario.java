@@ -1,7 +1,7 @@
 package io.sierra.crash;
 
-import io.sierra.crash.EmbeddedLedger.Place;
-import io.sierra.crash.EmbeddedMain.Trouble;
+import io.sierra.crash.EmbeddedLedger.EventLocation;
+import io.sierra.crash.EmbeddedMain.Fault;
 import io.sierra.storage.EventStore;
 import io.sierra.storage.check.CheckListener;
 import io.sierra.storage.check.Finding;
@@ -22,45 +22,45 @@ import java.util.SplittableRandom;
 import java.util.UUID;
 import java.util.concurrent.TimeUnit;
 
-/** A store in a program that gets into trouble, and is killed or ends. */
+/** Injects faults into an application with an embedded store, then kills or stops it. */
 final class EmbeddedScenario {
-    private static final int ROUNDS_OF_A_STORE = 10;
-    private static final int MAX_TROUBLES = 5;
+    private static final int ROUNDS_PER_STORE = 10;
+    private static final int MAX_FAULTS = 5;
     private static final int MAX_PAUSE_MILLIS = 300;
-    private static final int PATIENCE_SECONDS = 240;
+    private static final int WAIT_TIMEOUT_SECONDS = 240;
 
-    private final Run run;
+    private final ScenarioContext run;
     private final SplittableRandom random;
     private final Path data;
     private final EmbeddedLedger ledger = new EmbeddedLedger();
 
-    private EmbeddedScenario(Run run, Path directory) {
+    private EmbeddedScenario(ScenarioContext run, Path directory) {
         this.run = run;
         this.random = run.random();
         this.data = directory.resolve("store");
     }
 
-    static void run(Run run) throws IOException, InterruptedException {
+    static void run(ScenarioContext run) throws IOException, InterruptedException {
         for (int round = 1; round <= run.rounds(); ) {
             Path directory = run.newDirectory("embedded");
             EmbeddedScenario store = new EmbeddedScenario(run, directory);
-            for (int i = 0; i < ROUNDS_OF_A_STORE && round <= run.rounds(); i++, round++) {
+            for (int i = 0; i < ROUNDS_PER_STORE && round <= run.rounds(); i++, round++) {
                 Path answers = directory.resolve("answers-" + i);
-                String story = store.runProgram(answers);
-                run.say("round %d: %s", round, story);
+                String history = store.runProgram(answers);
+                run.log("round %d: %s", round, history);
                 store.ledger.add(answers);
                 store.check();
             }
             run.count("acknowledged", store.ledger.storedCount());
-            Directories.delete(directory);
+            DirectoryTrees.delete(directory);
         }
     }
 
-    /** Runs a program to its end, and tells what happened to it. */
+    /** Runs {@link EmbeddedMain} until it exits, and returns a description of the faults. */
     private String runProgram(Path answers) throws IOException, InterruptedException {
         boolean virtual = random.nextBoolean();
-        List<String> story = new ArrayList<>();
-        story.add(virtual ? "some threads are virtual" : "no thread is virtual");
+        List<String> history = new ArrayList<>();
+        history.add(virtual ? "some threads are virtual" : "no thread is virtual");
         Process process =
                 new ProcessBuilder(
                                 ProcessHandle.current().info().command().orElse("java"),
@@ -79,79 +79,80 @@ final class EmbeddedScenario {
                                 ProcessBuilder.Redirect.appendTo(
                                         run.directory().resolve("embedded.log").toFile()))
                         .start();
-        try (PrintStream troubles =
+        try (PrintStream faults =
                         new PrintStream(process.getOutputStream(), true, StandardCharsets.UTF_8);
                 BufferedReader reader = process.inputReader()) {
             boolean runs = awaitAnswer(process, reader);
-            for (int left = random.nextInt(MAX_TROUBLES); runs && left > 0; left--) {
+            for (int left = random.nextInt(MAX_FAULTS); runs && left > 0; left--) {
                 pause();
-                Trouble trouble = anyTrouble(virtual);
-                story.add(trouble.name());
-                troubles.println(trouble);
+                Fault fault = randomFault(virtual);
+                history.add(fault.name());
+                faults.println(fault);
                 runs = awaitAnswer(process, reader);
-                requireTaken(process, story);
+                requireLocked(process, history);
             }
             pause();
             if (random.nextInt(4) == 0) {
-                story.add("end");
+                history.add("end");
                 process.getOutputStream().close();
                 awaitAnswer(process, reader);
             } else if (random.nextBoolean()) {
-                Trouble trouble = anyTrouble(virtual);
-                story.add(trouble + " and SIGKILL");
-                troubles.println(trouble);
+                Fault fault = randomFault(virtual);
+                history.add(fault + " and SIGKILL");
+                faults.println(fault);
                 pause();
             } else {
-                story.add("SIGKILL");
+                history.add("SIGKILL");
             }
         } finally {
             process.destroyForcibly().waitFor();
         }
-        return String.join(", ", story);
+        return String.join(", ", history);
     }
 
-    /** A trouble that the program's threads can be expected to survive. */
-    private Trouble anyTrouble(boolean virtual) {
-        List<Trouble> all = List.of(Trouble.values());
-        Trouble trouble;
+    /** Picks a random fault that the application's threads can be expected to survive. */
+    private Fault randomFault(boolean virtual) {
+        List<Fault> all = List.of(Fault.values());
+        Fault fault;
         do {
-            trouble = all.get(random.nextInt(all.size()));
-        } while (virtual && trouble == Trouble.FULL_HEAP); // the JDK loses some of them then
-        run.count(trouble.name(), 1);
-        return trouble;
+            fault = all.get(random.nextInt(all.size()));
+        } while (virtual && fault == Fault.FULL_HEAP); // the JDK may lose virtual threads
+        run.count(fault.name(), 1);
+        return fault;
     }
 
     private void pause() throws InterruptedException {
         TimeUnit.MILLISECONDS.sleep(random.nextInt(MAX_PAUSE_MILLIS));
     }
 
-    /** Waits until the program answers, or has ended; then this is false. */
+    /** Waits for a line from the application. Returns false if it exited instead. */
     private static boolean awaitAnswer(Process process, BufferedReader reader)
             throws IOException, InterruptedException {
-        long deadline = System.nanoTime() + TimeUnit.SECONDS.toNanos(PATIENCE_SECONDS);
+        long deadline = System.nanoTime() + TimeUnit.SECONDS.toNanos(WAIT_TIMEOUT_SECONDS);
         while (!reader.ready() && process.isAlive()) {
             if (System.nanoTime() > deadline) {
-                Shell.run("kill", "-QUIT", Long.toString(process.pid())); // prints its threads
+                ShellCommands.run(
+                        "kill", "-QUIT", Long.toString(process.pid())); // triggers a thread dump
                 TimeUnit.SECONDS.sleep(1);
-                throw new Violation("the program hangs; its threads are in embedded.log");
+                throw new InvariantViolation("the program hangs; its threads are in embedded.log");
             }
             TimeUnit.MILLISECONDS.sleep(5);
         }
         return reader.ready() && reader.readLine() != null;
     }
 
-    /** Requires that nobody else can open the store while the program has it. */
-    private void requireTaken(Process process, List<String> story) throws IOException {
+    /** Fails if the store can be opened while the application has it open. */
+    private void requireLocked(Process process, List<String> history) throws IOException {
         try (EventStore _ = EventStore.open(data, EmbeddedMain.OPTIONS)) {
-            Violation.unless(
-                    !process.isAlive(), "two processes have the store open after %s", story);
+            InvariantViolation.unless(
+                    !process.isAlive(), "two processes have the store open after %s", history);
         } catch (IOException _) {
-            // It is in use.
+            // Expected: the store is locked.
         }
     }
 
     private void check() throws IOException {
-        Map<UUID, Place> events = new HashMap<>();
+        Map<UUID, EventLocation> events = new HashMap<>();
         Map<String, Long> versions = new HashMap<>();
         try (EventStore store = EventStore.open(data, EmbeddedMain.OPTIONS)) {
             for (int id = 0; id < store.partitioning().partitionCount(); id++) {
@@ -162,8 +163,8 @@ final class EmbeddedScenario {
                         Long.MAX_VALUE,
                         Long.MAX_VALUE,
                         event -> {
-                            Place place = placeOf(event);
-                            Violation.unless(
+                            EventLocation place = placeOf(event);
+                            InvariantViolation.unless(
                                     place.sequence() == next[0]++
                                             && place.version()
                                                     == versions.merge(place.stream(), 1L, Long::sum)
@@ -182,17 +183,17 @@ final class EmbeddedScenario {
         run.count("checks", 1);
     }
 
-    private static Place placeOf(EventView event) {
+    private static EventLocation placeOf(EventView event) {
         byte[] stream = new byte[event.streamIdLengthBytes()];
         event.copyStreamId(stream, 0);
-        return new Place(
+        return new EventLocation(
                 new String(stream, StandardCharsets.UTF_8),
                 event.streamVersion(),
                 event.partitionId(),
                 event.partitionSequence());
     }
 
-    /** Does what {@code sierradb verify} does. */
+    /** Runs the checks of {@code sierradb verify}. */
     private void verify() throws IOException {
         List<String> problems = Collections.synchronizedList(new ArrayList<>());
         CheckListener listener =
@@ -211,6 +212,6 @@ final class EmbeddedScenario {
         try (StoreFiles files = StoreFiles.open(data)) {
             new StoreCheck(files, listener).verify(1);
         }
-        Violation.ifAny(problems);
+        InvariantViolation.ifAny(problems);
     }
 }

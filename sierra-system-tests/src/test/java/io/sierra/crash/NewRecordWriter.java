@@ -3,7 +3,7 @@ package io.sierra.crash;
 import io.sierra.client.resp.RespValue;
 import io.sierra.client.resp.RespValue.Dictionary;
 import io.sierra.client.resp.RespValue.Failed;
-import io.sierra.crash.Attempt.Sent;
+import io.sierra.crash.AppendAttempt.SentEvent;
 import io.sierra.protocol.id.StreamId;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -17,44 +17,46 @@ import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A client that asks any node for {@link NewRecord}s, whatever release the nodes have: it erases
- * the streams of others, and appends to streams with long ids. {@link ReleaseMix} judges the
- * replies, and the {@link Checker} that a refusal has left nothing.
+ * A client that writes {@link NewRecordType}s through random nodes of any release: it erases other
+ * writers' streams, and appends to streams with long ids. {@link MixedVersionChecker} validates the
+ * replies, and {@link StoreChecker} verifies that a rejected command stored nothing.
  */
-final class NewRecordWriter implements ClusterUnderTest.Client {
+final class NewRecordWriter implements ClusterUnderTest.LoadClient {
     private static final int MAX_PAUSE_MILLIS = 400;
 
-    /** Longer than any node works on a command, so that none is carried out unnoticed later. */
+    /** Longer than a node works on any command, so that no command executes after its timeout. */
     private static final int TIMEOUT_MILLIS = 60_000;
 
-    /** Errors that leave open whether anything was written. */
-    private static final Set<String> OPEN = Set.of("UNKNOWN", "WRITEERR");
+    /** Error codes after which the outcome of a write is unknown. */
+    private static final Set<String> UNKNOWN_OUTCOME_CODES = Set.of("UNKNOWN", "WRITEERR");
 
-    private final RoamingClient client;
-    private final Ledger ledger;
-    private final ClientKnowledge knowledge;
-    private final ErasedStreams erased;
-    private final ReleaseMix mix;
+    private final FailoverClient client;
+    private final AppendLedger ledger;
+    private final ReplyHistory replyHistory;
+    private final ErasureTracker erased;
+    private final MixedVersionChecker mix;
     private final SplittableRandom random;
-    private volatile boolean isResting;
-    private volatile String lastRefusal = "nothing";
+    private volatile boolean isPaused;
+    private volatile String lastRejection = "nothing";
 
-    NewRecordWriter(ClusterUnderTest cluster, ReleaseMix mix, SplittableRandom random) {
+    NewRecordWriter(ClusterUnderTest cluster, MixedVersionChecker mix, SplittableRandom random) {
         this.client = cluster.newClient(TIMEOUT_MILLIS);
         this.ledger = cluster.ledger();
-        this.knowledge = cluster.knowledge();
+        this.replyHistory = cluster.replyHistory();
         this.erased = cluster.erased();
         this.mix = mix;
         this.random = random;
     }
 
-    /** Stops or resumes; without rests no node could go back once all are upgraded. */
-    void rest(boolean rests) {
-        isResting = rests;
+    /**
+     * Pauses or resumes writing. Without pauses, a fully upgraded cluster could never downgrade.
+     */
+    void setPaused(boolean paused) {
+        isPaused = paused;
     }
 
-    String lastRefusal() {
-        return lastRefusal;
+    String lastRejection() {
+        return lastRejection;
     }
 
     @Override
@@ -63,11 +65,11 @@ final class NewRecordWriter implements ClusterUnderTest.Client {
             while (!isStopping.getAsBoolean()) {
                 TimeUnit.MILLISECONDS.sleep(random.nextInt(MAX_PAUSE_MILLIS));
                 if (random.nextInt(3) == 0) {
-                    client.move();
+                    client.failOver();
                 }
                 List<Map.Entry<String, UUID>> streams = List.copyOf(ledger.streams().entrySet());
-                // Asks first, as a command to a node that is down would stay without an outcome.
-                if (isResting || streams.isEmpty() || client.call("PING") == null) {
+                // PING first, because a write sent to a stopped node would have an unknown outcome.
+                if (isPaused || streams.isEmpty() || client.call("PING") == null) {
                     continue;
                 }
                 var stream = streams.get(random.nextInt(streams.size()));
@@ -83,7 +85,7 @@ final class NewRecordWriter implements ClusterUnderTest.Client {
     }
 
     private void erase(String stream, UUID key) throws IOException, InterruptedException {
-        long length = knowledge.lengthOf(stream);
+        long length = replyHistory.lengthOf(stream);
         if (length == 0 || !erased.onSent(stream)) {
             return;
         }
@@ -93,7 +95,7 @@ final class NewRecordWriter implements ClusterUnderTest.Client {
         boolean wasOld = mix.isOld(node);
         RespValue reply =
                 call(
-                        NewRecord.ERASURE,
+                        NewRecordType.ERASURE,
                         "EERASE",
                         stream,
                         "-",
@@ -101,53 +103,54 @@ final class NewRecordWriter implements ClusterUnderTest.Client {
                         "PARTITION_KEY",
                         key);
         if (reply instanceof Dictionary answer) {
-            // Released nodes that lag erase only what they have heard of.
-            Violation.unless(
-                    mix.oldReleaseKnows(NewRecord.ERASURE) || answer.number("events") > last,
+            // A lagging node of an old release erases only the events that it has replicated.
+            InvariantViolation.unless(
+                    mix.oldReleaseKnows(NewRecordType.ERASURE) || answer.number("events") > last,
                     "node %d leaves acknowledged events of %s, up to version %d: %s",
                     client.node(),
                     stream,
                     last,
                     answer);
             erased.onAnswer(stream, answer);
-        } else if (isRefusal(reply) && !(isStop(reply) && (wasOld || mix.isOld(node)))) {
-            erased.onRefusal(stream);
+        } else if (isRejection(reply) && !(isStop(reply) && (wasOld || mix.isOld(node)))) {
+            erased.onRejection(stream);
         }
     }
 
-    /** Whether a node has stopped. f8244ad8 says so also of an erasure that it goes on with. */
+    /** Returns true for ACTORSTOPPED, after which release f8244ad8 may still apply the erasure. */
     private static boolean isStop(@Nullable RespValue reply) {
         return reply instanceof Failed failed && failed.code().equals("ACTORSTOPPED");
     }
 
     private void appendWithLongId(UUID key) throws IOException, InterruptedException {
-        UUID id = Content.newId(random, /* large= */ false);
+        UUID id = EventContent.newId(random, /* large= */ false);
         int length = random.nextInt(StreamId.MAX_SHORT_LENGTH_BYTES, StreamId.MAX_LENGTH_BYTES) + 1;
         String stream = id + "-".repeat(length - id.toString().length());
-        Attempt attempt = new Attempt(key, List.of(new Sent(id, stream, "empty")));
+        AppendAttempt attempt = new AppendAttempt(key, List.of(new SentEvent(id, stream, "empty")));
         ledger.add(attempt);
         long begin = System.nanoTime();
-        RespValue reply = call(NewRecord.LONG_ID, attempt.command());
+        RespValue reply = call(NewRecordType.LONG_ID, attempt.command());
         if (reply instanceof Dictionary answer) {
-            attempt.stored(Writer.positionsOf(attempt, answer));
-            knowledge.acknowledged(attempt, attempt.positions(), begin, client.node());
-        } else if (isRefusal(reply)) {
-            attempt.refused();
+            attempt.stored(PipelinedWriter.positionsOf(attempt, answer));
+            replyHistory.acknowledged(attempt, attempt.positions(), begin, client.node());
+        } else if (isRejection(reply)) {
+            attempt.rejected();
         }
     }
 
-    private @Nullable RespValue call(NewRecord kind, Object... words) throws InterruptedException {
+    private @Nullable RespValue call(NewRecordType kind, Object... words)
+            throws InterruptedException {
         int node = client.node();
         mix.onSent(kind);
         RespValue reply = client.call(words);
         mix.onEnd(kind, reply instanceof Dictionary, node);
         if (reply instanceof Failed(String message)) {
-            lastRefusal = message;
+            lastRejection = message;
         }
         return reply;
     }
 
-    private static boolean isRefusal(@Nullable RespValue reply) {
-        return reply instanceof Failed failed && !OPEN.contains(failed.code());
+    private static boolean isRejection(@Nullable RespValue reply) {
+        return reply instanceof Failed failed && !UNKNOWN_OUTCOME_CODES.contains(failed.code());
     }
 }

@@ -12,14 +12,14 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 
-/** The results of a {@link ProjectionMain}. */
+/** Reads and checks the table that {@link ProjectionMain} writes. */
 final class ProjectionDatabase {
-    /** Beginning of the streams with the payments of an order. */
+    /** Prefix of the streams that hold the payments for orders. */
     static final String PAYMENTS = "payment-";
 
-    private final Postgres postgres;
+    private final PostgresServer postgres;
 
-    ProjectionDatabase(Postgres postgres) throws IOException {
+    ProjectionDatabase(PostgresServer postgres) throws IOException {
         this.postgres = postgres;
         postgres.query(
                 "CREATE TABLE copies (stream TEXT, version BIGINT, id TEXT, PRIMARY KEY (id))");
@@ -29,14 +29,14 @@ final class ProjectionDatabase {
         return postgres.url();
     }
 
-    /** Ends the connections of all others. */
+    /** Terminates the database connections of all other clients. */
     void cutConnections() throws IOException {
         postgres.query(
                 "SELECT pg_terminate_backend(pid) FROM pg_stat_activity"
                         + " WHERE backend_type = 'client backend' AND pid <> pg_backend_pid()");
     }
 
-    /** Last version of each stream whose events are all in the table. */
+    /** Returns the last version of each stream whose rows in the table have no gaps. */
     Map<String, Long> lastVersions() throws IOException {
         Map<String, Long> versions = new HashMap<>();
         for (String row :
@@ -50,9 +50,9 @@ final class ProjectionDatabase {
     }
 
     /**
-     * Compares the table with a store's export, and the payments with the orders.
+     * Compares the table with an export of the store, and the payments with the orders.
      *
-     * @param export JSON Lines
+     * @param export a JSON Lines file
      */
     void check(Path export) throws IOException {
         ObjectMapper json = new ObjectMapper();
@@ -70,18 +70,18 @@ final class ProjectionDatabase {
         }
         List<String> copies =
                 postgres.query("SELECT stream || ' ' || version || ' ' || id FROM copies");
-        Violation.unless(
+        InvariantViolation.unless(
                 copies.size() == orders.size() && orders.containsAll(copies),
                 "the table has %d events and not the %d of the export",
                 copies.size(),
                 orders.size());
         payloads.forEach((stream, ordered) ->
-                Violation.unless(
+                InvariantViolation.unless(
                         stream.startsWith(PAYMENTS)
                                 || ordered.equals(payloads.get(PAYMENTS + stream)),
                         "the orders of %s are not charged once each, in their order",
                         stream));
         List<String> parked = postgres.query("SELECT stream || ': ' || reason FROM sierra_parked");
-        Violation.unless(parked.isEmpty(), "there are parked events: %s", parked);
+        InvariantViolation.unless(parked.isEmpty(), "there are parked events: %s", parked);
     }
 }

@@ -16,11 +16,11 @@ import java.sql.SQLException;
 import java.util.Arrays;
 import java.util.List;
 
-/** Copies orders into a table, and has a payment service charge each of them once. */
+/** Projects order events into a table, and appends exactly one payment event for each order. */
 final class ProjectionMain {
     private ProjectionMain() {}
 
-    /** Takes the address of the database, and those of the nodes. */
+    /** Arguments: the JDBC URL, then the node addresses. */
     public static void main(String[] arguments) {
         String[] nodes = Arrays.copyOfRange(arguments, 1, arguments.length);
         try (HikariDataSource database = new HikariDataSource();

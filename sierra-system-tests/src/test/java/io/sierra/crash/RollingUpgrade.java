@@ -1,6 +1,6 @@
 package io.sierra.crash;
 
-import io.sierra.crash.StoreUnderTest.Shape;
+import io.sierra.crash.StoreUnderTest.StoreLayout;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -13,9 +13,10 @@ import java.util.SplittableRandom;
 import java.util.concurrent.TimeUnit;
 
 /**
- * The way of one cluster from an earlier release to this version. Nodes go up and back at random,
- * stopped or killed, while clients append, read, follow, work as a group, and ask for what the old
- * release does not know. Then all are upgraded, and everything has to work.
+ * Upgrades one cluster from an earlier release to the current version. Nodes are stopped or killed,
+ * and upgraded or downgraded, at random. Meanwhile clients append, read, subscribe, consume as a
+ * group, and use features that the old release lacks. Finally all nodes are upgraded, and every
+ * feature must work.
  */
 final class RollingUpgrade {
     private static final int MIN_STEPS = 3;
@@ -23,25 +24,26 @@ final class RollingUpgrade {
     private static final int MIN_PAUSE_MILLIS = 300;
     private static final int MAX_PAUSE_MILLIS = 3_000;
     private static final int MAX_ERASE_DELAY_MILLIS = 3_000;
-    private static final int PATIENCE_SECONDS = 120;
+    private static final int WAIT_TIMEOUT_SECONDS = 120;
 
-    /** Leaves the processors to the starts of nodes, of which this story consists. */
+    /** Slows the clients to leave CPU time for node startups, which dominate this scenario. */
     private static final int SLOWNESS = 50;
 
-    /** No process lives long enough for the second compiler to pay. */
-    private static final Map<String, String> SHORT_LIFE =
+    /** Disables the C2 compiler, because no process runs long enough to benefit from it. */
+    private static final Map<String, String> QUICK_START =
             Map.of("JAVA_TOOL_OPTIONS", "-XX:TieredStopAtLevel=1");
 
-    private final Run run;
+    private final ScenarioContext run;
     private final Path release;
     private final ClusterUnderTest cluster;
     private final SplittableRandom random;
-    private final ReleaseMix mix;
+    private final MixedVersionChecker mix;
     private final NewRecordWriter newRecords;
     private final TransactionWriter transactions;
-    private final List<String> story = new ArrayList<>();
+    private final List<String> history = new ArrayList<>();
 
-    private RollingUpgrade(Run run, Path release, ClusterUnderTest cluster, ReleaseMix mix) {
+    private RollingUpgrade(
+            ScenarioContext run, Path release, ClusterUnderTest cluster, MixedVersionChecker mix) {
         this.run = run;
         this.release = release;
         this.cluster = cluster;
@@ -49,42 +51,43 @@ final class RollingUpgrade {
         this.mix = mix;
         this.newRecords = new NewRecordWriter(cluster, mix, random.split());
         this.transactions =
-                new TransactionWriter(cluster, Shape.SMALL.partitions(), random.split());
+                new TransactionWriter(cluster, StoreLayout.SMALL.partitions(), random.split());
     }
 
     /**
-     * Founds a cluster with the release in this directory, upgrades it and checks it.
+     * Creates a cluster with the release built in {@code release}, then upgrades and checks it.
      *
-     * @return what has happened to the nodes
+     * @return a description of the stops and starts
      */
-    static String run(Run run, Path release, ClusterUnderTest cluster)
+    static String run(ScenarioContext run, Path release, ClusterUnderTest cluster)
             throws IOException, InterruptedException {
-        // One by one: on a slow machine, released nodes that begin alone may never meet.
+        // Start nodes one by one: on a slow machine, old nodes that start in isolation may never
+        // find each other.
         for (ClusterNode node : cluster.nodes()) {
-            node.use(release, SHORT_LIFE);
+            node.use(release, QUICK_START);
             node.launch();
             node.awaitReady();
         }
         cluster.awaitMembers();
-        ReleaseMix mix;
-        try (Connection server = new Connection(cluster.nodes().getFirst().address())) {
-            mix = new ReleaseMix(run.nodes(), NewRecord.unknownTo(server));
+        MixedVersionChecker mix;
+        try (RespConnection server = new RespConnection(cluster.nodes().getFirst().address())) {
+            mix = new MixedVersionChecker(run.nodes(), NewRecordType.unknownTo(server));
         }
         RollingUpgrade upgrade = new RollingUpgrade(run, release, cluster, mix);
         try (WorkerGroup group =
                 new WorkerGroup(cluster.nodes().stream().map(ClusterNode::address).toList())) {
             upgrade.upgrade();
             upgrade.finish(group);
-        } catch (Violation | IOException e) {
-            run.say("so far: %s", upgrade.story());
-            cluster.requireNoViolation(); // what a client has seen is nearer to the cause
+        } catch (InvariantViolation | IOException e) {
+            run.log("so far: %s", upgrade.history());
+            cluster.requireNoViolation(); // a client's violation is closer to the cause
             throw e;
         }
-        return upgrade.story();
+        return upgrade.history();
     }
 
-    private String story() {
-        return String.join(", ", story);
+    private String history() {
+        return String.join(", ", history);
     }
 
     private void upgrade() throws IOException, InterruptedException {
@@ -93,26 +96,26 @@ final class RollingUpgrade {
         cluster.addLoad(transactions);
         pause();
         for (int steps = random.nextInt(MIN_STEPS, MAX_STEPS + 1); steps > 0; steps--) {
-            newRecords.rest(random.nextInt(4) == 0);
+            newRecords.setPaused(random.nextInt(4) == 0);
             List<ClusterNode> nodes = shuffledNodes();
             int count = random.nextInt(5) > 0 ? 1 : 1 + random.nextInt(nodes.size());
             restartAtRandom(nodes.subList(0, count));
         }
-        boolean goesBackOnceMore = random.nextBoolean();
-        newRecords.rest(goesBackOnceMore);
+        boolean downgradesAgain = random.nextBoolean();
+        newRecords.setPaused(downgradesAgain);
         upgradeAll();
-        if (goesBackOnceMore) {
+        if (downgradesAgain) {
             restart(shuffledNodes().getFirst(), /* toOld= */ true);
-            newRecords.rest(false);
+            newRecords.setPaused(false);
             pause();
             upgradeAll();
         }
         awaitAllKinds();
-        ClusterNode away = shuffledNodes().getFirst();
-        stop(away, /* kills= */ true);
-        awaitAllKinds(); // after the first record of a kind, nodes may be down
-        start(away, /* asOld= */ true);
-        settle();
+        ClusterNode stopped = shuffledNodes().getFirst();
+        stop(stopped, /* kills= */ true);
+        awaitAllKinds(); // a feature in use works with a node down
+        start(stopped, /* asOld= */ true);
+        awaitStable();
         upgradeAll();
     }
 
@@ -122,7 +125,7 @@ final class RollingUpgrade {
         return nodes;
     }
 
-    /** Ends nodes together, and starts one after the other, mostly with the other release. */
+    /** Stops the nodes together and restarts them one by one, usually with the other release. */
     private void restartAtRandom(List<ClusterNode> nodes) throws IOException, InterruptedException {
         for (ClusterNode node : nodes) {
             stop(node, random.nextBoolean());
@@ -132,8 +135,8 @@ final class RollingUpgrade {
             boolean isOld = mix.isOld(node.index());
             start(node, isOld ? random.nextInt(6) == 0 : random.nextInt(3) > 0);
         }
-        if (random.nextInt(4) > 0) { // else the next step meets nodes that still catch up
-            settle();
+        if (random.nextInt(4) > 0) { // otherwise the next step hits nodes that still lag
+            awaitStable();
         }
     }
 
@@ -148,12 +151,12 @@ final class RollingUpgrade {
     private void restart(ClusterNode node, boolean toOld) throws IOException, InterruptedException {
         stop(node, random.nextInt(3) == 0);
         start(node, toOld);
-        settle();
+        awaitStable();
     }
 
     private void stop(ClusterNode node, boolean kills) throws IOException, InterruptedException {
         requireUp(node);
-        story.add((kills ? "kill " : "stop ") + node.index());
+        history.add((kills ? "kill " : "stop ") + node.index());
         if (kills) {
             node.kill();
         } else {
@@ -161,12 +164,12 @@ final class RollingUpgrade {
         }
     }
 
-    /** Starts a node; with this version if the old release rightly refuses the store. */
+    /** Starts a node. Falls back to the current version if the old release rejects the store. */
     private void start(ClusterNode node, boolean asOld) throws IOException, InterruptedException {
         if (asOld && startedOld(node)) {
             return;
         }
-        story.add(node.index() + " new");
+        history.add(node.index() + " new");
         mix.onUpgrade(node.index());
         node.use(run.home(), settingsWithErasing());
         node.launch();
@@ -174,15 +177,15 @@ final class RollingUpgrade {
     }
 
     private boolean startedOld(ClusterNode node) throws IOException, InterruptedException {
-        story.add(node.index() + " old");
+        history.add(node.index() + " old");
         node.use(
                 release,
-                mix.oldReleaseKnows(NewRecord.ERASURE) ? settingsWithErasing() : SHORT_LIFE);
+                mix.oldReleaseKnows(NewRecordType.ERASURE) ? settingsWithErasing() : QUICK_START);
         node.launch();
         if (!node.server().awaitReady()) {
-            var _ = node.server().awaitExit(PATIENCE_SECONDS);
-            mix.onOldRefusal(node.index(), String.join("\n  ", node.server().log()));
-            story.add("refused");
+            var _ = node.server().awaitExit(WAIT_TIMEOUT_SECONDS);
+            mix.onOldStartupFailure(node.index(), String.join("\n  ", node.server().log()));
+            history.add("refused");
             run.count("stores refused by the old release", 1);
             return false;
         }
@@ -192,43 +195,43 @@ final class RollingUpgrade {
     }
 
     private Map<String, String> settingsWithErasing() {
-        Map<String, String> settings = new HashMap<>(SHORT_LIFE);
+        Map<String, String> settings = new HashMap<>(QUICK_START);
         settings.put(
                 "SIERRA_ERASE_DELAY_MS", Integer.toString(random.nextInt(MAX_ERASE_DELAY_MILLIS)));
         return settings;
     }
 
-    /** Follows the manual: the next node has to wait until this one has caught up. */
-    private void settle() throws InterruptedException {
+    /** Waits until the cluster has caught up, as the manual requires between restarts. */
+    private void awaitStable() throws InterruptedException {
         cluster.awaitMembers();
         cluster.awaitCaughtUp();
         long since = System.nanoTime();
-        Violation.unlessWithin(
-                PATIENCE_SECONDS,
-                () -> cluster.knowledge().hasAcknowledgedSince(since),
+        InvariantViolation.unlessWithin(
+                WAIT_TIMEOUT_SECONDS,
+                () -> cluster.replyHistory().hasAcknowledgedSince(since),
                 () -> "some partition has acknowledged nothing");
         pause();
         cluster.nodes().forEach(RollingUpgrade::requireUp);
     }
 
     private static void requireUp(ClusterNode node) {
-        Violation.unless(node.isUp(), "%s has ended by itself", node);
+        InvariantViolation.unless(node.isUp(), "%s has ended by itself", node);
     }
 
-    /** Waits until the cluster has taken one more of everything that the old release may lack. */
+    /** Waits until the cluster has accepted one more write of each feature that is new. */
     private void awaitAllKinds() throws InterruptedException {
-        for (NewRecord kind : NewRecord.values()) {
+        for (NewRecordType kind : NewRecordType.values()) {
             long before = mix.acknowledged(kind);
-            Violation.unlessWithin(
-                    PATIENCE_SECONDS,
+            InvariantViolation.unlessWithin(
+                    WAIT_TIMEOUT_SECONDS,
                     () -> mix.acknowledged(kind) > before,
                     () ->
-                            "upgraded nodes, whose last refusal was %s, take no %s"
-                                    .formatted(newRecords.lastRefusal(), kind));
+                            "upgraded nodes, whose last error was %s, take no %s"
+                                    .formatted(newRecords.lastRejection(), kind));
         }
         long before = transactions.storedWithCheck();
-        Violation.unlessWithin(
-                PATIENCE_SECONDS,
+        InvariantViolation.unlessWithin(
+                WAIT_TIMEOUT_SECONDS,
                 () -> transactions.storedWithCheck() > before,
                 () -> "upgraded nodes take no ECHECK");
     }
@@ -236,16 +239,16 @@ final class RollingUpgrade {
     private void finish(WorkerGroup group) throws IOException, InterruptedException {
         cluster.stopLoad();
         group.finish(cluster.ledger());
-        try (Connection server = new Connection(shuffledNodes().getFirst().address())) {
-            cluster.erased().awaitEnd(server);
+        try (RespConnection server = new RespConnection(shuffledNodes().getFirst().address())) {
+            cluster.erased().awaitCompaction(server);
         }
         cluster.check(false);
         cluster.stopAndVerify();
         for (ClusterNode node : cluster.nodes()) {
-            cluster.erased().requireGone(node.data());
+            cluster.erased().requireRemovedFromDisk(node.data());
         }
         cluster.report();
-        for (NewRecord kind : NewRecord.values()) {
+        for (NewRecordType kind : NewRecordType.values()) {
             run.count(kind.toString(), mix.acknowledged(kind));
         }
         run.count("transactions", transactions.stored());

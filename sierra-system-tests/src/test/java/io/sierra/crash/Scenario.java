@@ -7,15 +7,15 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * A series of faults in a server, and the conditions that must hold afterwards.
+ * A named crash test, which injects faults and then checks invariants.
  *
- * @param description one line
- * @param needs requirements; without them the scenario is skipped
+ * @param description one line for {@code --list}
+ * @param needs requirements, without which the scenario is skipped
  */
-record Scenario(String name, String description, List<Need> needs, Body body) {
+record Scenario(String name, String description, List<Requirement> needs, ScenarioBody body) {
 
     /** A requirement that not every machine meets. */
-    enum Need {
+    enum Requirement {
         LINUX("Linux") {
             @Override
             boolean isMet() {
@@ -25,19 +25,25 @@ record Scenario(String name, String description, List<Need> needs, Body body) {
         ROOT_AND_MOUNT("root and mount") {
             @Override
             boolean isMet() {
-                return Shell.isRoot() && Shell.has("mount") && Mounts.canMount();
+                return ShellCommands.isRoot()
+                        && ShellCommands.has("mount")
+                        && MountedFileSystem.canMount();
             }
         },
         LOOP_DEVICE("a loop device and mkfs.ext4") {
             @Override
             boolean isMet() {
-                return ROOT_AND_MOUNT.isMet() && Shell.has("mkfs.ext4") && Mounts.canLoop();
+                return ROOT_AND_MOUNT.isMet()
+                        && ShellCommands.has("mkfs.ext4")
+                        && MountedFileSystem.canLoop();
             }
         },
         NETWORK_NAMESPACES("root and ip netns") {
             @Override
             boolean isMet() {
-                return Shell.isRoot() && Shell.has("ip") && ClusterNetwork.isPossible();
+                return ShellCommands.isRoot()
+                        && ShellCommands.has("ip")
+                        && ClusterNetwork.isPossible();
             }
         },
         POSTGRESQL("PostgreSQL") {
@@ -49,32 +55,34 @@ record Scenario(String name, String description, List<Need> needs, Body body) {
         GCC("gcc") {
             @Override
             boolean isMet() {
-                return Shell.has("gcc");
+                return ShellCommands.has("gcc");
             }
         };
 
         private final String words;
 
-        Need(String words) {
+        Requirement(String words) {
             this.words = words;
         }
 
         abstract boolean isMet();
     }
 
-    /** The scenario's steps, which throw a {@link Violation} if a condition does not hold. */
-    interface Body {
-        void run(Run run) throws IOException, InterruptedException;
+    /**
+     * The scenario's steps, which throw a {@link InvariantViolation} if a condition does not hold.
+     */
+    interface ScenarioBody {
+        void run(ScenarioContext run) throws IOException, InterruptedException;
     }
 
-    static Scenario of(String name, String description, Body body, Need... needs) {
+    static Scenario of(String name, String description, ScenarioBody body, Requirement... needs) {
         return new Scenario(name, description, List.of(needs), body);
     }
 
     /** Requirements that this machine does not meet; empty if the scenario can run. */
     List<String> missing() {
         List<String> missing = new ArrayList<>();
-        for (Need need : needs) {
+        for (Requirement need : needs) {
             if (!need.isMet()) {
                 missing.add(need.words);
             }

@@ -33,7 +33,6 @@ final class ScenarioRunner {
         FAILED
     }
 
-    /** Outcome of a scenario, with details. */
     record Result(String name, Outcome outcome, long millis, String details) {
         boolean isFailure() {
             return outcome == Outcome.FAILED;
@@ -51,10 +50,11 @@ final class ScenarioRunner {
                         .formatted(seed, rounds, clusters.asFlags(), scenario.name());
         out.println("=== " + scenario.name() + ": " + replay);
         Path directory = work.resolve(scenario.name());
-        Directories.delete(directory);
+        DirectoryTrees.delete(directory);
         Files.createDirectories(directory);
-        Run run =
-                new Run(home, directory, rounds, clusters, seed + scenario.name().hashCode(), out);
+        ScenarioContext run =
+                new ScenarioContext(
+                        home, directory, rounds, clusters, seed + scenario.name().hashCode(), out);
         long start = System.nanoTime();
         Outcome outcome = Outcome.FAILED;
         String details;
@@ -62,9 +62,9 @@ final class ScenarioRunner {
             scenario.body().run(run);
             outcome = Outcome.PASSED;
             details = counts(run);
-        } catch (SkippedException e) {
+        } catch (ScenarioSkippedException e) {
             return skipped(scenario, String.valueOf(e.getMessage()));
-        } catch (Violation e) {
+        } catch (InvariantViolation e) {
             details = String.valueOf(e.getMessage());
         } catch (IOException | RuntimeException e) {
             details = e.toString();
@@ -77,7 +77,7 @@ final class ScenarioRunner {
             out.println("FAILED: " + details + "\n    data and logs: " + directory);
             out.println("    again: " + replay);
         } else if (!keep) {
-            Directories.delete(directory);
+            DirectoryTrees.delete(directory);
         }
         long millis = (System.nanoTime() - start) / 1_000_000;
         return new Result(scenario.name(), outcome, millis, details);
@@ -89,7 +89,7 @@ final class ScenarioRunner {
         return new Result(scenario.name(), Outcome.SKIPPED, 0, details);
     }
 
-    private static String counts(Run run) {
+    private static String counts(ScenarioContext run) {
         return run.counts().entrySet().stream()
                 .map(count -> count.getValue() + " " + count.getKey())
                 .collect(Collectors.joining(", "));

@@ -25,10 +25,10 @@ final class ServerProcess implements AutoCloseable {
     private static final Pattern READY =
             Pattern.compile("ready to receive connections on (\\S+):(\\d+):");
 
-    /** Setting for the clients' address; without it the server uses a free local port. */
+    /** Environment variable for the client address. If unset, a free local port is used. */
     static final String CLIENT_ADDRESS = "SIERRA_NETWORK_CLIENT_ADDRESS";
 
-    /** System property for runs in which no server lives long enough to need optimized code. */
+    /** System property that disables the optimizing compiler, for short-lived servers. */
     static final String SHORT_RUN = "sierra.shortRun";
 
     private static final int TIMEOUT_SECONDS = 120;
@@ -42,10 +42,10 @@ final class ServerProcess implements AutoCloseable {
     /**
      * Starts a server, by default on a free port.
      *
-     * @param home the project's directory
-     * @param limits shell commands that run before it, such as {@code ulimit -n 100}
+     * @param home the project directory
+     * @param limits shell commands to run first, such as {@code ulimit -n 100}
      * @param settings environment variables
-     * @param logFile file to which its output is appended
+     * @param logFile file to which the server's output is appended
      */
     ServerProcess(Path home, Path data, String limits, Map<String, String> settings, Path logFile)
             throws IOException {
@@ -68,7 +68,7 @@ final class ServerProcess implements AutoCloseable {
         reading = Thread.ofVirtual().start(() -> readLog(logFile));
     }
 
-    /** Command that starts the program, without its arguments. */
+    /** Returns the JVM command line that runs {@code sierradb}, without application arguments. */
     static List<String> program(Path home) throws IOException {
         List<String> command = new ArrayList<>();
         command.add(Path.of(System.getProperty("java.home"), "bin", "java").toString());
@@ -85,13 +85,13 @@ final class ServerProcess implements AutoCloseable {
         return command;
     }
 
-    /** Makes the archive of classes as {@code bin/sierradb} does, which halves later starts. */
-    static void archiveClasses(Path home) throws IOException, InterruptedException {
+    /** Creates the CDS archive as {@code bin/sierradb} does, which halves the startup time. */
+    static void createCdsArchive(Path home) throws IOException, InterruptedException {
         Path script = home.resolve("bin/class-archive.sh");
         Path jar = buildOf(home).resolve("sierra-server.jar");
         Path archive = buildOf(home).resolve("sierra-server.jsa");
         if (Files.exists(script) && jar.toFile().lastModified() > archive.toFile().lastModified()) {
-            Shell.run(
+            ShellCommands.run(
                     "/bin/sh",
                     "-c",
                     ". \"$0\"; make_class_archive \"$@\"",
@@ -104,15 +104,15 @@ final class ServerProcess implements AutoCloseable {
     }
 
     /**
-     * Class path with the packaged server, in one file, because the process keeps each file of its
-     * class path open. If the build has made no jar, the class path of this program.
+     * Returns the server jar, or this JVM's class path if no jar was built. A single jar is
+     * preferred because the JVM keeps every file on its class path open.
      */
     private static String classPath(Path home) {
         Path jar = buildOf(home).resolve("sierra-server.jar");
         return Files.isRegularFile(jar) ? jar.toString() : System.getProperty("java.class.path");
     }
 
-    /** Build directory of the server that was built together with this program. */
+    /** Returns the server's build directory for the profile that built these tests. */
     private static Path buildOf(Path home) {
         boolean isQuick = System.getProperty("java.class.path").contains("/target/unchecked/");
         return home.resolve(isQuick ? "sierra-server/target/unchecked" : "sierra-server/target");
@@ -137,11 +137,11 @@ final class ServerProcess implements AutoCloseable {
         }
     }
 
-    /** Waits until the server accepts connections; false if it ended instead. */
+    /** Waits until the server accepts connections. Returns false if it exited instead. */
     boolean awaitReady() throws IOException, InterruptedException {
-        Deadline deadline = new Deadline(TIMEOUT_SECONDS);
+        LoadAwareDeadline deadline = new LoadAwareDeadline(TIMEOUT_SECONDS);
         while (address == null && process.isAlive()) {
-            if (deadline.isOver()) {
+            if (deadline.isExpired()) {
                 throw new IOException("the server is not ready after " + TIMEOUT_SECONDS + " s");
             }
             Thread.sleep(POLL_MILLIS);
@@ -171,7 +171,7 @@ final class ServerProcess implements AutoCloseable {
         return List.copyOf(log);
     }
 
-    /** The first printed line that contains this text, or null. */
+    /** Returns the first log line that contains {@code text}, or null. */
     @Nullable String logLine(String text) {
         return log().stream().filter(line -> line.contains(text)).findFirst().orElse(null);
     }
@@ -182,9 +182,9 @@ final class ServerProcess implements AutoCloseable {
         var _ = awaitExit(TIMEOUT_SECONDS);
     }
 
-    /** Sends the signal of this name, such as {@code STOP}. */
+    /** Sends a signal, such as {@code STOP}. */
     void signal(String name) throws IOException, InterruptedException {
-        Shell.run("kill", "-" + name, Long.toString(pid()));
+        ShellCommands.run("kill", "-" + name, Long.toString(pid()));
     }
 
     /** Sends SIGTERM; returns the exit code. */
@@ -193,11 +193,11 @@ final class ServerProcess implements AutoCloseable {
         return awaitExit(TIMEOUT_SECONDS);
     }
 
-    /** Waits for the end of the process; returns the exit code. */
+    /** Waits for the process to exit, and returns the exit code. */
     int awaitExit(int timeoutSeconds) throws IOException, InterruptedException {
-        Deadline deadline = new Deadline(timeoutSeconds);
+        LoadAwareDeadline deadline = new LoadAwareDeadline(timeoutSeconds);
         while (!process.waitFor(1, TimeUnit.SECONDS)) {
-            if (deadline.isOver()) {
+            if (deadline.isExpired()) {
                 throw new IOException("the server has not ended after " + timeoutSeconds + " s");
             }
         }
@@ -205,7 +205,7 @@ final class ServerProcess implements AutoCloseable {
         return process.exitValue();
     }
 
-    /** Kills the process if it still runs; returns when it no longer has files open. */
+    /** Kills the process if it is running, and waits until it has released its files. */
     @Override
     public void close() {
         process.destroyForcibly();

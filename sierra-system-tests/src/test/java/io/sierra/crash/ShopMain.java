@@ -31,75 +31,75 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Two releases of an application that takes orders and keeps the balances of customers. The second
- * one counts in cents, has a field and a kind of event more, and a shorter prefix.
+ * A sample application, in two releases, that takes orders and maintains customer balances. Release
+ * 2 counts in cents, adds a field and an event type, and selects a shorter stream prefix.
  */
 final class ShopMain {
     private static final Codec CODEC = new JacksonCodec(new ObjectMapper());
     private static final int CUSTOMERS = 8;
     private static final int STREAMS = 100;
-    private static final int MAX_REST_MILLIS = 100;
+    private static final int MAX_DELAY_MILLIS = 100;
 
-    /** Least time in which an instance takes orders before it starts its processor. */
+    /** Minimum time for which an instance takes orders before it starts its processor. */
     private static final int HEAD_START_MILLIS = 3_000;
 
     private static final int EVENTS_PER_ERROR = 50;
 
     private ShopMain() {}
 
-    sealed interface First {
+    sealed interface EventV1 {
         @EventName("OrderPlaced")
-        record Placed(String customer, long total) implements First {}
+        record Placed(String customer, long total) implements EventV1 {}
 
         @EventName("OrderPaid")
-        record Paid(String customer, long cents) implements First {}
+        record Paid(String customer, long cents) implements EventV1 {}
     }
 
-    sealed interface Second {
+    sealed interface EventV2 {
         @EventName(value = "OrderPlaced", version = 2)
-        record Placed(String customer, long total) implements Second {}
+        record Placed(String customer, long total) implements EventV2 {}
 
         @EventName("OrderPaid")
-        record Paid(String customer, long cents, @Nullable String coupon) implements Second {}
+        record Paid(String customer, long cents, @Nullable String coupon) implements EventV2 {}
 
         @EventName("OrderCancelled")
-        record Cancelled(String customer, long cents) implements Second {}
+        record Cancelled(String customer, long cents) implements EventV2 {}
     }
 
-    /** What an event adds to the balance of a customer. */
-    private record Change(String customer, long cents) {}
+    /** The amount that an event adds to a customer's balance. */
+    private record BalanceChange(String customer, long cents) {}
 
     /**
-     * What differs between the releases.
+     * The behaviour that differs between the two releases.
      *
-     * @param streams beginnings of the streams that it writes; the first selects all of them
+     * @param streams prefixes of the streams to write; the first prefix matches all of them
      */
-    private record Release<E>(
+    private record AppVersion<E>(
             EventTypes<E> types,
             List<String> streams,
             Supplier<E> anyEvent,
-            Function<E, Change> change) {}
+            Function<E, BalanceChange> change) {}
 
-    private static Release<First> first() {
-        return new Release<>(
-                EventTypes.of(First.class, CODEC),
+    private static AppVersion<EventV1> first() {
+        return new AppVersion<>(
+                EventTypes.of(EventV1.class, CODEC),
                 List.of("größe-"),
                 () ->
-                        below(2) == 0
-                                ? new First.Placed(customer(), below(100))
-                                : new First.Paid(customer(), below(9999)),
+                        randomInt(2) == 0
+                                ? new EventV1.Placed(customer(), randomInt(100))
+                                : new EventV1.Paid(customer(), randomInt(9999)),
                 event ->
                         switch (event) {
-                            case First.Placed(String customer, long euros) ->
-                                    new Change(customer, 100 * euros);
-                            case First.Paid(String customer, long cents) ->
-                                    new Change(customer, -cents);
+                            case EventV1.Placed(String customer, long euros) ->
+                                    new BalanceChange(customer, 100 * euros);
+                            case EventV1.Paid(String customer, long cents) ->
+                                    new BalanceChange(customer, -cents);
                         });
     }
 
-    private static Release<Second> second() {
-        return new Release<>(
-                EventTypes.of(Second.class, CODEC)
+    private static AppVersion<EventV2> second() {
+        return new AppVersion<>(
+                EventTypes.of(EventV2.class, CODEC)
                         .upcast(
                                 "OrderPlaced",
                                 1,
@@ -109,33 +109,33 @@ final class ShopMain {
                                                 (_, euros) -> 100 * ((Number) euros).longValue())),
                 List.of("größe", "größe-"),
                 () ->
-                        switch (below(3)) {
-                            case 0 -> new Second.Placed(customer(), below(9999));
-                            case 1 -> new Second.Paid(customer(), below(9999), "coupon");
-                            default -> new Second.Cancelled(customer(), below(9999));
+                        switch (randomInt(3)) {
+                            case 0 -> new EventV2.Placed(customer(), randomInt(9999));
+                            case 1 -> new EventV2.Paid(customer(), randomInt(9999), "coupon");
+                            default -> new EventV2.Cancelled(customer(), randomInt(9999));
                         },
                 event ->
                         switch (event) {
-                            case Second.Placed(String customer, long cents) ->
-                                    new Change(customer, cents);
-                            case Second.Paid(String customer, long cents, _) ->
-                                    new Change(customer, -cents);
-                            case Second.Cancelled(String customer, long cents) ->
-                                    new Change(customer, -cents);
+                            case EventV2.Placed(String customer, long cents) ->
+                                    new BalanceChange(customer, cents);
+                            case EventV2.Paid(String customer, long cents, _) ->
+                                    new BalanceChange(customer, -cents);
+                            case EventV2.Cancelled(String customer, long cents) ->
+                                    new BalanceChange(customer, -cents);
                         });
     }
 
-    private static int below(int end) {
+    private static int randomInt(int end) {
         return ThreadLocalRandom.current().nextInt(end);
     }
 
     private static String customer() {
-        return "客户-" + below(CUSTOMERS);
+        return "客户-" + randomInt(CUSTOMERS);
     }
 
     /**
-     * Takes the release, 1 or 2; the address of the database; a file that ends the orders when it
-     * is there; and the addresses of the nodes.
+     * Arguments: the release (1 or 2), the JDBC URL, the path of a file whose creation stops the
+     * orders, and the node addresses.
      */
     public static void main(String[] arguments) throws IOException, InterruptedException {
         String[] nodes = List.of(arguments).subList(3, arguments.length).toArray(String[]::new);
@@ -146,16 +146,16 @@ final class ShopMain {
             database.addDataSourceProperty(
                     "ApplicationName", "shop-" + ProcessHandle.current().pid());
             database.setConnectionInitSql("SET statement_timeout = '300ms'");
-            Release<?> release = arguments[0].equals("1") ? first() : second();
+            AppVersion<?> release = arguments[0].equals("1") ? first() : second();
             run(release, client, database, Path.of(arguments[2]));
         }
     }
 
     private static <E> void run(
-            Release<E> release, SierraClient client, HikariDataSource database, Path end)
+            AppVersion<E> release, SierraClient client, HikariDataSource database, Path end)
             throws IOException, InterruptedException {
         TypedEvents<E> events = client.store(release.types());
-        Files.createFile(signOfStart(end, ProcessHandle.current().pid()));
+        Files.createFile(startMarker(end, ProcessHandle.current().pid()));
         Thread.ofPlatform()
                 .daemon()
                 .uncaughtExceptionHandler((_, failure) -> {
@@ -163,7 +163,7 @@ final class ShopMain {
                     Runtime.getRuntime().halt(1);
                 })
                 .start(() -> takeOrders(release, events, end));
-        TimeUnit.MILLISECONDS.sleep(HEAD_START_MILLIS + below(HEAD_START_MILLIS));
+        TimeUnit.MILLISECONDS.sleep(HEAD_START_MILLIS + randomInt(HEAD_START_MILLIS));
         events.processor("balances", 1)
                 .streamsWithPrefix(release.streams().getFirst())
                 .shareBy(database)
@@ -173,28 +173,29 @@ final class ShopMain {
                 .join();
     }
 
-    /** A file that is there when a process begins to take orders. */
-    static Path signOfStart(Path end, long process) {
+    /** Returns the marker file that a process creates when it starts taking orders. */
+    static Path startMarker(Path end, long process) {
         return end.resolveSibling("started-" + process);
     }
 
-    private static <E> void takeOrders(Release<E> release, TypedEvents<E> events, Path end) {
+    private static <E> void takeOrders(AppVersion<E> release, TypedEvents<E> events, Path end) {
         while (!Files.exists(end)) {
-            String stream = release.streams().get(below(release.streams().size())) + below(STREAMS);
+            String stream =
+                    release.streams().get(randomInt(release.streams().size())) + randomInt(STREAMS);
             try {
                 events.append(stream, ExpectedVersion.any(), release.anyEvent().get());
             } catch (OutcomeUnknownException | UnavailableException _) {
-                // The export tells whether it counts.
+                // The export will show whether the event was stored.
             }
-            LockSupport.parkNanos(TimeUnit.MILLISECONDS.toNanos(below(MAX_REST_MILLIS)));
+            LockSupport.parkNanos(TimeUnit.MILLISECONDS.toNanos(randomInt(MAX_DELAY_MILLIS)));
         }
     }
 
     /**
-     * Reads, adds and writes, as programs with objects do, and passes over an error now and then.
+     * Updates balances by read-modify-write, like an ORM, and occasionally swallows an SQL error.
      */
     private static <E> void project(
-            Release<E> release, Connection transaction, List<Recorded<E>> batch)
+            AppVersion<E> release, Connection transaction, List<Recorded<E>> batch)
             throws SQLException, InterruptedException {
         try (PreparedStatement read =
                         transaction.prepareStatement(
@@ -206,7 +207,7 @@ final class ShopMain {
                 PreparedStatement copy =
                         transaction.prepareStatement("INSERT INTO handled VALUES (?)")) {
             for (Recorded<E> stored : batch) {
-                Change change = release.change().apply(stored.event());
+                BalanceChange change = release.change().apply(stored.event());
                 read.setString(1, change.customer());
                 long before;
                 try (ResultSet row = read.executeQuery()) {
@@ -219,14 +220,15 @@ final class ShopMain {
                 copy.executeUpdate();
             }
         }
-        TimeUnit.MILLISECONDS.sleep(10); // so that faults often come within a transaction
-        // Each time again, like a duplicate key; never alone, or the event would be parked.
+        TimeUnit.MILLISECONDS.sleep(10); // so that faults often hit an open transaction
+        // Fails deterministically, like a duplicate key. Never fails a batch of one event, which
+        // would be parked.
         if (batch.size() > 1
                 && batch.stream().anyMatch(one -> one.id().hashCode() % EVENTS_PER_ERROR == 0)) {
             try (Statement statement = transaction.createStatement()) {
                 statement.execute("SELECT 1 / 0");
             } catch (SQLException _) {
-                // PostgreSQL gives up the transaction, and the client has to notice.
+                // PostgreSQL aborts the transaction, and the client must detect that.
             }
         }
     }

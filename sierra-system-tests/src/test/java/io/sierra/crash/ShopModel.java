@@ -13,13 +13,13 @@ import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
 
-/** The read model of a {@link ShopMain}, and what it should be according to an export. */
+/** Reads the read model of {@link ShopMain}, and checks it against an export. */
 final class ShopModel {
     private static final ObjectMapper JSON = new ObjectMapper();
 
-    private final Postgres database;
+    private final PostgresServer database;
 
-    ShopModel(Postgres database) throws IOException {
+    ShopModel(PostgresServer database) throws IOException {
         this.database = database;
         database.query(
                 "CREATE TABLE balances (customer TEXT PRIMARY KEY, cents BIGINT);"
@@ -28,13 +28,13 @@ final class ShopModel {
 
     /** Locks a table for a while, as a migration does. */
     void lock(int seconds) throws IOException {
-        // A lost machine may hold the table longer than this waits.
+        // A suspended instance may hold its lock for longer than this lock timeout.
         database.query(
                 "DO $$ BEGIN SET LOCAL lock_timeout = '5s'; LOCK TABLE balances; PERFORM pg_sleep(%d); EXCEPTION WHEN lock_not_available OR deadlock_detected THEN END $$"
                         .formatted(seconds));
     }
 
-    /** Whether an instance has written to the read model and not committed yet. */
+    /** Returns true if the process has uncommitted writes to the read model. */
     boolean isWrittenBy(long process) throws IOException {
         return !database.query(
                         "SELECT 1 FROM pg_stat_activity JOIN pg_locks USING (pid) WHERE application_name = 'shop-%d' AND state = 'idle in transaction' AND relation = 'balances'::regclass"
@@ -52,8 +52,8 @@ final class ShopModel {
         return events;
     }
 
-    /** Those of these events that are not in the read model. */
-    List<JsonNode> lacks(Map<String, JsonNode> events) throws IOException {
+    /** Returns the given events that the read model has not processed yet. */
+    List<JsonNode> missingEvents(Map<String, JsonNode> events) throws IOException {
         Map<String, JsonNode> left = new HashMap<>(events);
         database.query("SELECT id FROM handled").forEach(left::remove);
         return new ArrayList<>(left.values());
@@ -63,10 +63,10 @@ final class ShopModel {
         return database.query("SELECT stream || ': ' || COALESCE(reason, '') FROM sierra_parked");
     }
 
-    /** Compares the read model with one that is made of all events. */
+    /** Compares the read model with balances computed from all events. */
     void check(Map<String, JsonNode> events) throws IOException {
         List<String> handled = database.query("SELECT id FROM handled");
-        Violation.unless(
+        InvariantViolation.unless(
                 handled.size() == events.size() && new HashSet<>(handled).equals(events.keySet()),
                 "the read model has %d events and not the %d of the export",
                 handled.size(),
@@ -78,13 +78,13 @@ final class ShopModel {
         }
         Set<String> balances =
                 new HashSet<>(database.query("SELECT customer || '=' || cents FROM balances"));
-        Violation.unless(
+        InvariantViolation.unless(
                 balances.equals(
                         Set.copyOf(expected.entrySet().stream().map(Object::toString).toList())),
                 "the balances are %s, and those of the export %s",
                 balances,
                 expected);
-        Violation.unless(parked().isEmpty(), "there are parked events: %s", parked());
+        InvariantViolation.unless(parked().isEmpty(), "there are parked events: %s", parked());
     }
 
     private static long cents(JsonNode event, JsonNode payload) throws IOException {

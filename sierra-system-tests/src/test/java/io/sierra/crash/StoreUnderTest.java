@@ -1,7 +1,7 @@
 package io.sierra.crash;
 
 import io.sierra.client.resp.RespValue;
-import io.sierra.crash.Attempt.Outcome;
+import io.sierra.crash.AppendAttempt.Outcome;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.nio.file.Path;
@@ -18,20 +18,20 @@ import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/** A data directory, the servers that run on it in turn, its clients and their knowledge. */
+/** A single-node store: its directory, server process, clients and ledger of appends. */
 final class StoreUnderTest implements AutoCloseable {
     private static final int WRITERS = 4;
     private static final int FOLLOWED_STREAMS = 5;
 
-    private final Run run;
+    private final ScenarioContext run;
     private Path data;
     private final Path logFile;
     private final Map<String, String> settings = new HashMap<>();
-    private final Ledger ledger = new Ledger();
-    private final ErasedStreams erased;
-    private final Checker checker;
-    private final List<Writer> writers = new ArrayList<>();
-    private final List<Follower> followers = new ArrayList<>();
+    private final AppendLedger ledger = new AppendLedger();
+    private final ErasureTracker erased;
+    private final StoreChecker checker;
+    private final List<PipelinedWriter> writers = new ArrayList<>();
+    private final List<ResumingSubscriber> subscribers = new ArrayList<>();
     private final List<Thread> load = new ArrayList<>();
     private final ConcurrentLinkedQueue<RuntimeException> violations =
             new ConcurrentLinkedQueue<>();
@@ -39,32 +39,29 @@ final class StoreUnderTest implements AutoCloseable {
     private volatile boolean stopping;
     private boolean isErasing;
 
-    /** Whether the checker has newer lengths of streams than the writers. */
+    /** True if the checker's stream lengths are newer than the writers'. */
     private boolean checked;
 
     private @Nullable ServerProcess server;
 
-    /**
-     * Prepares a new store.
-     *
-     * @param shape of the store
-     */
-    StoreUnderTest(Run run, Path data, Shape shape, Writer.Profile profile) {
+    /** Prepares a new store, without starting a server. */
+    StoreUnderTest(
+            ScenarioContext run, Path data, StoreLayout shape, PipelinedWriter.Workload profile) {
         this.run = run;
         this.data = data;
         this.logFile = run.directory().resolve("server-" + data.getFileName() + ".log");
         settings.putAll(shape.settings());
-        this.erased = new ErasedStreams(ledger, run.random().split());
-        this.checker = new Checker(ledger, erased, shape.partitions(), run.random().split());
+        this.erased = new ErasureTracker(ledger, run.random().split());
+        this.checker = new StoreChecker(ledger, erased, shape.partitions(), run.random().split());
         for (int i = 0; i < WRITERS; i++) {
-            writers.add(new Writer("w" + i, ledger, profile, run.random().split()));
+            writers.add(new PipelinedWriter("w" + i, ledger, profile, run.random().split()));
         }
-        followers.add(Follower.ofPartitions());
+        subscribers.add(ResumingSubscriber.ofPartitions());
     }
 
-    /** Sizes with which a store is created. */
-    record Shape(int segmentBytes, int buckets, int partitions) {
-        static final Shape SMALL = new Shape(256 << 10, 2, 8);
+    /** The segment size, bucket count and partition count of a new store. */
+    record StoreLayout(int segmentBytes, int buckets, int partitions) {
+        static final StoreLayout SMALL = new StoreLayout(256 << 10, 2, 8);
 
         Map<String, String> settings() {
             return Map.of(
@@ -81,11 +78,11 @@ final class StoreUnderTest implements AutoCloseable {
         return data;
     }
 
-    Ledger ledger() {
+    AppendLedger ledger() {
         return ledger;
     }
 
-    Checker checker() {
+    StoreChecker checker() {
         return checker;
     }
 
@@ -94,19 +91,19 @@ final class StoreUnderTest implements AutoCloseable {
         settings.put(variable, value);
     }
 
-    /** Has streams erased under load, and from the files soon after. */
+    /** Adds a client that erases streams under load, with compaction after {@code delayMillis}. */
     void erase(int delayMillis) {
         set("SIERRA_ERASE_DELAY_MS", Integer.toString(delayMillis));
         isErasing = true;
     }
 
-    /** Waits until all that was erased has left the files, and stops the server. */
+    /** Waits for compaction, stops the server, and checks that no erased payload is on disk. */
     void requireErased() throws IOException, InterruptedException {
-        try (Connection connection = new Connection(server().address())) {
-            erased.awaitEnd(connection);
+        try (RespConnection connection = new RespConnection(server().address())) {
+            erased.awaitCompaction(connection);
         }
         terminate();
-        erased.requireGone(data);
+        erased.requireRemovedFromDisk(data);
         run.count("erased streams", erased.count());
     }
 
@@ -115,7 +112,7 @@ final class StoreUnderTest implements AutoCloseable {
         limits = shellCommands;
     }
 
-    /** The latest server. */
+    /** Returns the most recently started server. */
     ServerProcess server() {
         ServerProcess started = server;
         if (started == null) {
@@ -124,7 +121,7 @@ final class StoreUnderTest implements AutoCloseable {
         return started;
     }
 
-    /** Returns to a server that still runs. */
+    /** Makes an earlier server, which is still running, the current server again. */
     void use(ServerProcess running) {
         server = running;
     }
@@ -140,55 +137,56 @@ final class StoreUnderTest implements AutoCloseable {
     /** Starts a server; fails if it does not become ready. */
     ServerProcess start() throws IOException, InterruptedException {
         ServerProcess started = launch();
-        Violation.unless(
+        InvariantViolation.unless(
                 started.awaitReady(),
                 "the server did not start, it said\n  %s",
                 String.join("\n  ", started.log()));
-        followers.forEach(follower -> follower.follow(started.address()));
+        subscribers.forEach(subscriber -> subscriber.follow(started.address()));
         return started;
     }
 
     /** Starts the writers, each on its own connection. */
     void startLoad() throws IOException {
         stopping = false;
-        List<Attempt> absent = List.copyOf(ledger.with(Outcome.ABSENT));
+        List<AppendAttempt> absent = List.copyOf(ledger.with(Outcome.ABSENT));
         StreamModel lengths = checker.streamLengths();
         InetSocketAddress address = server().address();
-        for (Writer writer : writers) {
+        for (PipelinedWriter writer : writers) {
             if (checked) {
                 writer.resume(lengths);
             }
             boolean first = writer == writers.getFirst();
-            List<Attempt> own =
+            List<AppendAttempt> own =
                     absent.stream()
-                            .filter(a -> writer.owns(a) || (first && Writer.isShared(a)))
+                            .filter(a -> writer.owns(a) || (first && PipelinedWriter.isShared(a)))
                             .toList();
             run.count("retried", own.size());
-            Connection connection = new Connection(address);
+            RespConnection connection = new RespConnection(address);
             load.add(Thread.ofPlatform().start(() -> write(writer, connection, own)));
         }
         if (isErasing) {
-            Connection connection = new Connection(address);
+            RespConnection connection = new RespConnection(address);
             load.add(Thread.ofPlatform().start(() -> erase(connection)));
         }
         checked = false;
     }
 
-    private void erase(Connection connection) {
+    private void erase(RespConnection connection) {
         try (connection) {
             erased.run(connection, () -> stopping);
         } catch (IOException _) {
-            // The server is gone, as this test intends.
+            // The scenario has stopped the server.
         } catch (InterruptedException _) {
             Thread.currentThread().interrupt();
         }
     }
 
-    private void write(Writer writer, Connection connection, List<Attempt> absent) {
+    private void write(
+            PipelinedWriter writer, RespConnection connection, List<AppendAttempt> absent) {
         try (connection) {
             writer.run(connection, absent, () -> stopping);
         } catch (IOException _) {
-            // The server is gone, as this test intends.
+            // The scenario has stopped the server.
         } catch (InterruptedException _) {
             Thread.currentThread().interrupt();
         } catch (RuntimeException e) {
@@ -196,7 +194,7 @@ final class StoreUnderTest implements AutoCloseable {
         }
     }
 
-    /** Waits until the writers end, because of the server's end or {@link #stopLoad}. */
+    /** Waits for the writers to finish, after the server exited or {@link #stopLoad} was called. */
     void awaitLoadEnd() throws InterruptedException {
         for (Thread thread : load) {
             thread.join();
@@ -208,7 +206,7 @@ final class StoreUnderTest implements AutoCloseable {
         }
     }
 
-    /** Stops the writers after all replies. */
+    /** Stops the writers once their outstanding replies have arrived. */
     void stopLoad() throws InterruptedException {
         stopping = true;
         awaitLoadEnd();
@@ -223,7 +221,7 @@ final class StoreUnderTest implements AutoCloseable {
     /** Sends SIGKILL, and stops the writers if there are any. */
     void kill() throws IOException, InterruptedException {
         server().kill();
-        stopLoad(); // a writer that has sent all it may would not notice the server's end
+        stopLoad(); // an idle writer would not notice that the server died
         run.count("kills", 1);
     }
 
@@ -231,24 +229,24 @@ final class StoreUnderTest implements AutoCloseable {
     void terminate() throws IOException, InterruptedException {
         int exitCode = server().terminate();
         stopLoad();
-        Violation.unless(exitCode == 0, "exit code %d after SIGTERM", exitCode);
+        InvariantViolation.unless(exitCode == 0, "exit code %d after SIGTERM", exitCode);
     }
 
-    /** Checks everything; without {@code thoroughly} only some of the older events by id. */
+    /** Checks the whole store. Unless {@code thoroughly}, looks up only a sample of old ids. */
     void check(boolean thoroughly) throws IOException, InterruptedException {
         check(thoroughly, Set.of());
     }
 
-    /** Checks everything except partitions that must be out of service. */
-    void check(boolean thoroughly, Set<Integer> outOfService)
+    /** Checks the store, expecting the given partitions to be offline. */
+    void check(boolean thoroughly, Set<Integer> offlinePartitions)
             throws IOException, InterruptedException {
-        checker.check(server().address(), thoroughly, outOfService);
+        checker.check(server().address(), thoroughly, offlinePartitions);
         checked = true;
-        if (outOfService.isEmpty()) {
-            for (Follower follower : followers) {
-                follower.check(checker.partitions());
+        if (offlinePartitions.isEmpty()) {
+            for (ResumingSubscriber subscriber : subscribers) {
+                subscriber.check(checker.partitions());
             }
-            if (followers.size() == 1) {
+            if (subscribers.size() == 1) {
                 followSomeStreams();
             }
         }
@@ -261,19 +259,19 @@ final class StoreUnderTest implements AutoCloseable {
         run.count("checks", 1);
     }
 
-    /** Removes all subscribers, as they would end with the first partition that fails. */
-    void withoutFollowers() {
-        followers.forEach(Follower::close);
-        followers.clear();
+    /** Closes all subscribers, which would otherwise fail when a partition goes offline. */
+    void closeSubscribers() {
+        subscribers.forEach(ResumingSubscriber::close);
+        subscribers.clear();
     }
 
-    /** Continues in another directory, which has a copy of the data. */
+    /** Switches to a copy of the data directory. */
     void moveTo(Path copy) {
         data = copy;
     }
 
-    /** Partitions that are out of service according to INFO. */
-    Set<Integer> outOfService(int partitionCount) throws IOException {
+    /** Returns the partitions that INFO reports as offline. */
+    Set<Integer> offlinePartitions(int partitionCount) throws IOException {
         Set<Integer> failed = new TreeSet<>();
         for (int partition = 0; partition < partitionCount; partition++) {
             if (info("partitions", "partition_" + partition).contains("state=failed")) {
@@ -283,16 +281,16 @@ final class StoreUnderTest implements AutoCloseable {
         return failed;
     }
 
-    /** Waits until more attempts are stored than now. */
+    /** Waits until at least one more append is acknowledged. */
     void awaitProgress(int timeoutSeconds) throws InterruptedException {
         int before = ledger.with(Outcome.STORED).size();
-        Violation.unlessWithin(
+        InvariantViolation.unlessWithin(
                 timeoutSeconds,
                 () -> ledger.with(Outcome.STORED).size() > before,
                 () -> "no append was acknowledged");
     }
 
-    /** Starts subscribers late, so that they have older events to read. */
+    /** Starts a stream subscriber late, so that it has history to catch up on. */
     private void followSomeStreams() {
         Map<String, UUID> chosen = new HashMap<>();
         ledger.streams().entrySet().stream()
@@ -300,15 +298,15 @@ final class StoreUnderTest implements AutoCloseable {
                 .limit(FOLLOWED_STREAMS)
                 .forEach(stream -> chosen.put(stream.getKey(), stream.getValue()));
         if (!chosen.isEmpty()) {
-            Follower follower = Follower.ofStreams(chosen);
-            follower.follow(server().address());
-            followers.add(follower);
+            ResumingSubscriber subscriber = ResumingSubscriber.ofStreams(chosen);
+            subscriber.follow(server().address());
+            subscribers.add(subscriber);
         }
     }
 
-    /** Value of a field of INFO, or an empty text. */
+    /** Returns the value of an INFO field, or an empty string. */
     String info(String section, String field) throws IOException {
-        try (Connection connection = new Connection(server().address())) {
+        try (RespConnection connection = new RespConnection(server().address())) {
             RespValue reply = connection.call("INFO", section);
             return reply.toString()
                     .lines()
@@ -319,34 +317,37 @@ final class StoreUnderTest implements AutoCloseable {
         }
     }
 
-    /** Waits for a writer's refusal whose text begins in one of these ways. */
-    void awaitRefusal(int timeoutSeconds, String... beginnings) throws InterruptedException {
-        Violation.unlessWithin(
+    /** Waits until an append is rejected with an error that starts with one of the prefixes. */
+    void awaitRejection(int timeoutSeconds, String... prefixes) throws InterruptedException {
+        InvariantViolation.unlessWithin(
                 timeoutSeconds,
-                () -> Stream.of(beginnings).anyMatch(this::wasRefused),
+                () -> Stream.of(prefixes).anyMatch(this::wasRejected),
                 () ->
                         "no append was refused with %s, but with %s"
-                                .formatted(List.of(beginnings), refusals()));
+                                .formatted(List.of(prefixes), rejections()));
     }
 
-    /** Whether the last refusal of a writer begins with this text. */
-    boolean wasRefused(String beginning) {
-        return refusals().stream().anyMatch(refusal -> refusal.startsWith(beginning));
+    /** Returns true if some writer's latest error starts with the prefix. */
+    boolean wasRejected(String prefix) {
+        return rejections().stream().anyMatch(rejection -> rejection.startsWith(prefix));
     }
 
-    /** The last refusal of each writer that has had one. */
-    List<String> refusals() {
-        return writers.stream().map(Writer::lastRefusal).filter(Objects::nonNull).toList();
+    /** Returns the latest error of each writer that has received one. */
+    List<String> rejections() {
+        return writers.stream()
+                .map(PipelinedWriter::lastRejection)
+                .filter(Objects::nonNull)
+                .toList();
     }
 
-    void forgetRefusals() {
-        writers.forEach(Writer::forgetRefusal);
+    void clearRejections() {
+        writers.forEach(PipelinedWriter::clearRejection);
     }
 
-    /** Fails if the log has messages that only a broken disk or program causes. */
+    /** Fails if the server has logged an error or an exception. */
     void requireQuietLog() {
         for (String line : server().log()) {
-            Violation.unless(
+            InvariantViolation.unless(
                     !line.contains("ERROR") && !line.contains("Exception"),
                     "the server logged: %s",
                     line);
@@ -360,7 +361,7 @@ final class StoreUnderTest implements AutoCloseable {
 
     @Override
     public void close() {
-        followers.forEach(Follower::close);
+        subscribers.forEach(ResumingSubscriber::close);
         stopping = true;
         if (server != null) {
             server.close();

@@ -5,7 +5,7 @@ import io.sierra.client.resp.RespValue.Dictionary;
 import java.io.IOException;
 import java.util.UUID;
 
-/** An event from a server. Its content has been compared with its id, unless it is erased. */
+/** An event read from a server. Unless it is erased, its content has been verified. */
 record StoredEvent(
         UUID id,
         UUID transactionId,
@@ -14,7 +14,7 @@ record StoredEvent(
         long partitionSequence,
         long streamVersion) {
 
-    /** Version of the UUIDs that an erasure gives to transactions. */
+    /** UUID version of the transaction ids that compaction assigns after an erasure. */
     private static final int VERSION_OF_NEW_IDS = 8;
 
     static StoredEvent of(RespValue value) throws IOException {
@@ -28,10 +28,10 @@ record StoredEvent(
                         (int) event.number("partition_id"),
                         event.number("partition_sequence"),
                         event.number("stream_version"));
-        Violation.unless(
+        InvariantViolation.unless(
                 isErased(value)
-                        || stored.isOfServer()
-                        || Content.isOf(
+                        || stored.isSystemEvent()
+                        || EventContent.matches(
                                 id,
                                 event.text("event_name"),
                                 event.bytes("metadata"),
@@ -41,19 +41,19 @@ record StoredEvent(
         return stored;
     }
 
-    /** Whether it is shown without contents. */
+    /** Returns true if the event's content has been erased. */
     static boolean isErased(RespValue event) throws IOException {
         return event.asDictionary().text("event_name").equals("$erased");
     }
 
-    /** Whether it is no event of a writer, but an order to erase or the state of a group. */
-    boolean isOfServer() {
+    /** Returns true for a tombstone or a consumer group's state, which the server writes itself. */
+    boolean isSystemEvent() {
         return stream.equals("$erased") || stream.startsWith("$group-");
     }
 
     /**
-     * Whether it is the event that was read at another time. An erasure in between may have given
-     * the transaction a new id, if an early release has written it.
+     * Returns true if both reads returned the same event. If an early release wrote the event, an
+     * erasure between the reads may have changed its transaction id.
      */
     boolean isSameAs(StoredEvent other) {
         return id.equals(other.id)
@@ -64,7 +64,7 @@ record StoredEvent(
                         || other.transactionId.version() == VERSION_OF_NEW_IDS);
     }
 
-    Attempt.Position position() {
-        return new Attempt.Position(partitionId, partitionSequence, streamVersion);
+    AppendAttempt.Position position() {
+        return new AppendAttempt.Position(partitionId, partitionSequence, streamVersion);
     }
 }

@@ -1,12 +1,12 @@
 package io.sierra.crash;
 
-import io.sierra.crash.Attempt.Sent;
+import io.sierra.crash.AppendAttempt.SentEvent;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 
-/** Lengths of a writer's own streams, from which every reply can be predicted. */
+/** Tracks the lengths of a writer's private streams, to predict the reply to each append. */
 final class StreamModel {
     private final Map<String, Long> lengths = new HashMap<>();
 
@@ -19,15 +19,15 @@ final class StreamModel {
     }
 
     /** Adds the events of a stored attempt to the ends of their streams. */
-    void append(Attempt attempt) {
+    void append(AppendAttempt attempt) {
         attempt.events().forEach(event -> lengths.merge(event.stream(), 1L, Long::sum));
     }
 
-    /** Versions for the events of an attempt; empty if it must be refused. */
-    List<Long> versionsOf(Attempt attempt) {
+    /** Predicts the versions of an attempt's events; empty if the append must be rejected. */
+    List<Long> versionsOf(AppendAttempt attempt) {
         Map<String, Long> added = new HashMap<>();
         List<Long> versions = new ArrayList<>();
-        for (Sent event : attempt.events()) {
+        for (SentEvent event : attempt.events()) {
             long length = lengthOf(event.stream()) + added.getOrDefault(event.stream(), 0L);
             if (!isMet(event.expected(), length)) {
                 return List.of();
@@ -47,7 +47,7 @@ final class StreamModel {
         };
     }
 
-    /** Exact expected version for a stream of this length. */
+    /** Returns the EXPECTED_VERSION value for a stream with {@code length} events. */
     static String expectation(long length) {
         return length == 0 ? "empty" : Long.toString(length - 1);
     }

@@ -2,9 +2,9 @@ package io.sierra.crash;
 
 import io.sierra.client.resp.RespValue;
 import io.sierra.client.resp.RespValue.Failed;
-import io.sierra.crash.Attempt.Outcome;
-import io.sierra.crash.Attempt.Position;
-import io.sierra.crash.Attempt.Sent;
+import io.sierra.crash.AppendAttempt.Outcome;
+import io.sierra.crash.AppendAttempt.Position;
+import io.sierra.crash.AppendAttempt.SentEvent;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
@@ -15,29 +15,29 @@ import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.BooleanSupplier;
 
 /**
- * A client that appends between {@code MULTI} and {@code EXEC}, and repeats each transaction until
- * it is stored. Some have an {@code ECHECK}, which clusters with old nodes may refuse. One that
- * does not hold must never be passed over, as a leader would do that does not know the command.
+ * A client that appends with {@code MULTI} and {@code EXEC}, and retries each transaction until it
+ * is stored. Some transactions include an {@code ECHECK}, which a cluster with old nodes may
+ * reject. A failing check must never be ignored, even by a leader that lacks the command.
  */
-final class TransactionWriter implements ClusterUnderTest.Client {
+final class TransactionWriter implements ClusterUnderTest.LoadClient {
     private static final int MAX_EVENTS = 4;
     private static final int MAX_PAUSE_MILLIS = 200;
     private static final int TIMEOUT_MILLIS = 15_000;
-    private static final int PATIENCE_SECONDS = 120;
+    private static final int WAIT_TIMEOUT_SECONDS = 120;
     private static final String ABORTED = "EXECABORT ";
 
-    private final RoamingClient client;
-    private final Ledger ledger;
-    private final ClientKnowledge knowledge;
+    private final FailoverClient client;
+    private final AppendLedger ledger;
+    private final ReplyHistory replyHistory;
     private final int partitionCount;
     private final SplittableRandom random;
     private final StreamModel model = new StreamModel();
-    private String lastRefusal = "nothing";
+    private String lastRejection = "nothing";
     private final AtomicLong stored = new AtomicLong();
     private final AtomicLong storedWithCheck = new AtomicLong();
 
-    /** Condition on a stream that nobody writes. */
-    private enum Check {
+    /** The ECHECK to add to a transaction, on a stream that is always empty. */
+    private enum StreamCheck {
         NONE,
         HOLDS,
         FAILS
@@ -46,7 +46,7 @@ final class TransactionWriter implements ClusterUnderTest.Client {
     TransactionWriter(ClusterUnderTest cluster, int partitionCount, SplittableRandom random) {
         this.client = cluster.newClient(TIMEOUT_MILLIS);
         this.ledger = cluster.ledger();
-        this.knowledge = cluster.knowledge();
+        this.replyHistory = cluster.replyHistory();
         this.partitionCount = partitionCount;
         this.random = random;
     }
@@ -63,53 +63,54 @@ final class TransactionWriter implements ClusterUnderTest.Client {
     public void run(BooleanSupplier isStopping) throws InterruptedException {
         try (client) {
             while (!isStopping.getAsBoolean()) {
-                Attempt attempt = newAttempt();
+                AppendAttempt attempt = newAttempt();
                 ledger.add(attempt);
                 if (random.nextInt(5) == 0) {
-                    attempt.refused();
-                    send(attempt, Check.FAILS, System.nanoTime());
+                    attempt.rejected();
+                    send(attempt, StreamCheck.FAILS, System.nanoTime());
                 } else {
-                    settle(attempt);
+                    sendUntilStored(attempt);
                 }
             }
         }
     }
 
-    private Attempt newAttempt() {
+    private AppendAttempt newAttempt() {
         int partition = random.nextInt(partitionCount);
-        List<Sent> events = new ArrayList<>();
+        List<SentEvent> events = new ArrayList<>();
         for (int i = random.nextInt(MAX_EVENTS); i >= 0; i--) {
             String stream = "größe-" + partition + "-" + i;
-            UUID id = Content.newId(random, /* large= */ false);
-            events.add(new Sent(id, stream, StreamModel.expectation(model.lengthOf(stream))));
+            UUID id = EventContent.newId(random, /* large= */ false);
+            events.add(new SentEvent(id, stream, StreamModel.expectation(model.lengthOf(stream))));
         }
-        return new Attempt(ClusterWriter.keyOf(partition), events);
+        return new AppendAttempt(ClusterWriter.keyOf(partition), events);
     }
 
-    private void settle(Attempt attempt) throws InterruptedException {
+    private void sendUntilStored(AppendAttempt attempt) throws InterruptedException {
         long begin = System.nanoTime();
-        Deadline deadline = new Deadline(PATIENCE_SECONDS);
+        LoadAwareDeadline deadline = new LoadAwareDeadline(WAIT_TIMEOUT_SECONDS);
         while (attempt.outcome() == Outcome.UNKNOWN) {
-            Violation.unless(
-                    !deadline.isOver(),
-                    "no outcome after %d s, the last refusal was %s: %s",
-                    PATIENCE_SECONDS,
-                    lastRefusal,
+            InvariantViolation.unless(
+                    !deadline.isExpired(),
+                    "no outcome after %d s, the last error was %s: %s",
+                    WAIT_TIMEOUT_SECONDS,
+                    lastRejection,
                     attempt);
-            send(attempt, random.nextBoolean() ? Check.HOLDS : Check.NONE, begin);
+            send(attempt, random.nextBoolean() ? StreamCheck.HOLDS : StreamCheck.NONE, begin);
         }
     }
 
-    private void send(Attempt attempt, Check check, long begin) throws InterruptedException {
+    private void send(AppendAttempt attempt, StreamCheck check, long begin)
+            throws InterruptedException {
         TimeUnit.MILLISECONDS.sleep(random.nextInt(MAX_PAUSE_MILLIS));
         if (random.nextInt(10) == 0) {
-            client.move();
+            client.failOver();
         }
         List<Object[]> commands = new ArrayList<>();
         commands.add(new Object[] {"MULTI"});
         attempt.events().forEach(event -> commands.add(attempt.commandOf(event)));
-        if (check != Check.NONE) {
-            String expected = check == Check.HOLDS ? "empty" : "exists";
+        if (check != StreamCheck.NONE) {
+            String expected = check == StreamCheck.HOLDS ? "empty" : "exists";
             UUID key = attempt.partitionKey();
             commands.add(new Object[] {"ECHECK", "unwritten", expected, "PARTITION_KEY", key});
         }
@@ -118,39 +119,43 @@ final class TransactionWriter implements ClusterUnderTest.Client {
                 commands,
                 (index, reply) -> {
                     if (index == commands.size() - 1) {
-                        judge(attempt, check, reply, begin);
+                        checkReply(attempt, check, reply, begin);
                     }
                 });
     }
 
-    private void judge(Attempt attempt, Check check, RespValue reply, long begin) {
+    private void checkReply(AppendAttempt attempt, StreamCheck check, RespValue reply, long begin) {
         if (reply instanceof Failed(String message)) {
-            lastRefusal = message;
+            lastRejection = message;
             String cause = new Failed(message.replace(ABORTED, "")).code();
             boolean isOfCheck =
-                    check == Check.FAILS || (check == Check.HOLDS && !cause.equals("WRONGVER"));
-            Violation.unless(
-                    isOfCheck || ClusterWriter.PASSING.contains(cause), "%s: %s", message, attempt);
+                    check == StreamCheck.FAILS
+                            || (check == StreamCheck.HOLDS && !cause.equals("WRONGVER"));
+            InvariantViolation.unless(
+                    isOfCheck || ClusterWriter.TRANSIENT_ERRORS.contains(cause),
+                    "%s: %s",
+                    message,
+                    attempt);
             return;
         }
-        Violation.unless(
-                check != Check.FAILS,
-                "node %d has passed over an ECHECK that does not hold: %s",
+        InvariantViolation.unless(
+                check != StreamCheck.FAILS,
+                "node %d has ignored a failing ECHECK: %s",
                 client.node(),
                 attempt);
         List<Position> positions = positionsOf(reply, attempt.events().size());
         attempt.stored(positions);
-        Violation.unless(
+        InvariantViolation.unless(
                 positions.stream()
                         .map(Position::streamVersion)
                         .toList()
                         .equals(model.versionsOf(attempt)),
                 "other versions than were expected: %s",
                 attempt);
-        knowledge.acknowledged(attempt, positions, begin, client.node());
+        replyHistory.acknowledged(attempt, positions, begin, client.node());
         model.append(attempt);
         stored.incrementAndGet();
-        if (check == Check.HOLDS) {
+        if (check == StreamCheck.HOLDS) {
             storedWithCheck.incrementAndGet();
         }
     }
@@ -164,7 +169,7 @@ final class TransactionWriter implements ClusterUnderTest.Client {
                 }
             }
         } catch (IOException _) {
-            throw new Violation("EXEC answers " + reply);
+            throw new InvariantViolation("EXEC answers " + reply);
         }
         return positions;
     }

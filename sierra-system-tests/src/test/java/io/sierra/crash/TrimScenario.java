@@ -14,30 +14,31 @@ import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
 
 /**
- * Streams that are trimmed under load, on nodes that are killed and backed up meanwhile. Each node,
- * and each store that is restored, has to have exactly what no order has named.
+ * Trims streams under load while nodes are killed and backed up. Every node and every restored
+ * store must hold exactly the events that were not trimmed.
  */
 final class TrimScenario implements AutoCloseable {
     private static final int WRITERS = 6;
     private static final int MAX_PAUSE_MILLIS = 2_000;
     private static final int TIMEOUT_MILLIS = 5_000;
-    private static final StoreUnderTest.Shape SHAPE = new StoreUnderTest.Shape(128 << 10, 2, 4);
+    private static final StoreUnderTest.StoreLayout SHAPE =
+            new StoreUnderTest.StoreLayout(128 << 10, 2, 4);
 
-    private final Run run;
+    private final ScenarioContext run;
     private final SplittableRandom random;
     private final Path directory;
-    private final List<ClusterPlace> places;
+    private final List<NodeLocation> places;
     private final List<ClusterNode> nodes = new ArrayList<>();
     private final List<TrimmingWriter> writers = new ArrayList<>();
     private final List<Thread> load = new ArrayList<>();
     private final ConcurrentLinkedQueue<Exception> problems = new ConcurrentLinkedQueue<>();
     private volatile boolean stopping;
 
-    private TrimScenario(Run run, int nodeCount) throws IOException {
+    private TrimScenario(ScenarioContext run, int nodeCount) throws IOException {
         this.run = run;
         this.random = run.random();
         this.directory = run.newDirectory("trim");
-        this.places = ClusterPlace.here(directory, run).subList(0, nodeCount);
+        this.places = NodeLocation.allocate(directory, run).subList(0, nodeCount);
         Map<String, String> settings = new HashMap<>(SHAPE.settings());
         if (nodeCount > 1) {
             settings.putAll(ClusterUnderTest.settingsOf(places));
@@ -49,26 +50,27 @@ final class TrimScenario implements AutoCloseable {
         }
         List<InetSocketAddress> addresses = nodes.stream().map(ClusterNode::address).toList();
         for (int i = 0; i < WRITERS; i++) {
-            RoamingClient client = new RoamingClient(addresses, random.split(), TIMEOUT_MILLIS);
+            FailoverClient client = new FailoverClient(addresses, random.split(), TIMEOUT_MILLIS);
             writers.add(
                     new TrimmingWriter("w" + i, i % SHAPE.partitions(), client, random.split()));
         }
     }
 
-    static void alone(Run run) throws IOException, InterruptedException {
+    static void standalone(ScenarioContext run) throws IOException, InterruptedException {
         play(run, /* nodeCount= */ 1);
     }
 
-    static void inCluster(Run run) throws IOException, InterruptedException {
+    static void inCluster(ScenarioContext run) throws IOException, InterruptedException {
         play(run, run.nodes());
     }
 
-    private static void play(Run run, int nodeCount) throws IOException, InterruptedException {
+    private static void play(ScenarioContext run, int nodeCount)
+            throws IOException, InterruptedException {
         TrimScenario scenario = new TrimScenario(run, nodeCount);
         try (scenario) {
             scenario.play();
         }
-        Directories.delete(scenario.directory);
+        DirectoryTrees.delete(scenario.directory);
     }
 
     private void play() throws IOException, InterruptedException {
@@ -86,16 +88,16 @@ final class TrimScenario implements AutoCloseable {
             for (ClusterNode victim : victims) {
                 victim.kill();
             }
-            pause(); // the others may write their segments again meanwhile
+            pause(); // the surviving nodes may compact meanwhile
             pause();
             start(victims);
             pause();
             stopLoad();
             checkNodes();
-            run.say("round %d: killed %s", round, victims);
+            run.log("round %d: killed %s", round, victims);
         }
-        try (Connection server = new Connection(nodes.getFirst().address())) {
-            new ErasedStreams(new Ledger(), random).awaitEnd(server);
+        try (RespConnection server = new RespConnection(nodes.getFirst().address())) {
+            new ErasureTracker(new AppendLedger(), random).awaitCompaction(server);
         }
         checkNodes();
         backUp();
@@ -146,22 +148,22 @@ final class TrimScenario implements AutoCloseable {
             thread.join();
         }
         load.clear();
-        Violation.ifAny(problems.stream().map(Exception::toString).toList());
+        InvariantViolation.ifAny(problems.stream().map(Exception::toString).toList());
     }
 
-    /** Gives each node time to catch up: its reads may be outdated until then. */
+    /** Checks every node, retrying while a lagging node still returns stale data. */
     private void checkNodes() throws InterruptedException {
         for (ClusterNode node : nodes) {
             String[] problem = {""};
-            Violation.unlessWithin(
+            InvariantViolation.unlessWithin(
                     /* seconds= */ 30,
                     () -> {
                         try {
                             check(node, /* isComplete= */ true);
                             return true;
-                        } catch (IOException | Violation e) {
+                        } catch (IOException | InvariantViolation e) {
                             problem[0] = node + ": " + e.getMessage();
-                            Violation.unless(nodes.size() > 1, "%s", problem[0]);
+                            InvariantViolation.unless(nodes.size() > 1, "%s", problem[0]);
                             return false;
                         }
                     },
@@ -170,7 +172,7 @@ final class TrimScenario implements AutoCloseable {
     }
 
     private void check(ClusterNode node, boolean isComplete) throws IOException {
-        try (Connection server = new Connection(node.address())) {
+        try (RespConnection server = new RespConnection(node.address())) {
             for (TrimmingWriter writer : writers) {
                 writer.check(server, isComplete);
             }
@@ -185,12 +187,12 @@ final class TrimScenario implements AutoCloseable {
                 directory.resolve("of-files").toString(),
                 "--dir",
                 node.data().toString());
-        String address = ClusterPlace.text(nodes.getLast().address());
+        String address = NodeLocation.text(nodes.getLast().address());
         node.tool("backup", directory.resolve("of-events").toString(), "--address", address);
         run.count("backups", 2);
     }
 
-    /** Restores the backup that was made under load, and the last one. */
+    /** Restores and checks the backup taken under load and the final backup. */
     private void checkRestores(String name) throws IOException, InterruptedException {
         Path target = directory.resolve(name);
         List<String> ids;
@@ -202,7 +204,7 @@ final class TrimScenario implements AutoCloseable {
                             .toList();
         }
         for (String id : ids) {
-            ClusterPlace place = places.getFirst().withData(directory.resolve(name + "-" + id));
+            NodeLocation place = places.getFirst().withData(directory.resolve(name + "-" + id));
             try (ClusterNode restored = new ClusterNode(run, 0, place, Map.of())) {
                 restored.tool(
                         "restore",
@@ -212,10 +214,11 @@ final class TrimScenario implements AutoCloseable {
                         "--dir",
                         place.data().toString());
                 restored.verify();
-                restored.startAlone(Map.of());
+                restored.startStandalone(Map.of());
                 check(restored, /* isComplete= */ id.equals(ids.getLast()));
-            } catch (Violation e) {
-                throw new Violation("backup %s %s: %s".formatted(id, name, e.getMessage()));
+            } catch (InvariantViolation e) {
+                throw new InvariantViolation(
+                        "backup %s %s: %s".formatted(id, name, e.getMessage()));
             }
             run.count("restores", 1);
         }

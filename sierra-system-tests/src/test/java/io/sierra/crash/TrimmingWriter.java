@@ -14,23 +14,23 @@ import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A client with streams of its own in one partition. It appends transactions across them, and trims
- * all but the first. It repeats each command until it has an answer, so it knows what has to be
- * there.
+ * A client with private streams in one partition. It appends transactions across the streams and
+ * trims all but the first stream. It retries each command until it gets a reply, so it knows
+ * exactly which events must exist.
  */
 final class TrimmingWriter {
     private static final int STREAMS = 4;
     private static final int MAX_PAUSE_MILLIS = 10;
-    private static final int PATIENCE_SECONDS = 90;
+    private static final int WAIT_TIMEOUT_SECONDS = 90;
 
-    private final RoamingClient client;
+    private final FailoverClient client;
     private final SplittableRandom random;
     private final UUID key;
-    private final List<Known> streams = new ArrayList<>();
+    private final List<ExpectedStream> streams = new ArrayList<>();
     private long trims;
 
-    /** Ids of all events that a stream has had, and the version of the oldest one that is left. */
-    private static final class Known {
+    /** The ids of all events ever appended to a stream, and the oldest untrimmed version. */
+    private static final class ExpectedStream {
         final String name;
         final List<UUID> ids = new ArrayList<>();
 
@@ -38,19 +38,19 @@ final class TrimmingWriter {
         final NavigableSet<Integer> firsts = new TreeSet<>(List.of(0));
 
         int first;
-        int lifeStart;
+        int generationStart;
 
-        Known(String name) {
+        ExpectedStream(String name) {
             this.name = name;
         }
     }
 
-    TrimmingWriter(String name, int partition, RoamingClient client, SplittableRandom random) {
+    TrimmingWriter(String name, int partition, FailoverClient client, SplittableRandom random) {
         this.client = client;
         this.random = random;
         this.key = ClusterWriter.keyOf(partition);
         for (int i = 0; i < STREAMS; i++) {
-            streams.add(new Known(name + "-größe-客户-" + i));
+            streams.add(new ExpectedStream(name + "-größe-客户-" + i));
         }
     }
 
@@ -66,29 +66,33 @@ final class TrimmingWriter {
         client.close();
     }
 
-    /** Expects exact versions: a refusal means that one is lost, or would be given twice. */
+    /** Appends with exact expected versions, so a lost or reused version causes a rejection. */
     private void append() throws InterruptedException {
         List<Object> command = new ArrayList<>(List.of("EMAPPEND", key));
         for (int i = random.nextInt(3) == 0 ? random.nextInt(2, 5) : 1; i > 0; i--) {
-            Known stream = streams.get(random.nextInt(STREAMS));
-            UUID id = Content.newId(random, /* large= */ random.nextInt(10) == 0);
+            ExpectedStream stream = streams.get(random.nextInt(STREAMS));
+            UUID id = EventContent.newId(random, /* large= */ random.nextInt(10) == 0);
             Object expected = stream.ids.isEmpty() ? "empty" : stream.ids.size() - 1;
             command.addAll(
                     List.of(
                             stream.name,
-                            Content.nameOf(id),
+                            EventContent.nameOf(id),
                             "EVENT_ID",
                             id,
                             "EXPECTED_VERSION",
                             expected));
             command.addAll(
-                    List.of("PAYLOAD", Content.payloadOf(id), "METADATA", Content.metadataOf(id)));
+                    List.of(
+                            "PAYLOAD",
+                            EventContent.payloadOf(id),
+                            "METADATA",
+                            EventContent.metadataOf(id)));
             stream.ids.add(id);
         }
-        var _ = answerTo(command);
+        var _ = callWithRetry(command);
     }
 
-    private void trim(Known stream) throws IOException, InterruptedException {
+    private void trim(ExpectedStream stream) throws IOException, InterruptedException {
         int count = stream.ids.size();
         int kept = random.nextInt(1, 10);
         int before = Math.max(0, count - kept);
@@ -97,7 +101,7 @@ final class TrimmingWriter {
             case 0 -> {
                 command.add("ALL");
                 before = count;
-                stream.lifeStart = count;
+                stream.generationStart = count;
             }
             case 1 -> command.addAll(List.of("BEFORE", before));
             default -> command.addAll(List.of("KEEP", kept));
@@ -107,9 +111,9 @@ final class TrimmingWriter {
                         "PARTITION_KEY",
                         key,
                         "EVENT_ID",
-                        Content.newId(random, /* large= */ false)));
-        long events = answerTo(command).asDictionary().number("events");
-        Violation.unless(
+                        EventContent.newId(random, /* large= */ false)));
+        long events = callWithRetry(command).asDictionary().number("events");
+        InvariantViolation.unless(
                 events == Math.max(0, before - stream.first),
                 "%s took %d events; versions %d to %d were there",
                 command,
@@ -121,15 +125,15 @@ final class TrimmingWriter {
         trims++;
     }
 
-    private RespValue answerTo(List<Object> command) throws InterruptedException {
-        Deadline deadline = new Deadline(PATIENCE_SECONDS);
+    private RespValue callWithRetry(List<Object> command) throws InterruptedException {
+        LoadAwareDeadline deadline = new LoadAwareDeadline(WAIT_TIMEOUT_SECONDS);
         while (true) {
             RespValue reply = client.call(command.toArray());
             if (reply != null && !(reply instanceof RespValue.Failed)) {
                 return reply;
             }
-            Violation.unless(
-                    !deadline.isOver() && !isFinal(reply),
+            InvariantViolation.unless(
+                    !deadline.isExpired() && !isFinal(reply),
                     "%s %s is answered with %s",
                     command.get(0),
                     command.get(1),
@@ -139,40 +143,41 @@ final class TrimmingWriter {
     }
 
     private static boolean isFinal(@Nullable RespValue reply) {
-        return reply instanceof RespValue.Failed refusal
-                && !ErrorCode.isTemporary(refusal.code())
-                && !ErrorCode.isOutcomeUnknown(refusal.code());
+        return reply instanceof RespValue.Failed rejection
+                && !ErrorCode.isTemporary(rejection.code())
+                && !ErrorCode.isOutcomeUnknown(rejection.code());
     }
 
     /**
-     * Compares a server with what this client knows, while it does not run.
+     * Compares a server with the expected streams. The writer must not be running.
      *
-     * @param isComplete false for a store from an earlier backup, whose streams may end earlier
+     * @param isComplete false for a store restored from an earlier backup, whose streams may be
+     *     shorter
      */
-    void check(Connection server, boolean isComplete) throws IOException {
-        for (Known stream : streams) {
-            RespValue.Dictionary life =
+    void check(RespConnection server, boolean isComplete) throws IOException {
+        for (ExpectedStream stream : streams) {
+            RespValue.Dictionary generation =
                     server.call("ESLIFE", stream.name, "PARTITION_KEY", key).asDictionary();
             int count =
-                    life.get("last_version") instanceof RespValue.Int(long last)
+                    generation.get("last_version") instanceof RespValue.Int(long last)
                             ? (int) last + 1
                             : 0;
-            Violation.unless(
+            InvariantViolation.unless(
                     isComplete ? count == stream.ids.size() : count <= stream.ids.size(),
                     "%s has had %d events, not %d",
                     stream.name,
                     stream.ids.size(),
                     count);
-            // An order that ends a later life ends the restored one.
-            Violation.unless(
-                    life.number("begins") == Math.min(stream.lifeStart, count),
+            // A tombstone that deletes a later generation also ends the restored generation.
+            InvariantViolation.unless(
+                    generation.number("begins") == Math.min(stream.generationStart, count),
                     "the life of %s begins at %d: %s",
                     stream.name,
-                    stream.lifeStart,
-                    life);
+                    stream.generationStart,
+                    generation);
             List<StoredEvent> events = scan(server, stream.name);
             int first = isComplete ? stream.first : firstAfterRestore(stream, count, events);
-            Violation.unless(
+            InvariantViolation.unless(
                     events.stream()
                                     .map(StoredEvent::id)
                                     .toList()
@@ -186,16 +191,20 @@ final class TrimmingWriter {
         }
     }
 
-    /** A restore skips the later trims that kept none of its {@code count} events. */
-    private static int firstAfterRestore(Known stream, int count, List<StoredEvent> events) {
-        // A trim that left exactly nothing may have come before the backup or after it.
+    /**
+     * Returns a restored stream's first version. A restore skips the later trims that would keep
+     * none of its {@code count} events.
+     */
+    private static int firstAfterRestore(
+            ExpectedStream stream, int count, List<StoredEvent> events) {
+        // A trim that emptied the stream may have happened before or after the backup.
         boolean isEmptied = events.isEmpty() && stream.firsts.contains(count);
-        return isEmptied || stream.lifeStart >= count
+        return isEmptied || stream.generationStart >= count
                 ? count
                 : stream.firsts.headSet(count).getLast();
     }
 
-    private List<StoredEvent> scan(Connection server, String stream) throws IOException {
+    private List<StoredEvent> scan(RespConnection server, String stream) throws IOException {
         List<StoredEvent> events = new ArrayList<>();
         while (true) {
             long from = events.isEmpty() ? 0 : events.getLast().streamVersion() + 1;
@@ -208,7 +217,7 @@ final class TrimmingWriter {
         }
     }
 
-    void report(Run run) {
+    void report(ScenarioContext run) {
         run.count("acknowledged", streams.stream().mapToLong(stream -> stream.ids.size()).sum());
         run.count("trims", trims);
         run.count("expired", streams.stream().mapToLong(stream -> stream.first).sum());

@@ -1,6 +1,6 @@
 package io.sierra.crash;
 
-import io.sierra.crash.StoreUnderTest.Shape;
+import io.sierra.crash.StoreUnderTest.StoreLayout;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -8,9 +8,9 @@ import java.util.List;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Upgrades from earlier releases, which take turns. Each round is the {@link RollingUpgrade} of a
- * new cluster. A release without clusters begins as a single server, which is upgraded and becomes
- * a cluster.
+ * Upgrades from each earlier release in rotation. Each round runs a {@link RollingUpgrade} on a new
+ * cluster. A release without cluster support starts as a standalone server, which is upgraded and
+ * then expanded to a cluster.
  */
 final class UpgradeScenario {
     private static final int MIN_PAUSE_MILLIS = 300;
@@ -18,40 +18,41 @@ final class UpgradeScenario {
 
     private UpgradeScenario() {}
 
-    static void run(Run run) throws IOException, InterruptedException {
+    static void run(ScenarioContext run) throws IOException, InterruptedException {
         List<String> commits = run.clusters().releases();
         List<Path> releases = new ArrayList<>();
         for (String commit : commits) {
-            releases.add(Release.build(run.home(), commit));
-            ServerProcess.archiveClasses(releases.getLast());
+            releases.add(ReleaseBuilder.build(run.home(), commit));
+            ServerProcess.createCdsArchive(releases.getLast());
         }
-        ServerProcess.archiveClasses(run.home());
+        ServerProcess.createCdsArchive(run.home());
         for (int round = 1; round <= run.rounds(); round++) {
             int turn = (round - 1) % releases.size();
             Path release = releases.get(turn);
             Path directory = run.newDirectory("cluster");
-            List<ClusterPlace> places = ClusterPlace.here(directory, run);
+            List<NodeLocation> places = NodeLocation.allocate(directory, run);
             long begin = System.nanoTime();
-            String story;
-            try (ClusterUnderTest cluster = new ClusterUnderTest(run, Shape.SMALL, places)) {
-                story =
-                        Release.hasClusters(release)
+            String history;
+            try (ClusterUnderTest cluster = new ClusterUnderTest(run, StoreLayout.SMALL, places)) {
+                history =
+                        ReleaseBuilder.hasClusters(release)
                                 ? RollingUpgrade.run(run, release, cluster)
-                                : upgradeAlone(run, release, cluster);
+                                : upgradeStandalone(run, release, cluster);
             }
             long seconds = TimeUnit.NANOSECONDS.toSeconds(System.nanoTime() - begin);
-            run.say("round %d, from %s, %d s: %s", round, commits.get(turn), seconds, story);
+            run.log("round %d, from %s, %d s: %s", round, commits.get(turn), seconds, history);
             run.count("upgrades", 1);
-            Directories.delete(directory);
+            DirectoryTrees.delete(directory);
         }
     }
 
-    /** Follows the manual: the server is started again as node 0, and the others join it. */
-    private static String upgradeAlone(Run run, Path release, ClusterUnderTest cluster)
+    /** Restarts a standalone server as node 0 and adds the other nodes, as the manual describes. */
+    private static String upgradeStandalone(
+            ScenarioContext run, Path release, ClusterUnderTest cluster)
             throws IOException, InterruptedException {
         ClusterNode first = cluster.nodes().getFirst();
         first.use(release);
-        first.startAlone(Shape.SMALL.settings());
+        first.startStandalone(StoreLayout.SMALL.settings());
         cluster.startLoad();
         pause(run);
         first.terminate();
@@ -70,7 +71,7 @@ final class UpgradeScenario {
         return "it has no clusters, so a single server has become %d nodes".formatted(run.nodes());
     }
 
-    private static void pause(Run run) throws InterruptedException {
+    private static void pause(ScenarioContext run) throws InterruptedException {
         TimeUnit.MILLISECONDS.sleep(run.random().nextInt(MIN_PAUSE_MILLIS, MAX_PAUSE_MILLIS));
     }
 }

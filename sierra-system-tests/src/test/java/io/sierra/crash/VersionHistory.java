@@ -8,30 +8,30 @@ import java.util.concurrent.ConcurrentLinkedQueue;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Replies to clients about the end of one stream or partition, with their times. Versions only
- * grow, by one. An order in real time that explains all replies therefore exists exactly if each
- * event can have happened no earlier than all that must precede it.
+ * Checks that replies about the latest version of one stream or partition are linearizable.
+ * Versions only grow, one at a time, so the history is linearizable exactly if no operation ended
+ * before an operation that must precede it began.
  *
- * <p>Times are those of {@link System#nanoTime}. Any thread.
+ * <p>Times come from {@link System#nanoTime}. Thread-safe.
  */
 final class VersionHistory {
-    /** Beginning of events that may have happened at any time before their end. */
-    static final long EVER = Long.MIN_VALUE;
+    /** Start time of an operation that may have taken effect at any time before its end. */
+    static final long UNBOUNDED_START = Long.MIN_VALUE;
 
     private final String name;
-    private final Queue<Point> noted = new ConcurrentLinkedQueue<>();
+    private final Queue<Operation> recorded = new ConcurrentLinkedQueue<>();
 
     /**
-     * An event at one moment between two times.
+     * An operation that took effect at some instant between {@code begin} and {@code end}.
      *
-     * @param version that was written, or that was the last one at that moment
-     * @param isWrite whether the version was written then
+     * @param version the version written, or observed as the latest
+     * @param isWrite whether the operation wrote the version
      */
-    private record Point(long version, boolean isWrite, long begin, long end, String by) {
+    private record Operation(long version, boolean isWrite, long begin, long end, String source) {
         @Override
         public String toString() {
-            String since = begin == EVER ? "" : "from " + begin / 1_000;
-            return "%d %s %s to %d us".formatted(version, by, since, end / 1_000);
+            String since = begin == UNBOUNDED_START ? "" : "from " + begin / 1_000;
+            return "%d %s %s to %d us".formatted(version, source, since, end / 1_000);
         }
     }
 
@@ -39,39 +39,41 @@ final class VersionHistory {
         this.name = name;
     }
 
-    /** Notes an append: first sent at {@code begin}, acknowledged with this version by the end. */
-    void written(long version, long begin, long end, String by) {
-        noted.add(new Point(version, true, begin, end, by));
+    /** Records an append first sent at {@code begin} and acknowledged at {@code end}. */
+    void written(long version, long begin, long end, String source) {
+        recorded.add(new Operation(version, true, begin, end, source));
     }
 
-    /** Notes a reply, between these times, that this is the last version; -1 for none. */
-    void wasLast(long version, long begin, long end, String by) {
-        noted.add(new Point(version, false, begin, end, by));
+    /** Records a query that returned {@code version} as the latest; -1 means empty. */
+    void observedLatest(long version, long begin, long end, String source) {
+        recorded.add(new Operation(version, false, begin, end, source));
     }
 
-    /** Notes that a reader had received this version by {@code end}. */
-    void wasSeen(long version, long end, String by) {
-        noted.add(new Point(version, false, EVER, end, by));
+    /** Records that a reader had received {@code version} by {@code end}. */
+    void wasSeen(long version, long end, String source) {
+        recorded.add(new Operation(version, false, UNBOUNDED_START, end, source));
     }
 
-    /** Adds all contradictions to the problems: replies that no order in real time explains. */
+    /** Adds every linearizability violation to {@code problems}. */
     void check(List<String> problems) {
-        List<Point> points = new ArrayList<>(noted);
-        points.sort(Comparator.comparingLong(Point::version).thenComparing(p -> !p.isWrite()));
-        Point before = null; // latest beginning of all that must have happened before
-        for (int i = 0; i < points.size(); ) {
-            long version = points.get(i).version();
-            Point latest = before;
+        List<Operation> operations = new ArrayList<>(recorded);
+        operations.sort(
+                Comparator.comparingLong(Operation::version).thenComparing(p -> !p.isWrite()));
+        Operation before = null; // of all required predecessors, the last to begin
+        for (int i = 0; i < operations.size(); ) {
+            long version = operations.get(i).version();
+            Operation latest = before;
             boolean isWritten = false;
-            for (; i < points.size() && points.get(i).version() == version; i++) {
-                Point point = points.get(i);
-                if (before != null && before.begin() > point.end()) {
-                    problems.add(name + ": " + before + ", but " + point);
+            for (; i < operations.size() && operations.get(i).version() == version; i++) {
+                Operation operation = operations.get(i);
+                if (before != null && before.begin() > operation.end()) {
+                    problems.add(name + ": " + before + ", but " + operation);
                 }
-                latest = laterOf(latest, point);
-                if (point.isWrite()) {
+                latest = laterOf(latest, operation);
+                if (operation.isWrite()) {
                     if (isWritten) {
-                        problems.add(name + ": version " + version + " was given twice: " + point);
+                        problems.add(
+                                name + ": version " + version + " was given twice: " + operation);
                     }
                     isWritten = true;
                     before = latest;
@@ -81,7 +83,7 @@ final class VersionHistory {
         }
     }
 
-    private static Point laterOf(@Nullable Point one, Point other) {
+    private static Operation laterOf(@Nullable Operation one, Operation other) {
         return one == null || other.begin() > one.begin() ? other : one;
     }
 }

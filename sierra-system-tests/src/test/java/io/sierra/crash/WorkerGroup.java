@@ -3,7 +3,7 @@ package io.sierra.crash;
 import io.sierra.client.resp.RespValue;
 import io.sierra.client.resp.RespValue.Failed;
 import io.sierra.client.resp.RespValue.Push;
-import io.sierra.crash.Attempt.Outcome;
+import io.sierra.crash.AppendAttempt.Outcome;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.util.ArrayList;
@@ -17,22 +17,23 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A group with as many members as there are nodes. Each joins at the next node when its own is gone
- * or knows no groups. Together they must get every event at least once, each partition in order.
+ * A consumer group with one member per node. A member rejoins at the next node if its node is down
+ * or does not support groups. Together the members must receive every event at least once, in order
+ * within each partition.
  */
 final class WorkerGroup implements AutoCloseable {
     private static final String NAME = "workers";
     private static final int WINDOW = 100;
     private static final int HEARTBEAT_MILLIS = 1_000;
     private static final int TIMEOUT_MILLIS = 15_000;
-    private static final int REST_MILLIS = 300;
-    private static final int PATIENCE_SECONDS = 120;
+    private static final int RETRY_DELAY_MILLIS = 300;
+    private static final int WAIT_TIMEOUT_SECONDS = 120;
 
     private final List<InetSocketAddress> nodes;
     private final List<Thread> members = new ArrayList<>();
     private final Set<UUID> done = ConcurrentHashMap.newKeySet();
     private volatile boolean closed;
-    private volatile String lastRefusal = "nothing";
+    private volatile String lastRejection = "nothing";
     private volatile @Nullable RuntimeException failure;
 
     /** Starts the members. */
@@ -47,12 +48,12 @@ final class WorkerGroup implements AutoCloseable {
     private void work(int firstNode) {
         try {
             for (int i = firstNode; !closed; i++) {
-                try (Connection server =
-                        new Connection(nodes.get(i % nodes.size()), TIMEOUT_MILLIS)) {
+                try (RespConnection server =
+                        new RespConnection(nodes.get(i % nodes.size()), TIMEOUT_MILLIS)) {
                     receive(server);
                 } catch (IOException e) {
-                    lastRefusal = e.toString();
-                    TimeUnit.MILLISECONDS.sleep(REST_MILLIS);
+                    lastRejection = e.toString();
+                    TimeUnit.MILLISECONDS.sleep(RETRY_DELAY_MILLIS);
                 }
             }
         } catch (InterruptedException _) {
@@ -62,7 +63,7 @@ final class WorkerGroup implements AutoCloseable {
         }
     }
 
-    private void receive(Connection server) throws IOException {
+    private void receive(RespConnection server) throws IOException {
         List<Object> words = new ArrayList<>(List.of("EPSUB", "*", "FROM", 0, "WINDOW", WINDOW));
         words.addAll(List.of("WITH", "GROUP", NAME, "HEARTBEAT", HEARTBEAT_MILLIS));
         server.sendOnly(words.toArray());
@@ -88,7 +89,7 @@ final class WorkerGroup implements AutoCloseable {
 
     private void accept(StoredEvent event, Map<Integer, Long> lastSequences) {
         Long last = lastSequences.put(event.partitionId(), event.partitionSequence());
-        Violation.unless(
+        InvariantViolation.unless(
                 last == null || last < event.partitionSequence(),
                 "a member of a group got %s after sequence %s",
                 event,
@@ -97,20 +98,20 @@ final class WorkerGroup implements AutoCloseable {
     }
 
     /**
-     * Waits until the members have had all acknowledged events, and deletes the group, so that it
-     * stores no more positions. No writer may run meanwhile.
+     * Waits until the members have received all acknowledged events, then deletes the group so that
+     * it writes no more checkpoints. No writer may be running.
      */
-    void finish(Ledger ledger) throws IOException, InterruptedException {
-        List<Attempt> missing = new ArrayList<>(ledger.with(Outcome.STORED));
-        Violation.unlessWithin(
-                PATIENCE_SECONDS,
+    void finish(AppendLedger ledger) throws IOException, InterruptedException {
+        List<AppendAttempt> missing = new ArrayList<>(ledger.with(Outcome.STORED));
+        InvariantViolation.unlessWithin(
+                WAIT_TIMEOUT_SECONDS,
                 () -> {
                     missing.removeIf(this::isDone);
                     return missing.isEmpty() || failure != null;
                 },
                 () ->
-                        "the group, whose last refusal was %s, has not got %d appends such as %s"
-                                .formatted(lastRefusal, missing.size(), missing.getFirst()));
+                        "the group, whose last error was %s, has not got %d appends such as %s"
+                                .formatted(lastRejection, missing.size(), missing.getFirst()));
         close();
         for (Thread member : members) {
             member.join();
@@ -122,30 +123,30 @@ final class WorkerGroup implements AutoCloseable {
         delete();
     }
 
-    private boolean isDone(Attempt attempt) {
+    private boolean isDone(AppendAttempt attempt) {
         return attempt.events().stream().allMatch(event -> done.contains(event.id()));
     }
 
     private void delete() throws IOException, InterruptedException {
-        Deadline deadline = new Deadline(PATIENCE_SECONDS);
-        try (Connection server = new Connection(nodes.getFirst())) {
-            while (server.call("EGROUP", NAME, "DELETE") instanceof Failed refusal
-                    && !refusal.code().equals("NOTFOUND")) {
-                Violation.unless(
-                        !deadline.isOver(),
+        LoadAwareDeadline deadline = new LoadAwareDeadline(WAIT_TIMEOUT_SECONDS);
+        try (RespConnection server = new RespConnection(nodes.getFirst())) {
+            while (server.call("EGROUP", NAME, "DELETE") instanceof Failed rejection
+                    && !rejection.code().equals("NOTFOUND")) {
+                InvariantViolation.unless(
+                        !deadline.isExpired(),
                         "a group whose members have left cannot be deleted: %s",
-                        refusal.message());
-                TimeUnit.MILLISECONDS.sleep(REST_MILLIS);
+                        rejection.message());
+                TimeUnit.MILLISECONDS.sleep(RETRY_DELAY_MILLIS);
             }
         }
     }
 
-    /** Number of events that the members have had. */
+    /** Returns the number of distinct events that the members have received. */
     int events() {
         return done.size();
     }
 
-    /** Ends the members, each with its next event or heartbeat. */
+    /** Makes each member stop at its next event or heartbeat. */
     @Override
     public void close() {
         closed = true;

@@ -7,28 +7,28 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 
 /**
- * The file to which the workers of all processes append what they do. It orders their steps without
- * a clock, and outlives them. Any thread may write.
+ * A file in which the workers of all processes log their deliveries and acknowledgements. The file
+ * orders these steps without a clock, and survives SIGKILL. Thread-safe.
  */
 final class WorkerJournal {
-    /** End of a whole line: SIGKILL may cut one short. */
+    /** Marks a complete line, because SIGKILL may truncate a write. */
     static final String END = ";";
 
-    /** What a line tells. */
-    enum Step {
-        /** The worker's next deliveries are answers to a command that it has not sent yet. */
+    /** The type of a journal line. */
+    enum LineType {
+        /** The worker is about to send the read that returns its next deliveries. */
         ASKS,
 
-        /** It got an entry as one that nobody has had. */
+        /** The worker received an entry as a first delivery. */
         GETS_NEW,
 
-        /** It got an entry that may have been given out before. */
+        /** The worker received an entry that may have been delivered before. */
         GETS,
 
-        /** It knows that an entry is acknowledged. */
+        /** The worker knows that an entry is acknowledged. */
         ACKNOWLEDGED,
 
-        /** The same, and the reply has said that its own command did it. */
+        /** The worker acknowledged an entry, and the reply shows that it was the first to do so. */
         ACKNOWLEDGED_FIRST
     }
 
@@ -38,13 +38,13 @@ final class WorkerJournal {
         out = new FileOutputStream(file.toFile(), /* append= */ true);
     }
 
-    /** Notes that a worker is about to ask for entries. */
+    /** Logs that a worker is about to request entries. */
     void asks(String worker) {
-        write(Step.ASKS + " " + worker);
+        write(LineType.ASKS + " " + worker);
     }
 
-    /** Notes a step with an entry, after the reply that told of it. */
-    void note(Step step, String worker, String stream, String group, long version) {
+    /** Logs a delivery or acknowledgement. Call only after the server's reply has arrived. */
+    void note(LineType step, String worker, String stream, String group, long version) {
         write(step + " " + worker + " " + stream + " " + group + " " + version);
     }
 

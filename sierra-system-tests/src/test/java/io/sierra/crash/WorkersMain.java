@@ -8,7 +8,7 @@ import io.sierra.client.Subscription;
 import io.sierra.client.Transaction;
 import io.sierra.client.TypedEvents;
 import io.sierra.client.UnavailableException;
-import io.sierra.crash.WorkerJournal.Step;
+import io.sierra.crash.WorkerJournal.LineType;
 import io.sierra.protocol.version.ExpectedVersion;
 import java.io.IOException;
 import java.net.InetSocketAddress;
@@ -23,28 +23,30 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
-/** A program with workers of all groups of {@link WorkersScenario}. It ends at a failure. */
+/** Runs workers for all consumer groups of {@link WorkersScenario}, and exits on any failure. */
 final class WorkersMain {
     private static final int PARALLEL = 2;
 
-    /** Timeouts after which raw workers go to another node, with a command in doubt. */
+    /** Timeouts after which raw workers fail over, leaving the command's outcome unknown. */
     private static final int[] TIMEOUTS_MILLIS = {1_000, 15_000};
 
-    /** One of so many handlers fails, and one is so slow that its event is claimed. */
-    private static final int MISHAP_ODDS = 100;
+    /** One in this many handler calls fails, and one stalls until its event is claimed. */
+    private static final int FAULT_ODDS = 100;
 
     private final WorkerJournal journal;
     private final SplittableRandom random;
 
-    /** State of each thread of the Java client. */
-    private final Map<Long, Handler> handlers = new ConcurrentHashMap<>();
+    /** The handler of each Java client thread, by thread id. */
+    private final Map<Long, JournalingHandler> handlers = new ConcurrentHashMap<>();
 
     private WorkersMain(WorkerJournal journal, long seed) {
         this.journal = journal;
         this.random = new SplittableRandom(seed);
     }
 
-    /** Takes the journal's file, a seed, a name that its consumers keep, and the nodes. */
+    /**
+     * Arguments: the journal file, a seed, a stable consumer name prefix, and the node addresses.
+     */
     public static void main(String[] arguments) throws IOException, InterruptedException {
         Thread.setDefaultUncaughtExceptionHandler((_, e) -> {
             System.getLogger("workers").log(System.Logger.Level.ERROR, "a worker has failed", e);
@@ -63,11 +65,11 @@ final class WorkersMain {
                 Arrays.stream(nodes).map(WorkersMain::addressOf).toList();
         for (String group : List.of(WorkersScenario.PLAIN, WorkersScenario.TRANSACTIONS)) {
             for (int timeout : TIMEOUTS_MILLIS) {
-                RawWorker worker =
-                        new RawWorker(
+                RawCommandWorker worker =
+                        new RawCommandWorker(
                                 name + "-" + group + "-" + timeout,
                                 group,
-                                new RoamingClient(addresses, random.split(), timeout),
+                                new FailoverClient(addresses, random.split(), timeout),
                                 journal,
                                 random.split());
                 Thread.ofPlatform()
@@ -101,7 +103,7 @@ final class WorkersMain {
                             .intoStreams((event, result) ->
                                     handlers.computeIfAbsent(
                                                     Thread.currentThread().threadId(),
-                                                    thread -> new Handler(thread, seed))
+                                                    thread -> new JournalingHandler(thread, seed))
                                             .handle(event, result));
             Thread.ofPlatform().start(workers::join);
         }
@@ -119,15 +121,15 @@ final class WorkersMain {
     }
 
     /**
-     * The handler on one thread. It sees no commands, but a worker has its outcome confirmed before
-     * it asks for the next event.
+     * Handles events on one thread. The handler cannot observe commands, but relies on the worker
+     * completing each acknowledgement before it requests the next event.
      */
-    private final class Handler {
+    private final class JournalingHandler {
         private final String name;
         private final SplittableRandom choices;
         private @Nullable Recorded<RawEvent> done;
 
-        Handler(long thread, long seed) {
+        JournalingHandler(long thread, long seed) {
             name = ProcessHandle.current().pid() + "-" + thread;
             choices = new SplittableRandom(seed + thread);
         }
@@ -135,16 +137,16 @@ final class WorkersMain {
         void handle(Recorded<RawEvent> event, Transaction<RawEvent> result)
                 throws IOException, InterruptedException {
             if (done != null) {
-                note(Step.ACKNOWLEDGED, done);
+                note(LineType.ACKNOWLEDGED, done);
                 done = null;
             }
-            note(Step.GETS, event);
-            int fate = choices.nextInt(MISHAP_ODDS);
-            if (fate == 0) {
+            note(LineType.GETS, event);
+            int dice = choices.nextInt(FAULT_ODDS);
+            if (dice == 0) {
                 TimeUnit.MILLISECONDS.sleep(2L * WorkersScenario.CLAIM_MILLIS);
             }
             journal.asks(name);
-            if (fate == 1) {
+            if (dice == 1) {
                 throw new IOException("a handler fails on purpose");
             }
             result.append(
@@ -155,7 +157,7 @@ final class WorkersMain {
             done = event;
         }
 
-        private void note(Step step, Recorded<RawEvent> event) {
+        private void note(LineType step, Recorded<RawEvent> event) {
             journal.note(step, name, event.stream(), WorkersScenario.TYPED, event.version());
         }
     }

@@ -1,7 +1,7 @@
 package io.sierra.crash;
 
 import io.sierra.client.resp.RespValue;
-import io.sierra.crash.StoreUnderTest.Shape;
+import io.sierra.crash.StoreUnderTest.StoreLayout;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
@@ -19,22 +19,23 @@ import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
 /**
- * Groups of workers while their processes and the nodes are killed. Each entry is given out as new
- * once, none comes after its acknowledgement, and results in transactions exist once.
+ * Runs consumer groups while worker processes and nodes are killed. Each entry must be delivered as
+ * new only once and never after its acknowledgement, and each transactional result must be stored
+ * exactly once.
  */
 final class WorkersScenario {
     static final List<String> STREAMS = List.of("{größe}:in", "{客户}:in");
 
-    /** Group whose raw workers send XACK by itself. */
+    /** Group whose raw workers send a plain XACK. */
     static final String PLAIN = "plain";
 
     /** Group whose raw workers send XACK in a transaction with a result. */
     static final String TRANSACTIONS = "transactions";
 
-    /** Group of the Java client's workers, which have results, too. */
+    /** Group whose workers use the Java client and also store results. */
     static final String TYPED = "typed";
 
-    /** Field with the version of an entry, or of the entry that a result is for. */
+    /** Field that holds an entry's version or, in a result, the processed entry's version. */
     static final String FIELD = "payload";
 
     /** Idle time after which workers claim an entry. */
@@ -42,28 +43,29 @@ final class WorkersScenario {
 
     private static final List<String> GROUPS = List.of(PLAIN, TRANSACTIONS, TYPED);
 
-    /** Codes of refusals that a cluster has reason for while nodes are down. */
-    private static final Set<String> PASSING = Set.of("CLUSTERDOWN", "TRYAGAIN", "UNKNOWN");
+    /** Error codes that are expected while nodes are down. */
+    private static final Set<String> TRANSIENT_ERRORS =
+            Set.of("CLUSTERDOWN", "TRYAGAIN", "UNKNOWN");
 
-    /** What a node logs when groups go on from other lists than they should have. */
-    private static final Pattern DEFECT =
+    /** Matches log lines which show that a node's consumer group state is inconsistent. */
+    private static final Pattern INCONSISTENCY =
             Pattern.compile(
                     "differs from the groups|groups go on without|changes in those events are"
                             + " skipped|the groups of stream");
 
     private static final int MAX_PAUSE_MILLIS = 1_000;
-    private static final int MAX_REST_MILLIS = 150;
+    private static final int MAX_DELAY_MILLIS = 150;
     private static final int TIMEOUT_MILLIS = 5_000;
-    private static final int PATIENCE_SECONDS = 90;
+    private static final int WAIT_TIMEOUT_SECONDS = 90;
     private static final int PAGE = 1_000;
 
-    /** Entries without a result at which a producer waits, or a slow machine never catches up. */
+    /** Backlog at which a producer pauses, so that workers on a slow machine can catch up. */
     private static final int MAX_LAG = 25;
 
-    /** Every so many rounds all nodes are killed. */
-    private static final int ROUNDS_OF_OUTAGE = 10;
+    /** All nodes are killed once in this many rounds. */
+    private static final int ROUNDS_PER_OUTAGE = 10;
 
-    private final Run run;
+    private final ScenarioContext run;
     private final SplittableRandom random;
     private final ClusterUnderTest cluster;
     private final Path journal;
@@ -72,7 +74,7 @@ final class WorkersScenario {
     /** Number of entries in each stream. */
     private final Map<String, Long> added = new ConcurrentHashMap<>();
 
-    private WorkersScenario(Run run, ClusterUnderTest cluster) throws IOException {
+    private WorkersScenario(ScenarioContext run, ClusterUnderTest cluster) throws IOException {
         this.run = run;
         this.random = run.random();
         this.cluster = cluster;
@@ -80,32 +82,33 @@ final class WorkersScenario {
         this.checker = new DeliveryChecker(journal);
     }
 
-    /** Kills a node in each round, and a program with workers before and after it. */
-    static void run(Run run) throws IOException, InterruptedException {
+    /** In each round, kills a node, and kills a worker process before and after the node. */
+    static void run(ScenarioContext run) throws IOException, InterruptedException {
         Path directory = run.newDirectory("cluster");
         try (ClusterUnderTest cluster =
-                new ClusterUnderTest(run, Shape.SMALL, ClusterPlace.here(directory, run))) {
+                new ClusterUnderTest(
+                        run, StoreLayout.SMALL, NodeLocation.allocate(directory, run))) {
             cluster.start();
             new WorkersScenario(run, cluster).run();
             cluster.stopAndVerify();
         }
-        Directories.delete(directory);
+        DirectoryTrees.delete(directory);
     }
 
     private void run() throws IOException, InterruptedException {
         allowTrimming();
         createGroups();
         for (String stream : STREAMS) {
-            RoamingClient client = cluster.newClient(TIMEOUT_MILLIS);
+            FailoverClient client = cluster.newClient(TIMEOUT_MILLIS);
             SplittableRandom choices = random.split();
             cluster.addLoad(isStopping -> produce(stream, client, choices, isStopping));
         }
-        try (Consumer first = startWorkers("first");
-                Consumer second = startWorkers("second")) {
-            List<Consumer> programs = List.of(first, second);
+        try (ConsumerProcess first = startWorkers("first");
+                ConsumerProcess second = startWorkers("second")) {
+            List<ConsumerProcess> programs = List.of(first, second);
             for (int round = 1; round <= run.rounds(); round++) {
                 awaitProgress(programs);
-                strike(round, programs);
+                killNodesAndWorkers(round, programs);
             }
             awaitProgress(programs);
             cluster.stopLoad();
@@ -114,42 +117,44 @@ final class WorkersScenario {
         check();
     }
 
-    /** Trims a stream: only a store that has done so trims the logs of groups. */
+    /** Trims a stream, because consumer group logs are trimmed only after a store's first trim. */
     private void allowTrimming() throws InterruptedException {
-        try (RoamingClient client = cluster.newClient(TIMEOUT_MILLIS)) {
-            var _ = insist(client, "XADD", "trimmed", "*", FIELD, 0);
-            var _ = insist(client, "ETRIM", "trimmed", "ALL");
+        try (FailoverClient client = cluster.newClient(TIMEOUT_MILLIS)) {
+            var _ = callWithRetry(client, "XADD", "trimmed", "*", FIELD, 0);
+            var _ = callWithRetry(client, "ETRIM", "trimmed", "ALL");
         }
     }
 
     private void createGroups() throws InterruptedException {
-        try (RoamingClient client = cluster.newClient(TIMEOUT_MILLIS)) {
+        try (FailoverClient client = cluster.newClient(TIMEOUT_MILLIS)) {
             for (String stream : STREAMS) {
                 for (String group : GROUPS) {
-                    var _ = insist(client, "XGROUP", "CREATE", stream, group, "0", "MKSTREAM");
+                    var _ =
+                            callWithRetry(
+                                    client, "XGROUP", "CREATE", stream, group, "0", "MKSTREAM");
                 }
             }
         }
     }
 
-    private Consumer startWorkers(String name) throws IOException {
+    private ConsumerProcess startWorkers(String name) throws IOException {
         List<String> arguments =
                 new ArrayList<>(
                         List.of(journal.toString(), Long.toString(random.nextLong()), name));
-        cluster.nodes().forEach(node -> arguments.add(ClusterPlace.text(node.address())));
-        return new Consumer(WorkersMain.class, run.newDirectory(name), arguments);
+        cluster.nodes().forEach(node -> arguments.add(NodeLocation.text(node.address())));
+        return new ConsumerProcess(WorkersMain.class, run.newDirectory(name), arguments);
     }
 
     private void produce(
             String stream,
-            RoamingClient client,
+            FailoverClient client,
             SplittableRandom choices,
             BooleanSupplier isStopping)
             throws InterruptedException {
         try (client) {
             for (long version = 0; !isStopping.getAsBoolean(); version++) {
                 RespValue id =
-                        insist(
+                        callWithRetry(
                                 client,
                                 "XADD",
                                 stream,
@@ -159,7 +164,7 @@ final class WorkersScenario {
                                 "*",
                                 FIELD,
                                 version);
-                Violation.unless(
+                InvariantViolation.unless(
                         id.toString().endsWith("-" + version),
                         "entry %d of %s has the id %s",
                         version,
@@ -171,14 +176,15 @@ final class WorkersScenario {
                         && !isStopping.getAsBoolean()) {
                     TimeUnit.MILLISECONDS.sleep(MAX_PAUSE_MILLIS);
                 }
-                TimeUnit.MILLISECONDS.sleep(choices.nextInt(MAX_REST_MILLIS));
+                TimeUnit.MILLISECONDS.sleep(choices.nextInt(MAX_DELAY_MILLIS));
             }
         }
     }
 
-    private boolean lags(String stream, RoamingClient client) throws InterruptedException {
+    private boolean lags(String stream, FailoverClient client) throws InterruptedException {
         for (String group : List.of(TRANSACTIONS, TYPED)) {
-            if (insist(client, "XLEN", resultsOf(stream, group)) instanceof RespValue.Int results
+            if (callWithRetry(client, "XLEN", resultsOf(stream, group))
+                            instanceof RespValue.Int results
                     && results.value() + MAX_LAG < addedTo(stream)) {
                 return true;
             }
@@ -186,11 +192,11 @@ final class WorkersScenario {
         return false;
     }
 
-    private void strike(int round, List<Consumer> programs)
+    private void killNodesAndWorkers(int round, List<ConsumerProcess> programs)
             throws IOException, InterruptedException {
         List<ClusterNode> nodes = cluster.nodes();
         List<ClusterNode> victims =
-                round % ROUNDS_OF_OUTAGE == 0
+                round % ROUNDS_PER_OUTAGE == 0
                         ? nodes
                         : List.of(nodes.get(random.nextInt(nodes.size())));
         pause();
@@ -202,10 +208,11 @@ final class WorkersScenario {
         pause();
         killOneOf(programs);
         cluster.start();
-        run.say("round %d: killed workers and %s", round, victims);
+        run.log("round %d: killed workers and %s", round, victims);
     }
 
-    private void killOneOf(List<Consumer> programs) throws IOException, InterruptedException {
+    private void killOneOf(List<ConsumerProcess> programs)
+            throws IOException, InterruptedException {
         programs.get(random.nextInt(programs.size())).restart();
         run.count("kills of workers", 1);
     }
@@ -215,7 +222,7 @@ final class WorkersScenario {
     }
 
     /** Waits until every group has acknowledged another entry of every stream. */
-    private void awaitProgress(List<Consumer> programs) throws InterruptedException {
+    private void awaitProgress(List<ConsumerProcess> programs) throws InterruptedException {
         long line = checker.catchUp();
         for (String stream : STREAMS) {
             for (String group : GROUPS) {
@@ -227,8 +234,8 @@ final class WorkersScenario {
         }
     }
 
-    /** Waits until every node says that all entries are given out, and none is pending. */
-    private void awaitDone(List<Consumer> programs) throws InterruptedException {
+    /** Waits until every node reports that all entries are delivered and none is pending. */
+    private void awaitDone(List<ConsumerProcess> programs) throws InterruptedException {
         for (ClusterNode node : cluster.nodes()) {
             for (String stream : STREAMS) {
                 await(
@@ -239,10 +246,10 @@ final class WorkersScenario {
         }
     }
 
-    private void await(List<Consumer> programs, BooleanSupplier condition, String otherwise)
+    private void await(List<ConsumerProcess> programs, BooleanSupplier condition, String otherwise)
             throws InterruptedException {
-        Violation.unlessWithin(
-                PATIENCE_SECONDS,
+        InvariantViolation.unlessWithin(
+                WAIT_TIMEOUT_SECONDS,
                 () -> {
                     requireNoViolation(programs);
                     return condition.getAsBoolean();
@@ -250,11 +257,11 @@ final class WorkersScenario {
                 () -> otherwise);
     }
 
-    private void requireNoViolation(List<Consumer> programs) {
+    private void requireNoViolation(List<ConsumerProcess> programs) {
         var _ = checker.catchUp();
         cluster.requireNoViolation();
         try {
-            for (Consumer program : programs) {
+            for (ConsumerProcess program : programs) {
                 program.requireAlive();
             }
         } catch (IOException e) {
@@ -263,7 +270,7 @@ final class WorkersScenario {
     }
 
     private boolean isDone(ClusterNode node, String stream) {
-        try (Connection connection = new Connection(node.address(), TIMEOUT_MILLIS)) {
+        try (RespConnection connection = new RespConnection(node.address(), TIMEOUT_MILLIS)) {
             if (!(connection.call("XINFO", "GROUPS", stream) instanceof RespValue.Array groups)) {
                 return false;
             }
@@ -298,23 +305,26 @@ final class WorkersScenario {
         }
         checker.report(run);
         for (ClusterNode node : cluster.nodes()) {
-            requireNoDefect(node);
+            requireNoInconsistency(node);
         }
     }
 
-    /** Requires one result for each of so many entries. */
+    /** Fails unless the node has exactly one result for each of {@code count} entries. */
     private void checkResults(ClusterNode node, String results, long count)
             throws InterruptedException {
         Set<Long> versions = new HashSet<>();
-        try (RoamingClient client =
-                new RoamingClient(List.of(node.address()), random, TIMEOUT_MILLIS)) {
+        try (FailoverClient client =
+                new FailoverClient(List.of(node.address()), random, TIMEOUT_MILLIS)) {
             String start = "-";
             List<RespValue> page;
             do {
-                page = elementsOf(insist(client, "XRANGE", results, start, "+", "COUNT", PAGE));
+                page =
+                        elementsOf(
+                                callWithRetry(
+                                        client, "XRANGE", results, start, "+", "COUNT", PAGE));
                 for (RespValue result : page) {
                     long version = numberIn(result);
-                    Violation.unless(
+                    InvariantViolation.unless(
                             versions.add(version),
                             "%s: %s has a second result for entry %d",
                             node,
@@ -324,7 +334,7 @@ final class WorkersScenario {
                 }
             } while (!page.isEmpty());
         }
-        Violation.unless(
+        InvariantViolation.unless(
                 versions.size() == count,
                 "%s: %s has %d results for %d entries",
                 node,
@@ -333,41 +343,43 @@ final class WorkersScenario {
                 count);
     }
 
-    /** Nodes mend lists that differ from a snapshot, so only their logs tell of it. */
-    private void requireNoDefect(ClusterNode node) {
+    /** Searches a node's log, the only trace of group state that the node has silently repaired. */
+    private void requireNoInconsistency(ClusterNode node) {
         try (Stream<String> lines =
                 Files.lines(run.directory().resolve("node" + node.index() + ".log"))) {
-            Violation.ifAny(lines.filter(DEFECT.asPredicate()).toList());
+            InvariantViolation.ifAny(lines.filter(INCONSISTENCY.asPredicate()).toList());
         } catch (IOException e) {
             throw new UncheckedIOException(e);
         }
     }
 
-    /** Repeats a command until it is carried out, or has made the group that it is to create. */
-    private static RespValue insist(RoamingClient client, Object... words)
+    /** Retries a command until it succeeds. BUSYGROUP counts as success. */
+    private static RespValue callWithRetry(FailoverClient client, Object... words)
             throws InterruptedException {
-        Deadline deadline = new Deadline(PATIENCE_SECONDS);
+        LoadAwareDeadline deadline = new LoadAwareDeadline(WAIT_TIMEOUT_SECONDS);
         while (true) {
             RespValue reply = client.call(words);
-            if (reply instanceof RespValue.Failed refusal && !refusal.code().equals("BUSYGROUP")) {
-                requirePassing(refusal);
+            if (reply instanceof RespValue.Failed rejection
+                    && !rejection.code().equals("BUSYGROUP")) {
+                requireTransient(rejection);
             } else if (reply != null) {
                 return reply;
             }
-            Violation.unless(
-                    !deadline.isOver(), "%s is not carried out: %s", List.of(words), reply);
-            TimeUnit.MILLISECONDS.sleep(MAX_REST_MILLIS);
+            InvariantViolation.unless(
+                    !deadline.isExpired(), "%s is not carried out: %s", List.of(words), reply);
+            TimeUnit.MILLISECONDS.sleep(MAX_DELAY_MILLIS);
         }
     }
 
-    /** Throws unless a refusal is one that passes. */
-    static void requirePassing(RespValue.Failed refusal) {
+    /** Throws unless the error is transient. */
+    static void requireTransient(RespValue.Failed rejection) {
         String code =
-                new RespValue.Failed(refusal.message().replaceFirst("^EXECABORT ", "")).code();
-        Violation.unless(PASSING.contains(code), "unexpected refusal: %s", refusal.message());
+                new RespValue.Failed(rejection.message().replaceFirst("^EXECABORT ", "")).code();
+        InvariantViolation.unless(
+                TRANSIENT_ERRORS.contains(code), "unexpected refusal: %s", rejection.message());
     }
 
-    /** The stream with a group's results for the entries of another. */
+    /** Returns the stream that holds a group's results for the entries of {@code stream}. */
     static String resultsOf(String stream, String group) {
         return stream + ":" + group;
     }
@@ -376,7 +388,7 @@ final class WorkersScenario {
         if (value instanceof RespValue.Array array) {
             return array.elements();
         }
-        throw new Violation("a list was expected, not " + value);
+        throw new InvariantViolation("a list was expected, not " + value);
     }
 
     /** The number in an entry's {@link #FIELD}. */

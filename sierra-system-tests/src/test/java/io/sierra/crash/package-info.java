@@ -1,7 +1,7 @@
 /**
- * Exposes a real server to the faults of real systems and checks that no acknowledged event is
- * lost; {@code bin/crash-test} starts it. This package runs outside of the server's process and
- * knows only what clients and operators know.
+ * Crash tests, which inject faults into real server processes and check that no acknowledged event
+ * is lost. The checks use only what clients and operators can observe. {@code bin/crash-test} runs
+ * the tests; start reading at {@code ScenarioCatalog}.
  */
 @NullMarked
 package io.sierra.crash;

@@ -1,0 +1,131 @@
+package io.sierra.crash;
+
+import io.sierra.crash.Scenario.Requirement;
+import java.util.List;
+
+/** All scenarios, in the order in which they run. */
+final class ScenarioCatalog {
+    static final List<Scenario> ALL =
+            List.of(
+                    Scenario.of(
+                            "kill",
+                            "SIGKILL under load, during recovery and during the first start",
+                            KillScenario::run),
+                    Scenario.of("stop", "SIGTERM under load", StopScenarios::terminate),
+                    Scenario.of(
+                            "pause",
+                            "SIGSTOP and SIGCONT under load",
+                            StopScenarios::pause,
+                            Requirement.LINUX),
+                    Scenario.of(
+                            "second-server",
+                            "a second server on the same directory",
+                            StopScenarios::second),
+                    Scenario.of(
+                            "embedded",
+                            "a store in a program that is interrupted, copied, short of memory"
+                                    + " and killed",
+                            EmbeddedScenario::run),
+                    Scenario.of(
+                            "damage", "truncated files and flipped bits", CorruptionScenarios::run),
+                    Scenario.of(
+                            "failed-sync",
+                            "fdatasync fails once",
+                            DiskFaultScenario::failedSync,
+                            Requirement.LINUX,
+                            Requirement.GCC),
+                    Scenario.of(
+                            "failed-write",
+                            "a write to a segment fails once",
+                            DiskFaultScenario::failedWrite,
+                            Requirement.LINUX,
+                            Requirement.GCC),
+                    Scenario.of(
+                            "few-files",
+                            "a small ulimit -n",
+                            FileLimitScenarios::run,
+                            Requirement.LINUX),
+                    Scenario.of(
+                            "full-tmpfs",
+                            "a full disk, in memory",
+                            DiskScenarios::fullTmpfs,
+                            Requirement.ROOT_AND_MOUNT),
+                    Scenario.of(
+                            "full-ext4",
+                            "a full disk, ext4",
+                            DiskScenarios::fullExt4,
+                            Requirement.LOOP_DEVICE),
+                    Scenario.of(
+                            "read-only",
+                            "the file system turns read-only under load",
+                            DiskScenarios::readOnly,
+                            Requirement.LOOP_DEVICE),
+                    Scenario.of(
+                            "cluster-kill",
+                            "SIGKILL of one, two or all nodes of a cluster under load",
+                            ClusterScenarios::kill),
+                    Scenario.of(
+                            "cluster-leader",
+                            "SIGKILL of the node that leads most, with times",
+                            ClusterScenarios::killLeader),
+                    Scenario.of(
+                            "cluster-restart",
+                            "SIGTERM of one node after the other, with times",
+                            ClusterScenarios::restart),
+                    Scenario.of(
+                            "cluster-pause",
+                            "SIGSTOP of a node for up to 20 seconds",
+                            ClusterScenarios::pause,
+                            Requirement.LINUX),
+                    Scenario.of(
+                            "cluster-lost-disk",
+                            "a node of a cluster starts again with an empty disk",
+                            ClusterScenarios::wipe),
+                    Scenario.of(
+                            "cluster-full-disk",
+                            "one node of a cluster has a full disk for a while",
+                            ClusterScenarios::fillDisk,
+                            Requirement.ROOT_AND_MOUNT),
+                    Scenario.of(
+                            "cluster-network",
+                            "nodes of a cluster that do not hear each other, or one way only",
+                            ClusterScenarios::cutNetwork,
+                            Requirement.NETWORK_NAMESPACES),
+                    Scenario.of(
+                            "trim",
+                            "streams are trimmed under load, among kills, backups and restores",
+                            TrimScenario::standalone),
+                    Scenario.of("cluster-trim", "the same in a cluster", TrimScenario::inCluster),
+                    Scenario.of(
+                            "client",
+                            "SIGKILL of nodes and of a consumer under the Java client",
+                            ClientScenario::run),
+                    Scenario.of(
+                            "projection",
+                            "the same with a projection and a reaction, and a database that"
+                                    + " hangs up",
+                            ClientScenario::runWithProjections,
+                            Requirement.POSTGRESQL),
+                    Scenario.of(
+                            "application",
+                            "two releases of an application, rolled back and forth among kills,"
+                                    + " locks and silent connections",
+                            ApplicationScenario::run,
+                            Requirement.LINUX,
+                            Requirement.POSTGRESQL),
+                    Scenario.of(
+                            "workers",
+                            "SIGKILL of nodes and of workers that share streams",
+                            WorkersScenario::run),
+                    Scenario.of(
+                            "first-record",
+                            "the first erasure and long stream id beside nodes of earlier releases",
+                            FeatureActivationScenario::run),
+                    Scenario.of(
+                            "upgrade",
+                            "nodes go from an earlier release to this version and back, under load"
+                                    + " and kills",
+                            UpgradeScenario::run));
+
+    private ScenarioCatalog() {}
+}

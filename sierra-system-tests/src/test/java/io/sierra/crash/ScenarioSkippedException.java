@@ -1,0 +1,10 @@
+package io.sierra.crash;
+
+/** A scenario cannot run on this machine. */
+final class ScenarioSkippedException extends RuntimeException {
+    private static final long serialVersionUID = 1L;
+
+    ScenarioSkippedException(String reason, Throwable cause) {
+        super(reason, cause);
+    }
+}
