@@ -1,4 +1,7 @@
-/** Comparison of a cluster with a lone node under random commands. */
+/**
+ * Differential tests that compare a cluster with a standalone node under random commands. Start
+ * with {@code ClusterEquivalenceTest}.
+ */
 @NullMarked
 package io.sierra.server.compare;
 

@@ -16,13 +16,13 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.Timeout.ThreadMode;
 import org.slf4j.LoggerFactory;
 
-/** Clients that ask for more than they read, and stores that are too slow. */
+/** Tests backpressure on clients that do not read their replies, and from an overloaded store. */
 @Timeout(value = 60, threadMode = ThreadMode.SEPARATE_THREAD)
 class BackpressureTest {
     private static final int MEBIBYTE = 1 << 20;
 
     @Test
-    void clientThatNeverReads_isNoLongerReadFromAndOthersAreServed() throws Exception {
+    void clientThatNeverReads_isThrottled_andOtherClientsAreServed() throws Exception {
         try (TestServer server = new TestServer(s -> s.eventLoops = 1);
                 RespClient other = server.connect();
                 RespClient greedy = new RespClient(server.address(), 4096)) {
@@ -46,7 +46,7 @@ class BackpressureTest {
     }
 
     @Test
-    void clientThatReadsLate_getsEverything() throws Exception {
+    void clientThatReadsLate_receivesAllReplies() throws Exception {
         try (TestServer server = new TestServer(s -> s.maxInFlight = 8);
                 RespClient client = server.connect()) {
             client.call("EAPPEND", "s", "E", "PAYLOAD", "x".repeat(100_000));
@@ -67,7 +67,7 @@ class BackpressureTest {
     }
 
     @Test
-    void pageBeyondTheLimit_endsWithHasMoreAndOneEventAtLeast() throws IOException {
+    void pageOverSizeLimit_returnsAtLeastOneEventAndHasMore() throws IOException {
         try (TestServer server = new TestServer(s -> s.pageBytes = 10_000);
                 RespClient client = server.connect()) {
             client.call("HELLO", "3");
@@ -85,7 +85,7 @@ class BackpressureTest {
     }
 
     @Test
-    void bucketThatRefuses_isAnErrorAndTheConnectionStays() throws IOException {
+    void rejectedAppend_returnsError_andKeepsConnectionOpen() throws IOException {
         try (TestServer server = new TestServer();
                 RespClient client = server.connect()) {
             server.node.refuseAppendsWith(new Failure.MailboxFull(3));
@@ -101,7 +101,7 @@ class BackpressureTest {
     }
 
     @Test
-    void readersThatAreBusy_refuseFurtherReads() throws IOException {
+    void busyReaderThreads_rejectFurtherReads() throws IOException {
         try (TestServer server = new TestServer(s -> s.readerQueueLength = 1);
                 RespClient client = server.connect()) {
             server.node.readGate.close();
@@ -132,7 +132,7 @@ class BackpressureTest {
     }
 
     @Test
-    void readThatFails_isAnErrorAndTheConnectionStays() throws IOException {
+    void failedRead_returnsError_andKeepsConnectionOpen() throws IOException {
         try (TestServer server = new TestServer();
                 RespClient client = server.connect()) {
             silence("io.sierra.server.connection.ReadExecutor");
@@ -167,7 +167,7 @@ class BackpressureTest {
                 client.sendRaw(requests);
             }
         } catch (SocketException e) {
-            // The test has closed the connection under us: that is how this ends.
+            // Expected: the test closes the connection to stop this sender.
         } catch (IOException e) {
             throw new IllegalStateException(e);
         }

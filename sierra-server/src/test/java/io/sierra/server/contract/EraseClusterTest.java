@@ -19,7 +19,7 @@ import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** EERASE, ETRIM and changes of users at one node, and clients at the others. */
+/** Tests that EERASE, ETRIM and ACL changes on one node are visible on the other nodes. */
 @SystemTest
 class EraseClusterTest {
     private static final int NODES = 3;
@@ -39,7 +39,7 @@ class EraseClusterTest {
     }
 
     @Test
-    void erase_fromItsReplyOn_noNodeShowsTheContents() throws Exception {
+    void erase_onceAcknowledged_hidesContentOnAllNodes() throws Exception {
         for (int round = 0; round < ROUNDS; round++) {
             String stream = "größe-" + round;
             try (RespClient eraser = cluster.connect(round % NODES);
@@ -59,9 +59,9 @@ class EraseClusterTest {
         }
     }
 
-    /** One of the three nodes has no copy of the partition. */
+    /** One of the three nodes has no replica of the partition. */
     @Test
-    void trim_fromItsReplyOn_countsOnAllNodes() throws Exception {
+    void trim_onceAcknowledged_isVisibleOnAllNodes() throws Exception {
         for (int round = 0; round < 3 * NODES; round++) {
             String stream = "trimmed-größe-" + round / NODES;
             try (RespClient trimmer = cluster.connect(round % NODES)) {
@@ -73,18 +73,18 @@ class EraseClusterTest {
                 try (RespClient reader = cluster.connect(node)) {
                     assertThat(reader.callWithText("ESCAN", stream, "-", "+")).endsWith("*0\r\n");
                     assertThat(reader.callWithText("EXISTS", stream)).isEqualTo(":0\r\n");
-                    Reply life = Reply.parse(reader.callWithText("ESLIFE", stream));
-                    assertThat(life.get("begins").number()).isEqualTo(round % NODES + 1);
-                    assertThat(life.get("first_version").isNull()).isTrue();
-                    assertThat(life.get("can_expire").number()).isOne();
+                    Reply generation = Reply.parse(reader.callWithText("ESLIFE", stream));
+                    assertThat(generation.get("begins").number()).isEqualTo(round % NODES + 1);
+                    assertThat(generation.get("first_version").isNull()).isTrue();
+                    assertThat(generation.get("can_expire").number()).isOne();
                 }
             }
         }
     }
 
-    /** One of the three nodes has no copy of the partition. */
+    /** One of the three nodes has no replica of the partition. */
     @Test
-    void idOfATrimmedEntry_keepsItsMeaningOnAllNodes() throws Exception {
+    void trimmedEntryId_resolvesToTheSamePositionOnAllNodes() throws Exception {
         try (RespClient writer = cluster.connect(0)) {
             for (String millis : List.of("5000", "3000", "6000")) {
                 writer.call("EAPPEND", "device", "Measured", "TIMESTAMP", millis);
@@ -106,11 +106,11 @@ class EraseClusterTest {
     }
 
     @Test
-    void changeOfRights_fromItsReplyOn_countsOnAllNodes() throws Exception {
+    void permissionChange_onceAcknowledged_appliesOnAllNodes() throws Exception {
         for (int node = 0; node < NODES; node++) {
             try (RespClient admin = cluster.connect(node);
                     RespClient user = cluster.connect((node + 1) % NODES)) {
-                admin.call("ESVER", "s"); // waits until the users are known
+                admin.call("ESVER", "s"); // waits until the users are loaded
                 assertThat(admin.call("ACL", "SETUSER", "ann", "on", "nopass", "~*", "+@read"))
                         .isEqualTo("+OK\r\n");
                 assertThat(user.call("AUTH", "ann", "any")).isEqualTo("+OK\r\n");
@@ -127,9 +127,9 @@ class EraseClusterTest {
         }
     }
 
-    /** Each attempt finds other events, so their orders differ. */
+    /** Each retry sees different events, so the retries would write different tombstones. */
     @Test
-    void erase_repeatedWhileTheFirstIsUnderWay_getsTheSameAnswer() throws Exception {
+    void erase_retriedWhileInFlight_returnsTheSameReply() throws Exception {
         CompletableFuture<Void> end = new CompletableFuture<>();
         try (ExecutorService threads = Executors.newCachedThreadPool();
                 RespClient writer = cluster.connect(0)) {

@@ -16,7 +16,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** EERASE and EERASED. */
+/** Tests EERASE and EERASED. */
 @IntegrationTest
 class EraseTest extends ServedTest<RealServer> {
     private static final String ID = "0190a000-0000-7000-8000-000000000001";
@@ -33,7 +33,7 @@ class EraseTest extends ServedTest<RealServer> {
         }
     }
 
-    /** One character for each byte. */
+    /** Encodes text as UTF-8, in a string with one character per byte. */
     private static String bytesOf(String text) {
         return new String(text.getBytes(UTF_8), ISO_8859_1);
     }
@@ -43,7 +43,7 @@ class EraseTest extends ServedTest<RealServer> {
     }
 
     @Test
-    void erasedEvents_stayWithoutContents_inAllReplies() throws IOException {
+    void erasedEvents_haveNoContentInAnyReply() throws IOException {
         Reply reply = call("EERASE 客户-1 0 1");
 
         assertThat(reply.get("events").number()).isEqualTo(2);
@@ -62,7 +62,7 @@ class EraseTest extends ServedTest<RealServer> {
     }
 
     @Test
-    void repeatedCommand_withItsId_erasesNothingNewer() throws IOException {
+    void retryWithSameId_doesNotEraseNewerEvents() throws IOException {
         Reply first = call("EERASE 客户-1 - + EVENT_ID " + ID);
         client.callWithText("EAPPEND", "客户-1", "Named", "Bea");
 
@@ -71,10 +71,10 @@ class EraseTest extends ServedTest<RealServer> {
                 .isEqualTo("Bea");
     }
 
-    /** Without them the processor or the group would do everything again. */
+    /** Without its latest checkpoint, a processor or group would reprocess every event. */
     @ParameterizedTest
     @CsvSource({"$processor-größe-1, ProcessorChanged", "$group-größe, GroupChanged"})
-    void newestPositions_stay(String stream, String name) throws IOException {
+    void latestCheckpoint_cannotBeErased(String stream, String name) throws IOException {
         for (int i = 0; i < 3; i++) {
             server.appendUnchecked(stream, StreamId.of(stream).defaultPartitionKey(), name, "{}");
         }
@@ -105,7 +105,7 @@ class EraseTest extends ServedTest<RealServer> {
                 + " -INVALIDARG partition key 65726173-6564-8000-8000-000000000000 is reserved for"
                 + " tombstones: use EERASE"
     })
-    void edges(String command, String reply) throws IOException {
+    void edgeCases_returnTheExpectedReply(String command, String reply) throws IOException {
         assertThat(
                         client.callWithText(command.split(" "))
                                 .replaceAll("\\$\\d+\r\n", "")
@@ -115,7 +115,7 @@ class EraseTest extends ServedTest<RealServer> {
     }
 
     @Test
-    void user_needsARightOfItsOwn() throws IOException {
+    void erase_requiresASeparatePermission() throws IOException {
         client.call("ACL", "SETUSER", "writer", "on", "nopass", "~*", "+@write", "+@read");
         try (RespClient writer = server.connect()) {
             writer.call("AUTH", "writer", "any");

@@ -12,7 +12,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** ECOUNT, DBSIZE and INFO keyspace: numbers of streams and events. */
+/** Tests the stream and event counts of ECOUNT, DBSIZE and INFO keyspace. */
 @IntegrationTest
 class EventCountTest extends ServedTest<RealServer> {
     private static final String KEY = "550e8400-e29b-41d4-a716-446655440000";
@@ -35,7 +35,7 @@ class EventCountTest extends ServedTest<RealServer> {
         assertThat(client.call(command.split(" "))).startsWith("*12\r\n");
     }
 
-    /** Reply in one line, with plain strings. */
+    /** Returns the reply on one line, without the length prefixes of strings. */
     private static String call(RespClient by, String command) throws IOException {
         return by.call(command.split(" "))
                 .replaceAll("\\$\\d+\r\n", "")
@@ -60,7 +60,7 @@ class EventCountTest extends ServedTest<RealServer> {
         "'ECOUNT orders', '-INVALIDARG unexpected string: expected PREFIX, BY or end of input, but"
                 + " got ''orders'''"
     })
-    void counts_areThoseOfWhatIsThere(String command, String reply) throws IOException {
+    void counts_matchTheStoredEvents(String command, String reply) throws IOException {
         assertThat(call(client, command)).isEqualTo(reply);
     }
 
@@ -74,7 +74,7 @@ class EventCountTest extends ServedTest<RealServer> {
     }
 
     @Test
-    void infoKeyspace_hasTheStreamsAsKeys() throws IOException {
+    void infoKeyspace_countsStreamsAsKeys() throws IOException {
         assertThat(client.call("INFO", "keyspace"))
                 .endsWith("# Keyspace\r\ndb0:keys=4,expires=0,avg_ttl=0\r\n\r\n");
         append("EAPPEND another E");
@@ -118,8 +118,8 @@ class EventCountTest extends ServedTest<RealServer> {
         "$users-, 1, 1",
         "$usersx, 0, 0"
     })
-    void prefix_forAUserWhoSeesAllOthers_leavesOutTheStreamOfUsers(
-            String prefix, int streams, int events) throws IOException {
+    void prefixCount_forReadOnlyUser_excludesTheUsersStream(String prefix, int streams, int events)
+            throws IOException {
         client.call("ACL", "SETUSER", "bob", "on", "nopass", "%R~*", "+@read");
         append("EAPPEND $users E");
         append("EAPPEND $users-by-country E");
@@ -132,20 +132,20 @@ class EventCountTest extends ServedTest<RealServer> {
     }
 
     @Test
-    void shortCount_ofAClientThatSendsNoMore_isAnswered() throws IOException {
+    void shortCount_afterClientHalfClose_isAnswered() throws IOException {
         client.send("ECOUNT", "PREFIX", "order-", "BY", "NAME");
         client.endOutput();
         assertThat(client.readToEnd()).startsWith("*6\r\n");
     }
 
     @Test
-    void longCount_ofAClientThatSendsNoMore_ends() throws IOException {
+    void longCount_afterClientHalfClose_isCanceled() throws IOException {
         for (int i = 0; i < 40; i++) {
             client.call(("EMAPPEND " + KEY + " long E".repeat(500)).split(" "));
         }
         assertThat(call(client, "ECOUNT PREFIX long BY NAME")).endsWith("names *2 E :20000");
 
-        // So many that some are under way when the end of the input is seen.
+        // Enough requests that some are still in flight when the server sees EOF.
         client.sendRaw(RespClient.request("ECOUNT", "PREFIX", "long", "BY", "NAME").repeat(50));
         client.endOutput();
         assertThat(client.readToEnd())
@@ -153,7 +153,7 @@ class EventCountTest extends ServedTest<RealServer> {
     }
 
     @Test
-    void inTransaction_theSizeIsThatBehindItsEvents() throws IOException {
+    void dbsizeInTransaction_includesTheTransactionsStreams() throws IOException {
         client.call("MULTI");
         client.call("DBSIZE");
         client.call("EAPPEND", "new", "E");

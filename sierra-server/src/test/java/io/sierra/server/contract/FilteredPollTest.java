@@ -15,11 +15,11 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.Timeout.ThreadMode;
 
-/** EREAD and EPREAD with NAMES and STREAMPREFIX, whose replies tell where to go on. */
+/** Tests EREAD and EPREAD with NAMES and STREAMPREFIX filters, which return resume positions. */
 @Timeout(value = 60, threadMode = ThreadMode.SEPARATE_THREAD)
 @IntegrationTest
 class FilteredPollTest {
-    /** Home of user-123. */
+    /** The partition of the stream user-123. */
     private static final String PARTITION = "21";
 
     private Served server;
@@ -39,7 +39,7 @@ class FilteredPollTest {
     }
 
     @Test
-    void nothingFits_isToldWithThePositionsToGoOnAt() throws IOException {
+    void noMatch_returnsResumePositions() throws IOException {
         append("user-123", "Placed", "Placed", "Paid");
 
         assertThat(
@@ -64,7 +64,7 @@ class FilteredPollTest {
     }
 
     @Test
-    void whatFits_isGivenUpToTheCount_andTheNextPollGoesOnThere() throws IOException {
+    void matches_areLimitedByCount_andTheNextPollResumes() throws IOException {
         append("user-123", "Placed", "größe", "客户", "größe", "Placed");
 
         String first = poll("1", "0");
@@ -79,7 +79,7 @@ class FilteredPollTest {
     }
 
     @Test
-    void streamPrefix_leavesOtherStreamsOut() throws IOException {
+    void streamPrefix_excludesOtherStreams() throws IOException {
         append("{user-123}客户-1", "A");
         append("{user-123}größe", "B");
         append("{user-123}客户-2", "C");
@@ -98,7 +98,7 @@ class FilteredPollTest {
     }
 
     @Test
-    void wait_endsWithTheFirstEventThatFits() throws IOException {
+    void blockingPoll_returnsAtTheFirstMatch() throws IOException {
         append("user-123", "Placed");
         client.send("EREAD", "BLOCK", "20000", "NAMES", "1", "Paid", "STREAMS", "user-123", "$");
         try (RespClient other = server.connect()) {
@@ -110,7 +110,7 @@ class FilteredPollTest {
     }
 
     @Test
-    void wait_thatFindsNothing_tellsWhereToGoOn() throws IOException {
+    void blockingPollTimeout_returnsResumePositions() throws IOException {
         append("user-123", "Placed");
         long start = System.nanoTime();
         String reply =
@@ -121,7 +121,9 @@ class FilteredPollTest {
         assertThat(System.nanoTime() - start).isGreaterThan(TimeUnit.MILLISECONDS.toNanos(90));
     }
 
-    /** A stream that a user may not see is one without events, under the name that he gave. */
+    /**
+     * A stream that the user may not read appears empty, under the name that the user requested.
+     */
     @Test
     void hiddenStream_isEmpty() throws IOException {
         append("user-123", "Placed");

@@ -8,7 +8,7 @@ import io.sierra.server.testing.TestServer;
 import java.io.IOException;
 import org.junit.jupiter.api.Test;
 
-/** Replies in both protocols, to the byte. */
+/** Compares RESP2 and RESP3 replies with the exact expected bytes. */
 class GoldenBytesTest extends ServedTest<Served> {
     private static final String KEY = "7e124fe8-fe28-5398-bb95-53973100148f";
     private static final String ID = "0198c5f1-0000-7000-8000-000000000001";
@@ -20,7 +20,7 @@ class GoldenBytesTest extends ServedTest<Served> {
     }
 
     @Test
-    void hello_threeAndTwo_introducesTheServerInThatProtocol() throws IOException {
+    void hello_repliesInTheRequestedProtocol() throws IOException {
         String id = client.call("CLIENT", "ID");
         String facts =
                 "|$6|server|$8|sierradb|$7|version|$5|0.3.1|$5|proto|:P|$2|id|"
@@ -62,7 +62,7 @@ class GoldenBytesTest extends ServedTest<Served> {
     }
 
     @Test
-    void emappend_twoStreams_answersInTheOrderOfTheEvents() throws IOException {
+    void emappend_twoStreams_repliesInEventOrder() throws IOException {
         client.call("HELLO", "3");
 
         assertThat(
@@ -86,7 +86,7 @@ class GoldenBytesTest extends ServedTest<Served> {
     }
 
     @Test
-    void eget_knownAndUnknown_isTheEventOrNull() throws IOException {
+    void eget_returnsTheEvent_orNullForUnknownId() throws IOException {
         client.call("HELLO", "3");
         client.call("EAPPEND", "s", "E", "EVENT_ID", ID, "TIMESTAMP", "1700", "PAYLOAD", "p");
 
@@ -105,7 +105,7 @@ class GoldenBytesTest extends ServedTest<Served> {
     }
 
     @Test
-    void scans_nothing_areEmptyPages() throws IOException {
+    void scans_withoutEvents_returnEmptyPages() throws IOException {
         assertThat(client.call("ESCAN", "nothing", "-", "+"))
                 .isEqualTo(lines("*4|$8|has_more|:0|$6|events|*0|"));
         client.call("HELLO", "3");
@@ -118,7 +118,7 @@ class GoldenBytesTest extends ServedTest<Served> {
     }
 
     @Test
-    void epseq_noSuchPartition_saysHowManyThereAre() throws IOException {
+    void epseq_unknownPartition_reportsThePartitionCount() throws IOException {
         String text = "-INVALIDARG partition 99 does not exist, this cluster has 32\r\n";
 
         assertThat(client.call("EPSEQ", "99")).isEqualTo(text);
@@ -126,7 +126,7 @@ class GoldenBytesTest extends ServedTest<Served> {
     }
 
     @Test
-    void infoCache_bothProtocols_isTheMapOfEight() throws IOException {
+    void infoCache_bothProtocols_returnsEightFields() throws IOException {
         String tail =
                 "|$7|entries|:0|$12|memory_bytes|:0|$9|max_bytes|:0"
                         + "|$16|block_size_bytes|:65536|$9|evictions|:0|";
@@ -139,7 +139,7 @@ class GoldenBytesTest extends ServedTest<Served> {
     }
 
     @Test
-    void info_bothProtocols_isTextWithLines() throws IOException {
+    void info_bothProtocols_returnsMultilineText() throws IOException {
         assertThat(client.call("INFO", "cluster"))
                 .isEqualTo("$30\r\n# Cluster\r\ncluster_enabled:0\r\n\r\n");
         client.call("HELLO", "3");

@@ -14,7 +14,7 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.Timeout.ThreadMode;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Groups with members on several nodes, which stop and come back. */
+/** Tests consumer groups with members on several nodes, while nodes stop and restart. */
 @Timeout(value = 180, threadMode = ThreadMode.SEPARATE_THREAD)
 @SystemTest
 class GroupClusterTest {
@@ -40,7 +40,7 @@ class GroupClusterTest {
     }
 
     @Test
-    void membersOfANodeThatStops_areReplaced() throws Exception {
+    void membersOnAStoppedNode_areReplaced() throws Exception {
         try (RealCluster cluster = new RealCluster(directory, 3, 3)) {
             cluster.startAll();
             try (RespClient first = join(cluster, 0);
@@ -50,7 +50,7 @@ class GroupClusterTest {
                 cluster.stop(1);
                 awaitPartitions(first, PARTITIONS);
 
-                // Without the others, nobody can store that the last member leaves.
+                // Without a quorum, the departure of the last member cannot be stored.
                 cluster.stop(2);
             }
             cluster.startAll();

@@ -14,7 +14,7 @@ import org.junit.jupiter.api.Timeout.ThreadMode;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Members of a group that have events and do not acknowledge them. */
+/** Tests the timeout for group members that do not acknowledge their events. */
 @Timeout(value = 60, threadMode = ThreadMode.SEPARATE_THREAD)
 @IntegrationTest
 class GroupTimeoutTest extends ServedTest<RealServer> {
@@ -26,8 +26,8 @@ class GroupTimeoutTest extends ServedTest<RealServer> {
         return new RealServer(settings -> settings.memberTimeoutMillis = 2000);
     }
 
-    private GroupWorker join(String name) throws IOException {
-        return new GroupWorker(server.connect(), name);
+    private TestGroupMember join(String name) throws IOException {
+        return new TestGroupMember(server.connect(), name);
     }
 
     private void append() throws IOException {
@@ -40,19 +40,19 @@ class GroupTimeoutTest extends ServedTest<RealServer> {
     }
 
     private List<Reply> hangs() throws IOException {
-        return GroupWorker.groupAt(client).get("members").elements().stream()
+        return TestGroupMember.groupAt(client).get("members").elements().stream()
                 .filter(member -> member.map().containsKey("hang"))
                 .map(member -> member.get("hang"))
                 .toList();
     }
 
     @Test
-    void silentMember_losesItsEvents_andIsTold() throws Exception {
-        try (GroupWorker silent = join("silent");
-                GroupWorker other = join("other")) {
+    void silentMember_losesItsPartitions_andIsNotified() throws Exception {
+        try (TestGroupMember silent = join("silent");
+                TestGroupMember other = join("other")) {
             other.listenUntil(() -> other.partitions.size() == PARTITIONS / 2);
             for (int i = 0; i < STREAMS; i++) {
-                other.call("EAPPEND", "s-" + i, "E"); // not silent, however long that takes
+                other.call("EAPPEND", "s-" + i, "E"); // keeps this member active during a slow test
             }
             while (other.streams.size() < STREAMS) {
                 other.ping();
@@ -65,19 +65,19 @@ class GroupTimeoutTest extends ServedTest<RealServer> {
                     .contains("2000 ms (group.member_timeout_ms)");
             assertThat(silent.call("EACK", silent.id, "0").text()).startsWith("NOTFOUND ");
             assertThat(other.errors).isEmpty();
-            Reply group = GroupWorker.groupAt(client);
+            Reply group = TestGroupMember.groupAt(client);
             assertThat(group.get("members").elements()).hasSize(1);
             assertThat(group.get("last_timeout").get("client").string()).isEqualTo("silent");
         }
     }
 
-    /** It is shown as hanging only after the time in which a silent one would have gone. */
+    /** An active member is reported as stuck only after the timeout for silent members. */
     @ParameterizedTest
     @ValueSource(booleans = {false, true})
-    void memberThatSendsCommands_keepsItsEvents_andIsShownToHang(boolean isElsewhere)
+    void activeMemberWithoutAcks_keepsItsEvents_andIsReportedAsStuck(boolean isElsewhere)
             throws Exception {
-        try (GroupWorker busy = join("busy");
-                GroupWorker idle = join("idle")) {
+        try (TestGroupMember busy = join("busy");
+                TestGroupMember idle = join("idle")) {
             busy.listenUntil(() -> busy.partitions.size() == PARTITIONS / 2);
             idle.listenUntil(() -> idle.partitions.size() == PARTITIONS / 2);
             client.call("HELLO", "3");
@@ -100,14 +100,14 @@ class GroupTimeoutTest extends ServedTest<RealServer> {
             while (!hangs().isEmpty()) {
                 busy.ping();
             }
-            idle.ping(); // its first command for longer than the timeout
+            idle.ping(); // its first command in more than the timeout
             assertThat(idle.streams).isEmpty();
             assertThat(idle.errors).isEmpty();
             assertThat(busy.errors).isEmpty();
         }
     }
 
-    private String streamOf(GroupWorker worker) throws IOException {
+    private String streamOf(TestGroupMember worker) throws IOException {
         for (int i = 0; ; i++) {
             Reply appended = Reply.parse(client.call("EAPPEND", "s-" + i, "Other"));
             if (worker.partitions.contains((int) appended.get("partition_id").number())) {
@@ -117,27 +117,27 @@ class GroupTimeoutTest extends ServedTest<RealServer> {
     }
 
     @Test
-    void memberThatIsAlone_keepsItsEvents_untilAnotherComes() throws Exception {
+    void soleMember_keepsItsEvents_untilAnotherJoins() throws Exception {
         append();
-        try (GroupWorker alone = join("")) {
+        try (TestGroupMember alone = join("")) {
             alone.listenUntil(() -> alone.streams.size() == STREAMS);
             while (hangs().isEmpty()) {
                 Thread.sleep(20);
             }
             assertThat(hangs().getFirst().get("client").string()).startsWith("127.0.0.1:");
 
-            try (GroupWorker other = join("other")) {
+            try (TestGroupMember other = join("other")) {
                 other.listenUntil(() -> other.streams.size() == STREAMS);
                 alone.listenUntil(() -> !alone.errors.isEmpty());
             }
         }
     }
 
-    /** Pushes are no commands, however many there are. */
+    /** Pushes from the server do not reset a member's timeout. */
     @Test
-    void silentMember_losesItsEvents_whileMoreArrive() throws Exception {
-        try (GroupWorker silent = join("silent");
-                GroupWorker other = join("other")) {
+    void silentMember_timesOut_evenWhileEventsArrive() throws Exception {
+        try (TestGroupMember silent = join("silent");
+                TestGroupMember other = join("other")) {
             silent.listenUntil(() -> silent.partitions.size() == PARTITIONS / 2);
             client.call("HELLO", "3");
             String stream = streamOf(silent);

@@ -18,12 +18,12 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Streams with a common tag belong together, and nobody has to name their key. */
+/** Tests that streams with the same hash tag share a partition key, which clients need not send. */
 @IntegrationTest
 class HashTagTest extends ServedTest<RealServer> {
     private static final String OTHER_KEY = "550e8400-e29b-41d4-a716-446655440000";
 
-    /** Key of {@code order-1}. */
+    /** The default partition key of {@code order-1}. */
     private static final String KEY = "ed389b27-52a3-5d70-9099-7a11547b8e8c";
 
     @TempDir Path home;
@@ -37,7 +37,7 @@ class HashTagTest extends ServedTest<RealServer> {
         return call(client, command, stream);
     }
 
-    /** Sends a command with the stream in the place of its {@code S}. */
+    /** Sends a command, with the placeholder {@code S} replaced by {@code stream}. */
     private static String call(RespClient client, String command, String stream)
             throws IOException {
         String[] words = command.split(" ");
@@ -51,7 +51,7 @@ class HashTagTest extends ServedTest<RealServer> {
 
     @ParameterizedTest
     @ValueSource(strings = {"2", "3"})
-    void orderAndPayment_areOneTransaction(String protocol) throws IOException {
+    void streamsWithTheSameTag_canShareATransaction(String protocol) throws IOException {
         client.call("HELLO", protocol);
         client.call("MULTI");
         call("EAPPEND S OrderPlaced EXPECTED_VERSION empty", "{order-1}");
@@ -69,7 +69,7 @@ class HashTagTest extends ServedTest<RealServer> {
         assertThat(Reply.parse(client.call("EPSCAN", KEY, "-", "+")).events()).hasSize(4);
     }
 
-    /** Names with and without a tag, distinguished as in Redis. */
+    /** Whether a stream id has a tag is decided as in Redis Cluster. */
     @Test
     void everyCommand_findsTheStreamWithoutAKey() throws IOException {
         client.call("HELLO", "3");
@@ -118,7 +118,7 @@ class HashTagTest extends ServedTest<RealServer> {
                 "EREAD PARTITION_KEY <key> STREAMS S 0",
                 "SUBSCRIBE sierra:stream:S?pk=<key>"
             })
-    void everyCommand_refusesAnotherKeyAndNamesTheRightOne(String command) throws IOException {
+    void everyCommand_rejectsAWrongKey_andReportsTheCorrectKey(String command) throws IOException {
         client.call("HELLO", "3");
         assertThat(call(command.replace("<key>", OTHER_KEY), "{order-1}:payment"))
                 .startsWith("-INVALIDARG ")
@@ -137,7 +137,7 @@ class HashTagTest extends ServedTest<RealServer> {
     }
 
     @Test
-    void userOfOneStream_seesAndWritesNoOtherOfItsTag() throws IOException {
+    void permissionForOneStream_doesNotExtendToOthersWithItsTag() throws IOException {
         client.call("ACL", "SETUSER", "bob", "on", "nopass", "~{order-1}", "+@all");
         client.call("EAPPEND", "{order-1}:payment", "Secret");
         try (RespClient bob = server.connect()) {
@@ -151,9 +151,11 @@ class HashTagTest extends ServedTest<RealServer> {
         }
     }
 
-    /** An older store had other keys: that of the whole name, or one chosen by the client. */
+    /**
+     * An older store may have derived the key from the whole stream id, or let the client choose.
+     */
     @Test
-    void import_ofAnOlderExport_givesStreamsTheKeyOfTheirTag() throws IOException {
+    void importOfOlderExport_derivesPartitionKeysFromTags() throws IOException {
         String[] lines = {
             line("{order-1}", "c50a2b9c-7a2f-5bb4-8f8a-1b1d5b2f5b6e"),
             line("{order-1}:payment", OTHER_KEY),

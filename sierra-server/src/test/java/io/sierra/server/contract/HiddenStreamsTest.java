@@ -16,10 +16,10 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Streams hidden from a user look as if they did not exist. */
+/** Tests that streams which a user may not read appear not to exist. */
 @IntegrationTest
 class HiddenStreamsTest extends ServedTest<RealServer> {
-    /** One partition for all. */
+    /** A partition key shared by all streams, so that they are in one partition. */
     private static final String KEY = "550e8400-e29b-41d4-a716-446655440000";
 
     private static final String HIDDEN_EVENT = "11111111-2222-4333-8444-555555555555";
@@ -74,7 +74,7 @@ class HiddenStreamsTest extends ServedTest<RealServer> {
                 "PUBSUB CHANNELS",
                 "PUBSUB NUMSUB sierra:stream:hidden"
             })
-    void whatIsAskedOfOne_isAnsweredAsIfThereWereNone(String command) throws IOException {
+    void hiddenStream_getsTheSameReplyAsAMissingStream(String command) throws IOException {
         try (RespClient listener = server.connect()) {
             listener.call("SUBSCRIBE", "sierra:stream:hidden");
             String ofNone = alice.call(command.replace("hidden", "nosuch").split(" "));
@@ -87,7 +87,7 @@ class HiddenStreamsTest extends ServedTest<RealServer> {
     }
 
     @Test
-    void events_byTheirIds() throws IOException {
+    void lookupById_doesNotReturnHiddenEvents() throws IOException {
         assertThat(alice.call("EGET", HIDDEN_EVENT)).isEqualTo("_\r\n");
         assertThat(alice.call("EGET", KEY.replace("550e", "1000"))).startsWith("%11\r\n");
         String append = "EAPPEND order-1 Other PARTITION_KEY " + KEY + " EVENT_ID " + HIDDEN_EVENT;
@@ -106,7 +106,7 @@ class HiddenStreamsTest extends ServedTest<RealServer> {
     }
 
     @Test
-    void slowCommands_areShownWithTheStreamsThatAreSeen() throws IOException {
+    void slowLog_redactsHiddenStreams() throws IOException {
         client.call("CONFIG", "SET", "slowlog-log-slower-than", "0");
         client.call("EAPPEND", "hidden", "E", "PAYLOAD", "treasure");
         client.call("EMAPPEND", KEY, "order-1", "E", "hidden", "E", "PAYLOAD", "treasure");
@@ -122,7 +122,7 @@ class HiddenStreamsTest extends ServedTest<RealServer> {
     }
 
     @Test
-    void partitions_havePagesAsLongAsAskedFor() throws IOException {
+    void partitionScan_fillsPagesWithVisibleEvents() throws IOException {
         List<Long> sequences = new ArrayList<>();
         Reply page = Reply.parse(alice.call("EPSCAN", KEY, "-", "+", "COUNT", "2"));
         while (page.get("has_more").bool()) {
@@ -142,10 +142,9 @@ class HiddenStreamsTest extends ServedTest<RealServer> {
                 .satisfies(events -> assertThat(events.elements()).hasSize(5));
     }
 
-    /** Polls keep waiting when only hidden events come. */
     @Test
     @Timeout(60)
-    void polls_waitForAnEventThatIsSeen() throws Exception {
+    void blockingPolls_areNotWokenByHiddenEvents() throws Exception {
         alice.send("EPREAD", "BLOCK", "20000", "PARTITIONS", KEY, "$");
         while (server.node().subscriptions().waitingPolls() == 0) {
             Thread.sleep(1);
@@ -157,7 +156,7 @@ class HiddenStreamsTest extends ServedTest<RealServer> {
     }
 
     @Test
-    void subscriptions_toPartitions_haveWhatIsSeenAndAdvance() throws IOException {
+    void partitionSubscription_skipsHiddenEvents_andAdvances() throws IOException {
         assertThat(alice.call("EPSUB", "*", "FROM", "0", "WITH", "CAUGHTUP")).startsWith("+");
         assertThat(alice.readFrame()).startsWith(">3\r\n+subscribe");
         for (int i = 0; i < 6; i++) {
@@ -167,7 +166,7 @@ class HiddenStreamsTest extends ServedTest<RealServer> {
     }
 
     @Test
-    void subscriptions_toAStream_areSilentAndKeepItsName() throws IOException {
+    void hiddenStreamSubscription_receivesNoEvents_andReportsTheRequestedName() throws IOException {
         assertThat(alice.call("ESUB", "hidden", "order-2", "FROM", "0", "WITH", "CAUGHTUP"))
                 .startsWith("+");
         assertThat(alice.readFrame()).startsWith(">3\r\n+subscribe");
@@ -183,7 +182,7 @@ class HiddenStreamsTest extends ServedTest<RealServer> {
                 "PSUBSCRIBE sierra:stream:*?from=0",
                 "SUBSCRIBE sierra:partition:0-31?from=0"
             })
-    void channels_tellOfWhatIsSeen(String command) throws IOException {
+    void pubSubChannels_deliverOnlyVisibleEvents(String command) throws IOException {
         assertThat(alice.call(command.split(" "))).startsWith(">3\r\n");
         for (int i = 0; i < 6; i++) {
             assertThat(alice.readFrame()).contains("order-").doesNotContain("hidden", "$users");

@@ -10,7 +10,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Streams as tools of Redis see them: as keys. */
+/** Tests EXISTS, TYPE and GET, through which Redis tools see streams as keys. */
 class KeyCommandsTest extends ServedTest<TestServer> {
     private static final String KEY = "550e8400-e29b-41d4-a716-446655440000";
 
@@ -20,7 +20,7 @@ class KeyCommandsTest extends ServedTest<TestServer> {
     }
 
     @Test
-    void aStream_existsAndIsAStream() throws IOException {
+    void existingStream_isAKeyOfTypeStream() throws IOException {
         client.call("EAPPEND", "s", "E");
         client.call("EAPPEND", "t", "E");
 
@@ -40,7 +40,7 @@ class KeyCommandsTest extends ServedTest<TestServer> {
                 "\u00ff",
                 "a key that is longer than the id of any stream can be, which is sixty-four bytes"
             })
-    void anotherKey_doesNotExist(String key) throws IOException {
+    void unknownKey_doesNotExist(String key) throws IOException {
         client.call("EAPPEND", "s", "E");
 
         assertThat(client.call("EXISTS", key)).isEqualTo(":0\r\n");
@@ -50,7 +50,7 @@ class KeyCommandsTest extends ServedTest<TestServer> {
     }
 
     @Test
-    void aStreamUnderAKeyOfItsOwn_existsToo() throws IOException {
+    void streamWithCustomPartitionKey_exists() throws IOException {
         client.call("EMAPPEND", KEY, "s", "E", "t", "E");
 
         assertThat(client.call("ESVER", "s")).isEqualTo("$-1\r\n");
@@ -59,7 +59,7 @@ class KeyCommandsTest extends ServedTest<TestServer> {
     }
 
     @Test
-    void inAPipeline_theySeeWhatCameBeforeAndNothingElse() throws IOException {
+    void pipelinedKeyCommands_seeOnlyEarlierAppends() throws IOException {
         client.sendRaw(
                 RespClient.request("EXISTS", "s", "t")
                         + RespClient.request("EAPPEND", "s", "E")
@@ -82,14 +82,14 @@ class KeyCommandsTest extends ServedTest<TestServer> {
 
     /** StackExchange.Redis sends a GET when it connects. */
     @Test
-    void aPartitionOutOfService_doesNotFailTheGetOfALibrary() throws IOException {
+    void get_succeedsWhileAPartitionIsOffline() throws IOException {
         server.node.failPartition(7);
 
         assertThat(client.call("GET", "__Booksleeve_TieBreak")).isEqualTo("$-1\r\n");
     }
 
     @Test
-    void aFailedRead_isAnErrorOnce() throws IOException {
+    void failedRead_returnsASingleError() throws IOException {
         server.node.failReadsWith("a test");
 
         assertThat(client.call("EXISTS", "s", "t", "u")).startsWith("-READERR ");
@@ -98,7 +98,7 @@ class KeyCommandsTest extends ServedTest<TestServer> {
     }
 
     @Test
-    void aServerWithEvents_hasKeys() throws IOException {
+    void serverWithEvents_reportsKeys() throws IOException {
         client.call("EAPPEND", "s", "E");
 
         assertThat(client.call("DBSIZE")).isEqualTo(":1\r\n");

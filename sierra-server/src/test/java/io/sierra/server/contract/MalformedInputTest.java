@@ -18,7 +18,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.MethodSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Input that is no request, or none of ours. */
+/** Tests input that is not valid RESP, or not a valid command. */
 @Timeout(value = 60, threadMode = ThreadMode.SEPARATE_THREAD)
 @IntegrationTest
 class MalformedInputTest extends ServedTest<Served> {
@@ -35,8 +35,8 @@ class MalformedInputTest extends ServedTest<Served> {
         "*1|$536870913, invalid bulk length",
         "ECHO \"open, unbalanced quotes in request"
     })
-    void protocolError_isSaidAfterTheRepliesBeforeItAndTheConnectionClosed(
-            String input, String problem) throws IOException {
+    void protocolError_followsEarlierReplies_andClosesTheConnection(String input, String problem)
+            throws IOException {
         String malformed = input.replace("|:5", "|x").replace("|", "\r\n") + "\r\n";
         client.sendRaw(
                 RespClient.request("EAPPEND", "s", "E") + malformed + RespClient.request("PING"));
@@ -48,7 +48,7 @@ class MalformedInputTest extends ServedTest<Served> {
     @ParameterizedTest
     @ValueSource(
             strings = {"GET / HTTP/1.1\r\nHost: x\r\n\r\n", "POST / HTTP/1.1\r\n", "\u0016\u0003"})
-    void otherProtocols_areClosedOrAnsweredWithoutHarm(String input) throws IOException {
+    void nonRespInput_doesNotHarmTheServer(String input) throws IOException {
         client.sendRaw(input);
         client.endOutput();
         client.readToEnd();
@@ -65,7 +65,7 @@ class MalformedInputTest extends ServedTest<Served> {
     }
 
     @Test
-    void unknownCommand_isToldInTheWordsThatLibrariesLookFor() throws IOException {
+    void unknownCommand_returnsTheErrorTextThatLibrariesExpect() throws IOException {
         assertThat(client.call("FOO", "bar", "a\r\nb"))
                 .isEqualTo(
                         "-ERR unknown command 'FOO', with args beginning with: 'bar' 'a  b' \r\n");
@@ -81,14 +81,14 @@ class MalformedInputTest extends ServedTest<Served> {
     }
 
     @Test
-    void requestLargerThanTheLimit_isRefusedAndTheConnectionStays() throws IOException {
+    void oversizedRequest_isRejected_andKeepsConnectionOpen() throws IOException {
         assertThat(client.call("EAPPEND", "s", "E", "PAYLOAD", "x".repeat((32 << 20) + 1)))
                 .startsWith("-ERR argument of 33554433 bytes is larger than the limit");
         assertThat(client.call("PING")).isEqualTo("+PONG\r\n");
     }
 
     @Test
-    void wrongArguments_areRefusedAndTheConnectionStays() throws IOException {
+    void invalidArguments_areRejected_andKeepConnectionOpen() throws IOException {
         assertThat(client.call("EGET")).startsWith("-INVALIDARG ");
         assertThat(client.call("ECHO"))
                 .isEqualTo("-ERR wrong number of arguments for 'echo' command\r\n");

@@ -18,12 +18,12 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.Timeout.ThreadMode;
 
-/** Clients that break no limit alone, but the common one together. */
+/** Tests clients that each stay within their own limits, but together exceed the memory budget. */
 @Timeout(value = 60, threadMode = ThreadMode.SEPARATE_THREAD)
 @IntegrationTest
 class MemoryBudgetTest {
     private static final int MEBIBYTE = 1 << 20;
-    private static final String REFUSAL =
+    private static final String REJECTION =
             "-MAILBOXFULL limits.memory_bytes is used up: all clients share 4194304 bytes; nothing"
                     + " was done, try again\r\n";
 
@@ -44,31 +44,31 @@ class MemoryBudgetTest {
     }
 
     @Test
-    void unfinishedRequests_tooManyTogether_areRefusedAndTheirConnectionsLive() throws Exception {
+    void partialRequestsOverBudget_areRejected_andKeepConnectionsOpen() throws Exception {
         String start = "*5\r\n$7\r\nEAPPEND\r\n$1\r\ns\r\n$1\r\nE\r\n$7\r\nPAYLOAD\r\n$1500000\r\n";
         for (int i = 0; i < 10; i++) {
             connect(1 << 16).sendRaw(start + "x".repeat(MEBIBYTE));
         }
-        // A request that the server reads late would get the memory of one that has finished.
+        // Otherwise a request that is read late could reuse a finished request's memory.
         awaitInput(10L * (start.length() + MEBIBYTE));
         assertServes();
 
-        int refused = 0;
+        int rejected = 0;
         for (RespClient client : clients) {
             client.sendRaw("x".repeat(1_500_000 - MEBIBYTE) + "\r\n");
             String reply = client.readFrame();
             assertThat(reply)
                     .satisfiesAnyOf(
                             r -> assertThat(r).startsWith("*12"),
-                            r -> assertThat(r).isEqualTo(REFUSAL));
-            refused += reply.equals(REFUSAL) ? 1 : 0;
+                            r -> assertThat(r).isEqualTo(REJECTION));
+            rejected += reply.equals(REJECTION) ? 1 : 0;
             assertThat(client.call("PING")).isEqualTo("+PONG\r\n");
         }
-        // There is room for two, or for one if others have got a part of it first.
-        assertThat(refused).isBetween(8, 9);
+        // The budget fits two requests, or only one if the others already hold part of it.
+        assertThat(rejected).isBetween(8, 9);
     }
 
-    /** Waits until the server has read this many bytes from other connections. */
+    /** Waits until the server has read {@code bytes} from other connections. */
     private void awaitInput(long bytes) throws IOException {
         Pattern counter = Pattern.compile("total_net_input_bytes:(\\d+)");
         try (RespClient observer = server.connect()) {
@@ -84,40 +84,40 @@ class MemoryBudgetTest {
     }
 
     @Test
-    void unfinishedRequests_ofClientsThatGo_giveTheirMemoryBack() throws Exception {
+    void disconnect_releasesTheMemoryOfPartialRequests() throws Exception {
         String half = "*2\r\n$4\r\nECHO\r\n$1500000\r\n" + "x".repeat(MEBIBYTE);
         String payload = "y".repeat(3 * MEBIBYTE);
         try (RespClient other = server.connect()) {
             do {
                 connect(1 << 16).sendRaw(half);
-            } while (!other.call("EAPPEND", "large", "E", "PAYLOAD", payload).equals(REFUSAL));
+            } while (!other.call("EAPPEND", "large", "E", "PAYLOAD", payload).equals(REJECTION));
         }
         for (RespClient client : clients) {
             client.close();
         }
-        awaitRoomFor(payload);
+        awaitMemoryFor(payload);
     }
 
     @Test
-    void openTransactions_tooManyTogether_areRefusedAndTheirConnectionsLive() throws Exception {
-        int refused = 0;
+    void openTransactionsOverBudget_areRejected_andKeepConnectionsOpen() throws Exception {
+        int rejected = 0;
         for (int i = 0; i < 10; i++) {
             RespClient client = connect(1 << 16);
             client.call("MULTI");
             String reply = client.call("EAPPEND", "s", "E", "PAYLOAD", "x".repeat(MEBIBYTE));
             if (!reply.equals("+QUEUED\r\n")) {
-                assertThat(reply).isEqualTo(REFUSAL);
+                assertThat(reply).isEqualTo(REJECTION);
                 assertThat(client.call("EXEC")).startsWith("-EXECABORT");
-                refused++;
+                rejected++;
             }
         }
 
-        assertThat(refused).isBetween(6, 7);
+        assertThat(rejected).isBetween(6, 7);
         assertServes();
     }
 
     @Test
-    void requestThatNeedsMoreThanThereIs_isToldSo() throws IOException {
+    void requestLargerThanTheBudget_isRejected() throws IOException {
         try (RespClient client = server.connect()) {
             assertThat(client.call("EAPPEND", "s", "E", "PAYLOAD", "x".repeat(5 * MEBIBYTE)))
                     .matches(
@@ -128,7 +128,7 @@ class MemoryBudgetTest {
     }
 
     @Test
-    void manySmallArguments_countForWhatIsMadeOfThem() throws IOException {
+    void manySmallArguments_areChargedAtTheirParsedSize() throws IOException {
         String[] keys = new String[20_000];
         Arrays.fill(keys, "k");
         keys[0] = "EXISTS";
@@ -144,7 +144,7 @@ class MemoryBudgetTest {
     }
 
     @Test
-    void subscriptions_tooManyTogether_areRefused() throws IOException {
+    void subscriptionsOverBudget_areRejected() throws IOException {
         try (RespClient client = server.connect()) {
             client.call("HELLO", "3");
             int count = 0;
@@ -154,21 +154,21 @@ class MemoryBudgetTest {
                 count++;
                 reply = client.call("ESUB", "s");
             }
-            assertThat(reply).isEqualTo(REFUSAL);
+            assertThat(reply).isEqualTo(REJECTION);
             assertThat(count).isBetween(1000, 10_000);
             assertThat(client.call("PING")).isEqualTo("+PONG\r\n");
         }
     }
 
     @Test
-    void unreadReplies_tooManyTogether_theOnesThatAskForMoreAreClosed() throws Exception {
+    void unreadRepliesOverBudget_closeConnectionsThatRequestMore() throws Exception {
         try (RespClient writer = server.connect()) {
             for (int i = 0; i < 20; i++) {
                 writer.call("EAPPEND", "s", "E", "PAYLOAD", "x".repeat(64 << 10));
             }
         }
         for (int i = 0; i < 30; i++) {
-            // In one write: the server may close the connection before a second one.
+            // Use a single write, because the server may close the connection before a second.
             connect(4096).sendRaw("ESCAN s - +\r\n".repeat(20));
         }
 
@@ -194,13 +194,13 @@ class MemoryBudgetTest {
         }
     }
 
-    private void awaitRoomFor(String payload) {
+    private void awaitMemoryFor(String payload) {
         boolean stored = false;
         while (!stored) {
             try (RespClient other = server.connect()) {
                 stored = other.call("EAPPEND", "large", "E", "PAYLOAD", payload).startsWith("*12");
             } catch (IOException _) {
-                // The server has not yet noticed that the others are gone.
+                // The server has not yet noticed that the other clients disconnected.
             }
         }
     }

@@ -15,7 +15,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** Questions of operators: who is connected, who listens to what, what takes long. */
+/** Tests the monitoring commands SLOWLOG, LATENCY, PUBSUB, CLIENT KILL and COMMAND GETKEYS. */
 class MonitoringCommandsTest extends ServedTest<TestServer> {
     private static final String KEY = "550e8400-e29b-41d4-a716-446655440000";
     private static final Pattern ADDRESS = Pattern.compile(" addr=(\\S+) ");
@@ -26,7 +26,7 @@ class MonitoringCommandsTest extends ServedTest<TestServer> {
     }
 
     @Test
-    void slowLog_keepsWhatIsAsSlowAsItIsTold() throws IOException {
+    void slowLog_recordsCommandsAboveTheConfiguredThreshold() throws IOException {
         client.call("CLIENT", "SETNAME", "app");
         assertThat(client.call("CONFIG", "GET", "slowlog-*"))
                 .isEqualTo(
@@ -103,7 +103,7 @@ class MonitoringCommandsTest extends ServedTest<TestServer> {
                 "COMMAND GETKEYS EGET x; ERR The command has no key arguments",
                 "PUBSUB SHARDCHANNELS; ERR unknown subcommand 'SHARDCHANNELS'. Try PUBSUB HELP."
             })
-    void wrongRequests_areRefusedAsRedisDoes(String request, String error) throws IOException {
+    void invalidRequests_getRedisErrorTexts(String request, String error) throws IOException {
         assertThat(client.call(request.split(" "))).isEqualTo("-" + error + "\r\n");
         assertThat(client.call("CONFIG", "GET", "slowlog-max-len")).contains("\r\n128\r\n");
     }
@@ -134,7 +134,7 @@ class MonitoringCommandsTest extends ServedTest<TestServer> {
     }
 
     @Test
-    void pubSub_tellsWhatAllConnectionsListenTo() throws IOException {
+    void pubSub_reportsTheSubscriptionsOfAllConnections() throws IOException {
         try (RespClient one = server.connect();
                 RespClient two = server.connect()) {
             one.call("SUBSCRIBE", "sierra:stream:s");
@@ -167,7 +167,7 @@ class MonitoringCommandsTest extends ServedTest<TestServer> {
     }
 
     @Test
-    void clientKill_endsThoseThatFit() throws IOException {
+    void clientKill_closesMatchingConnections() throws IOException {
         try (RespClient one = server.connect();
                 RespClient two = server.connect();
                 RespClient three = server.connect()) {
@@ -190,7 +190,7 @@ class MonitoringCommandsTest extends ServedTest<TestServer> {
     }
 
     @Test
-    void clientKill_ofOneself_isAnsweredFirst() throws IOException {
+    void clientKill_ofOwnConnection_repliesBeforeClosing() throws IOException {
         assertThat(client.call("CLIENT", "KILL", "USER", "default")).isEqualTo(":0\r\n");
         assertThat(client.call("CLIENT", "KILL", "USER", "default", "SKIPME", "no"))
                 .isEqualTo(":1\r\n");
@@ -233,7 +233,7 @@ class MonitoringCommandsTest extends ServedTest<TestServer> {
         try {
             assertThat(killed.readToEnd()).isEmpty();
         } catch (EOFException _) {
-            // closed as well
+            // Also means that the connection is closed.
         }
     }
 

@@ -17,7 +17,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.Timeout.ThreadMode;
 
-/** Transactions beside other requests of a connection, and their limits. */
+/** Tests transactions pipelined with other commands, and the size limits of transactions. */
 @Timeout(value = 60, threadMode = ThreadMode.SEPARATE_THREAD)
 class PipelinedTransactionTest extends ServedTest<TestServer> {
     private static final String ID = "0198c5f1-0000-7000-8000-000000000001";
@@ -32,9 +32,9 @@ class PipelinedTransactionTest extends ServedTest<TestServer> {
                                 MAX_REQUEST_BYTES, MAX_REQUEST_BYTES, MAX_ARGUMENTS, 8, 64 << 10));
     }
 
-    /** One batch takes them all: none waits for the sync of another. */
+    /** All transactions join one batch, so none waits for another's fsync. */
     @Test
-    void transactionsThatOnlyAppend_areUnderWayTogether() throws IOException {
+    void appendOnlyTransactions_areInFlightConcurrently() throws IOException {
         int count = 500;
         String select = RespClient.request("SELECT", "0"); // StackExchange.Redis adds it
         StringBuilder requests = new StringBuilder();
@@ -43,7 +43,7 @@ class PipelinedTransactionTest extends ServedTest<TestServer> {
         }
         server.node.appendGate.close();
         client.sendRaw(requests.toString());
-        while (appendsInMailboxes() < count - 1) { // the bucket holds the first
+        while (appendsInMailboxes() < count - 1) { // the writer has taken the first
             Polling.pause();
         }
         server.node.appendGate.open();
@@ -58,8 +58,7 @@ class PipelinedTransactionTest extends ServedTest<TestServer> {
     }
 
     @Test
-    void commandsBehindATransactionThatReads_seeItsEventsAndItDoesNotSeeTheirs()
-            throws IOException {
+    void readingTransaction_isOrderedBeforeLaterCommands() throws IOException {
         int rounds = 100;
         StringBuilder requests = new StringBuilder();
         for (int i = 0; i < rounds; i++) {
@@ -81,9 +80,9 @@ class PipelinedTransactionTest extends ServedTest<TestServer> {
         }
     }
 
-    /** Libraries report the first error as that of the transaction, which is then sent again. */
+    /** Libraries report the first error as the transaction's error, which would cause a retry. */
     @Test
-    void errorsBesideStoredEvents_speakForTheirCommandOnly() throws IOException {
+    void errorsInACommittedTransaction_sayThatItsEventsAreStored() throws IOException {
         String stored = "; the events of this transaction are stored";
         int loading =
                 server.node.partitioning().partitionOf(StreamId.of("t").defaultPartitionKey());
@@ -112,7 +111,7 @@ class PipelinedTransactionTest extends ServedTest<TestServer> {
     }
 
     @Test
-    void keys_ofAppendsThatAreUnderWay_areFound() throws IOException {
+    void existsInTransaction_seesEarlierInFlightAppend() throws IOException {
         server.node.appendGate.close();
         client.sendRaw(append("s") + transaction(RespClient.request("EXISTS", "s")));
         try (RespClient other = server.connect()) {
@@ -125,9 +124,9 @@ class PipelinedTransactionTest extends ServedTest<TestServer> {
         assertThat(client.readFrame()).isEqualTo("*1\r\n:1\r\n");
     }
 
-    /** RESP3 has no way to put a push into an array. */
+    /** RESP3 does not allow a push inside an array. */
     @Test
-    void pushes_neverComeWithinTheAnswer() throws IOException {
+    void pushes_neverInterruptTheExecReply() throws IOException {
         client.call("HELLO", "3");
         client.call("ESUB", "pushed");
         client.readFrame();
@@ -149,7 +148,7 @@ class PipelinedTransactionTest extends ServedTest<TestServer> {
     }
 
     @Test
-    void helloBehindATransaction_doesNotChangeItsAnswer() throws IOException {
+    void helloAfterATransaction_doesNotAffectTheExecReply() throws IOException {
         server.node.appendGate.close();
         client.sendRaw(transaction(append("s")) + RespClient.request("HELLO", "3") + append("s"));
         skipQueued(1);
@@ -161,7 +160,7 @@ class PipelinedTransactionTest extends ServedTest<TestServer> {
     }
 
     @Test
-    void eventIdThatAnEgetAsksForBefore_waitsForIt() throws IOException {
+    void transaction_waitsForAnEarlierEgetOfItsEventId() throws IOException {
         server.node.readGate.close();
         client.sendRaw(
                 RespClient.request("EGET", ID)
@@ -178,7 +177,7 @@ class PipelinedTransactionTest extends ServedTest<TestServer> {
     }
 
     @Test
-    void bucketThatTakesNothing_abortsAndTheConnectionGoesOn() throws IOException {
+    void rejectedAppend_abortsTheTransaction_andKeepsConnectionOpen() throws IOException {
         server.node.refuseAppendsWith(new Failure.MailboxFull(1));
         client.sendRaw(transaction(append("s"), read("s")) + RespClient.request("PING"));
         skipQueued(2);
@@ -188,7 +187,7 @@ class PipelinedTransactionTest extends ServedTest<TestServer> {
     }
 
     @Test
-    void clientThatEndsItsOutput_getsTheWholeAnswer() throws IOException {
+    void halfClosedClient_receivesTheCompleteReply() throws IOException {
         client.sendRaw(transaction(read("s"), append("s"), read("s")) + append("s"));
         client.endOutput();
 
@@ -197,9 +196,9 @@ class PipelinedTransactionTest extends ServedTest<TestServer> {
                 .contains("\r\n$-1\r\n*12\r\n");
     }
 
-    /** Its events are stored, so no client may hear that nothing was done. */
+    /** The events are stored, so the client must not be told that the transaction failed. */
     @Test
-    void shutdown_whileEventsAreBeingStored_givesTheWholeAnswer() throws Exception {
+    void shutdownDuringCommit_sendsTheCompleteReply() throws Exception {
         server.node.appendGate.close();
         client.sendRaw(transaction(read("s"), append("s"), read("s")));
         skipQueued(3);
@@ -217,7 +216,7 @@ class PipelinedTransactionTest extends ServedTest<TestServer> {
     }
 
     @Test
-    void transaction_largerThanACommandMayBe_isRefused() throws IOException {
+    void transactionOverRequestSizeLimit_isRejected() throws IOException {
         String large = RespClient.request("EAPPEND", "s", "E", "x".repeat(MAX_REQUEST_BYTES / 2));
         client.sendRaw(transaction(large, large, read("s")));
         assertThat(client.readFrame()).isEqualTo("+OK\r\n");
@@ -235,9 +234,9 @@ class PipelinedTransactionTest extends ServedTest<TestServer> {
                 .isEqualTo("-ERR transaction has more than the limit of 2000 arguments\r\n");
     }
 
-    /** Reads wait for the client, but these answers do not. */
+    /** Read replies are subject to backpressure, but replies such as COMMAND DOCS are buffered. */
     @Test
-    void longAnswersAboutTheServer_areBounded() throws IOException {
+    void bufferedRepliesInATransaction_areLimitedInSize() throws IOException {
         int count = 200;
         client.call("MULTI");
         for (int i = 0; i < count; i++) {
@@ -252,7 +251,7 @@ class PipelinedTransactionTest extends ServedTest<TestServer> {
         assertThat(client.call("PING")).isEqualTo("+PONG\r\n");
     }
 
-    /** Tells whether the server refuses connections. */
+    /** Returns true if the server no longer accepts connections. */
     private boolean isRefused() {
         try (RespClient other = server.connect()) {
             other.call("PING");

@@ -17,7 +17,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.Timeout.ThreadMode;
 
-/** Many commands of one connection under way, and their order. */
+/** Tests the ordering of pipelined commands on one connection. */
 @Timeout(value = 60, threadMode = ThreadMode.SEPARATE_THREAD)
 @IntegrationTest
 class PipeliningTest extends ServedTest<TestServer> {
@@ -45,7 +45,7 @@ class PipeliningTest extends ServedTest<TestServer> {
     }
 
     @Test
-    void moreAppendsThanMayBeUnderWayAreAllAnsweredInOrder() throws IOException {
+    void appendsBeyondTheInFlightLimitAreAllAnsweredInOrder() throws IOException {
         int count = 6000;
         StringBuilder requests = new StringBuilder();
         for (int i = 0; i < count; i++) {
@@ -60,7 +60,7 @@ class PipeliningTest extends ServedTest<TestServer> {
     }
 
     @Test
-    void repliesThatAreReadyWaitForTheAppendsBeforeThem() throws IOException {
+    void completedRepliesWaitForEarlierAppends() throws IOException {
         server.node.appendGate.close();
         client.sendRaw(
                 RespClient.request("EAPPEND", "a", "E")
@@ -82,7 +82,7 @@ class PipeliningTest extends ServedTest<TestServer> {
         assertThat(client.readFrame()).startsWith("-ERR unknown command 'NOSUCH'");
     }
 
-    /** The appends after a read are done long before it, and it must not show them. */
+    /** The appends that follow a read complete long before the read, which must not return them. */
     @Test
     void readsSeeEarlierAppendsOfTheirConnectionAndNoLaterOnes() throws IOException {
         int rounds = 300;
@@ -111,7 +111,7 @@ class PipeliningTest extends ServedTest<TestServer> {
     }
 
     @Test
-    void sequencesNeedNoReaderAndKeepTheOrder() throws IOException {
+    void epseqNeedsNoReaderThreadAndStaysInOrder() throws IOException {
         server.node.readGate.close();
         server.node.appendGate.close();
         client.sendRaw(
@@ -131,9 +131,11 @@ class PipeliningTest extends ServedTest<TestServer> {
         assertThat(client.readFrame()).isEqualTo("+PONG\r\n");
     }
 
-    /** Indexes rebuilt after the failure lack what is lost, and the reads would miss it. */
+    /**
+     * Indexes rebuilt after the failure omit the lost events, so a read would silently skip them.
+     */
     @Test
-    void readsOfAPartitionThatFailsMeanwhileFail() throws IOException {
+    void inFlightReadsFailWhenTheirPartitionGoesOffline() throws IOException {
         client.call("EAPPEND", "s", "E", "PARTITION_KEY", KEY);
         int partitionId =
                 server.node.partitioning().partitionOf(PartitionKey.of(UUID.fromString(KEY)));
@@ -156,7 +158,7 @@ class PipeliningTest extends ServedTest<TestServer> {
     }
 
     @Test
-    void egetDoesNotSeeAnAppendBehindItWithThatId() throws IOException {
+    void egetDoesNotSeeALaterAppendWithTheSameId() throws IOException {
         server.node.readGate.close();
         client.sendRaw(
                 RespClient.request("EGET", ID)
@@ -173,7 +175,7 @@ class PipeliningTest extends ServedTest<TestServer> {
     }
 
     @Test
-    void helloInThePipelineChangesWhatComesBehindIt() throws IOException {
+    void pipelinedHelloAffectsOnlyLaterReplies() throws IOException {
         server.node.appendGate.close();
         client.sendRaw(
                 RespClient.request("EAPPEND", "a", "E")
@@ -195,7 +197,7 @@ class PipeliningTest extends ServedTest<TestServer> {
     }
 
     @Test
-    void requestsMayComeByteByByte() throws IOException {
+    void requestsMayArriveByteByByte() throws IOException {
         String requests =
                 RespClient.request("PING")
                         + RespClient.request("EAPPEND", "s", "E", "PAYLOAD", "hello")
@@ -213,7 +215,7 @@ class PipeliningTest extends ServedTest<TestServer> {
 
     @RepeatedTest(20)
     @SystemTest
-    void aClientThatEndsItsOutputGetsAllItsReplies() throws IOException {
+    void halfClosedClientReceivesAllReplies() throws IOException {
         StringBuilder requests = new StringBuilder();
         for (int i = 0; i < 5000; i++) {
             requests.append(RespClient.request("EAPPEND", "s" + i % 10, "E"));
@@ -225,7 +227,7 @@ class PipeliningTest extends ServedTest<TestServer> {
     }
 
     @Test
-    void payloadsKeepTheirBytes() throws IOException {
+    void payloadBytesArePreserved() throws IOException {
         StringBuilder all = new StringBuilder();
         for (int i = 0; i < 100_000; i++) {
             all.append((char) (i * 31 % 256));

@@ -16,11 +16,11 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.EnumSource;
 
-/** SUBSCRIBE and its kin, and commands allowed while subscribed, to the byte. */
+/** Tests the exact replies of the SUBSCRIBE family, and the commands allowed while subscribed. */
 @Timeout(value = 60, threadMode = ThreadMode.SEPARATE_THREAD)
 @IntegrationTest
 class PubSubCommandsTest extends ServedTest<RealServer> {
-    private static final String REFUSED =
+    private static final String REJECTED =
             ": only (P|S)SUBSCRIBE / (P|S)UNSUBSCRIBE / PING / QUIT / RESET are allowed in this"
                     + " context\r\n";
 
@@ -31,7 +31,7 @@ class PubSubCommandsTest extends ServedTest<RealServer> {
 
     @ParameterizedTest
     @EnumSource
-    void names_areConfirmedOneByOne(RespVersion version) throws IOException {
+    void channels_areConfirmedIndividually(RespVersion version) throws IOException {
         speak(version);
 
         client.send("SUBSCRIBE", "a", "sierra:stream:s", "a");
@@ -61,7 +61,7 @@ class PubSubCommandsTest extends ServedTest<RealServer> {
     }
 
     @Test
-    void names_ofAnyBytes_areToldApart() throws IOException {
+    void channelNames_areBinarySafe() throws IOException {
         client.send("SUBSCRIBE", "\u00ff", "\u00fe", "\r\n");
 
         assertThat(client.readFrame()).isEqualTo("*3\r\n$9\r\nsubscribe\r\n$1\r\n\u00ff\r\n:1\r\n");
@@ -70,7 +70,7 @@ class PubSubCommandsTest extends ServedTest<RealServer> {
     }
 
     @Test
-    void subscribe_withoutNames_isRefused() throws IOException {
+    void subscribe_withoutChannels_isRejected() throws IOException {
         assertThat(client.call("SUBSCRIBE"))
                 .isEqualTo("-ERR wrong number of arguments for 'subscribe' command\r\n");
         assertThat(client.call("PSUBSCRIBE"))
@@ -95,7 +95,7 @@ class PubSubCommandsTest extends ServedTest<RealServer> {
                 "PSUBSCRIBE | sierra:stream:*?window= | INVALIDARG channel"
                         + " 'sierra:stream:*?window=': expected number after window=, but got ''"
             })
-    void aWrongName_refusesTheWholeCommand(String command, String name, String error)
+    void invalidChannel_rejectsTheWholeCommand(String command, String name, String error)
             throws IOException {
         assertThat(client.call(command, "sierra:stream:good", "other", name))
                 .isEqualTo("-" + error + "\r\n");
@@ -108,7 +108,7 @@ class PubSubCommandsTest extends ServedTest<RealServer> {
     }
 
     @Test
-    void aLongPattern_isRefused() throws IOException {
+    void overlongPattern_isRejected() throws IOException {
         String allowed = "sierra:stream:" + "?".repeat(1010);
 
         assertThat(client.call("PSUBSCRIBE", allowed + "?"))
@@ -117,7 +117,7 @@ class PubSubCommandsTest extends ServedTest<RealServer> {
     }
 
     @Test
-    void aPartitionOutOfService_refusesTheWholeCommand() throws IOException {
+    void offlinePartition_rejectsTheWholeCommand() throws IOException {
         try (TestServer failing = new TestServer();
                 RespClient other = failing.connect()) {
             failing.node.failPartition(7);
@@ -132,23 +132,23 @@ class PubSubCommandsTest extends ServedTest<RealServer> {
     }
 
     @Test
-    void listening_resp2_allowsLittle() throws IOException {
+    void subscribedInResp2_rejectsOrdinaryCommands() throws IOException {
         client.call("PSUBSCRIBE", "x");
 
-        assertThat(client.call("GET", "k")).isEqualTo("-ERR Can't execute 'get'" + REFUSED);
+        assertThat(client.call("GET", "k")).isEqualTo("-ERR Can't execute 'get'" + REJECTED);
         assertThat(client.call("client", "id"))
-                .isEqualTo("-ERR Can't execute 'client|id'" + REFUSED);
+                .isEqualTo("-ERR Can't execute 'client|id'" + REJECTED);
         assertThat(client.call("EAPPEND", "s", "E"))
-                .isEqualTo("-ERR Can't execute 'eappend'" + REFUSED);
-        assertThat(client.call("EACK", "x", "0")).isEqualTo("-ERR Can't execute 'eack'" + REFUSED);
-        assertThat(client.call("HELLO", "3")).isEqualTo("-ERR Can't execute 'hello'" + REFUSED);
+                .isEqualTo("-ERR Can't execute 'eappend'" + REJECTED);
+        assertThat(client.call("EACK", "x", "0")).isEqualTo("-ERR Can't execute 'eack'" + REJECTED);
+        assertThat(client.call("HELLO", "3")).isEqualTo("-ERR Can't execute 'hello'" + REJECTED);
         assertThat(client.call("NOSUCH")).startsWith("-ERR unknown command 'NOSUCH'");
         assertThat(client.call("PUNSUBSCRIBE")).endsWith(":0\r\n");
         assertThat(client.call("EAPPEND", "s", "E")).startsWith("*12");
     }
 
     @Test
-    void ping_listeningInResp2_isAnArray() throws IOException {
+    void ping_whileSubscribedInResp2_returnsAnArray() throws IOException {
         String pong = "*2\r\n$4\r\npong\r\n$0\r\n\r\n";
         client.call("SUBSCRIBE", "x");
 
@@ -162,7 +162,7 @@ class PubSubCommandsTest extends ServedTest<RealServer> {
     }
 
     @Test
-    void ping_pipelinedAroundListening_changesWithIt() throws IOException {
+    void pipelinedPing_replyFormatFollowsTheSubscriptionState() throws IOException {
         String ping = RespClient.request("PING");
         client.sendRaw(
                 ping
@@ -180,7 +180,7 @@ class PubSubCommandsTest extends ServedTest<RealServer> {
     }
 
     @Test
-    void listening_resp3_allowsEverythingButAnotherProtocol() throws IOException {
+    void subscribedInResp3_allowsAllCommandsExceptAProtocolSwitch() throws IOException {
         speak(RespVersion.RESP3);
         client.call("SUBSCRIBE", "x");
 
@@ -197,7 +197,7 @@ class PubSubCommandsTest extends ServedTest<RealServer> {
 
     @ParameterizedTest
     @EnumSource
-    void reset_endsListening(RespVersion version) throws IOException {
+    void reset_endsAllSubscriptions(RespVersion version) throws IOException {
         speak(version);
         client.call("SUBSCRIBE", "sierra:all");
         client.call("PSUBSCRIBE", "sierra:stream:*");
@@ -211,7 +211,7 @@ class PubSubCommandsTest extends ServedTest<RealServer> {
     }
 
     @Test
-    void quit_listening_closes() throws IOException {
+    void quit_whileSubscribed_closesTheConnection() throws IOException {
         client.call("SUBSCRIBE", "sierra:all");
         client.send("QUIT");
 
@@ -219,7 +219,7 @@ class PubSubCommandsTest extends ServedTest<RealServer> {
     }
 
     @Test
-    void infoAndClientList_countWhoListensToWhat() throws Exception {
+    void infoAndClientList_countChannelsAndPatterns() throws Exception {
         speak(RespVersion.RESP3);
         try (RespClient other = server.connect()) {
             client.call("SUBSCRIBE", "x");
@@ -245,7 +245,7 @@ class PubSubCommandsTest extends ServedTest<RealServer> {
     }
 
     @Test
-    void names_areHeldAgainstTheMemoryOfAll() throws IOException {
+    void channelNames_countAgainstTheMemoryBudget() throws IOException {
         try (TestServer small = new TestServer(s -> s.memoryBytes = 1 << 20);
                 RespClient greedy = small.connect();
                 RespClient modest = small.connect()) {
@@ -256,10 +256,10 @@ class PubSubCommandsTest extends ServedTest<RealServer> {
                     accepted++;
                 }
             } catch (IOException _) {
-                // The server closed it during a send.
+                // The server closed the connection during a send.
             }
 
-            // A request and its reply count as well, as long as they are there.
+            // Requests and replies also count against the budget while they are buffered.
             assertThat(accepted).isBetween(4, 12);
             assertThat(modest.call("SUBSCRIBE", "x")).endsWith(":1\r\n");
         }
@@ -275,7 +275,7 @@ class PubSubCommandsTest extends ServedTest<RealServer> {
         client.call("HELLO", Integer.toString(version.number()));
     }
 
-    /** A confirmation; {@code |} is the end of a line. */
+    /** Expects a subscription confirmation; {@code |} stands for CRLF. */
     private void expect(RespVersion version, String rest) throws IOException {
         String head = version == RespVersion.RESP3 ? ">3" : "*3";
         assertThat(client.readFrame()).isEqualTo((head + rest).replace("|", "\r\n"));

@@ -19,7 +19,7 @@ import org.junit.jupiter.api.Timeout.ThreadMode;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
-/** Events as messages of pub/sub. */
+/** Tests the delivery of events as pub/sub messages. */
 @Timeout(value = 60, threadMode = ThreadMode.SEPARATE_THREAD)
 @IntegrationTest
 class PubSubMessagesTest {
@@ -31,7 +31,7 @@ class PubSubMessagesTest {
     private Served server;
     private RespClient client;
 
-    /** Second connection, on which libraries append, acknowledge and end. */
+    /** A second connection, which libraries use to append, acknowledge and unsubscribe. */
     private RespClient other;
 
     @BeforeEach
@@ -50,7 +50,7 @@ class PubSubMessagesTest {
 
     @ParameterizedTest
     @EnumSource
-    void aStream_goldenBytes(RespVersion version) throws IOException {
+    void streamChannel_messageMatchesExpectedBytes(RespVersion version) throws IOException {
         speak(version);
         String channel = "sierra:stream:user-123";
         client.call("SUBSCRIBE", channel);
@@ -74,7 +74,7 @@ class PubSubMessagesTest {
 
     @ParameterizedTest
     @EnumSource
-    void aStream_fromItsBeginning_isItsHistoryAndThenWhatComes(RespVersion version)
+    void streamChannel_fromStart_deliversHistoryThenLiveEvents(RespVersion version)
             throws IOException {
         speak(version);
         append("s", 3);
@@ -94,7 +94,7 @@ class PubSubMessagesTest {
 
     @ParameterizedTest
     @EnumSource
-    void severalNames_areConfirmedBeforeAnyMessage(RespVersion version) throws IOException {
+    void severalChannels_areConfirmedBeforeAnyMessage(RespVersion version) throws IOException {
         speak(version);
         append("s", 1);
         client.send("SUBSCRIBE", "sierra:stream:s?from=0", "sierra:all?from=0", "x");
@@ -107,7 +107,7 @@ class PubSubMessagesTest {
     }
 
     @Test
-    void latest_isBehindWhatTheConnectionAppendedBefore() throws IOException {
+    void latest_startsAfterTheConnectionsEarlierAppends() throws IOException {
         speak(RespVersion.RESP3);
         String append = RespClient.request("EAPPEND", "s", "E");
         for (int round = 0; round < 50; round++) {
@@ -125,7 +125,7 @@ class PubSubMessagesTest {
 
     @ParameterizedTest
     @EnumSource
-    void aWindow_isOpenedFromAnotherConnection(RespVersion version) throws IOException {
+    void window_isAdvancedByAckFromAnotherConnection(RespVersion version) throws IOException {
         speak(version);
         append("s", 5);
         String channel = "sierra:stream:s?from=0&window=2";
@@ -144,7 +144,7 @@ class PubSubMessagesTest {
 
     @ParameterizedTest
     @EnumSource
-    void partitionsAndAll_areChannels(RespVersion version) throws IOException {
+    void partitionChannelsAndAllChannel_deliverEvents(RespVersion version) throws IOException {
         speak(version);
         int partition = partitionOf("s");
         client.call("SUBSCRIBE", "sierra:partition:" + partition + "?from=0");
@@ -157,7 +157,7 @@ class PubSubMessagesTest {
 
     @ParameterizedTest
     @EnumSource
-    void patterns_tellTheChannelOfEachEvent(RespVersion version) throws IOException {
+    void patternMessages_includeTheChannelOfEachEvent(RespVersion version) throws IOException {
         speak(version);
         append("user-1", 1);
         client.call("PSUBSCRIBE", "sierra:stream:user-*?from=0");
@@ -179,7 +179,7 @@ class PubSubMessagesTest {
     }
 
     @Test
-    void aPatternThatNoPartitionMatches_isRefused() throws IOException {
+    void patternMatchingNoPartition_isRejected() throws IOException {
         assertThat(client.call("PSUBSCRIBE", "sierra:partition:x*"))
                 .isEqualTo(
                         "-INVALIDARG channel 'sierra:partition:x*' matches no partition: partition"
@@ -187,7 +187,7 @@ class PubSubMessagesTest {
     }
 
     @Test
-    void aChannelAndAPattern_areHeardBoth() throws IOException {
+    void overlappingChannelAndPattern_bothDeliver() throws IOException {
         client.call("SUBSCRIBE", "sierra:stream:s");
         client.call("PSUBSCRIBE", "sierra:stream:*");
         append("s", 1);
@@ -197,7 +197,7 @@ class PubSubMessagesTest {
     }
 
     @Test
-    void otherNames_areSilent() throws IOException {
+    void unrelatedChannels_deliverNothing() throws IOException {
         client.call("SUBSCRIBE", "__Booksleeve_MasterChanged");
         client.call("PSUBSCRIBE", "__keyspace*");
         append("s", 1);
@@ -207,7 +207,7 @@ class PubSubMessagesTest {
 
     @ParameterizedTest
     @EnumSource
-    void subscribe_again_changesNothing(RespVersion version) throws IOException {
+    void duplicateSubscribe_changesNothing(RespVersion version) throws IOException {
         speak(version);
         append("s", 1);
         String channel = "sierra:stream:s?from=0";
@@ -222,8 +222,7 @@ class PubSubMessagesTest {
 
     @ParameterizedTest
     @EnumSource
-    void eunsub_leavesTheNameSilentUntilItIsSubscribedAgain(RespVersion version)
-            throws IOException {
+    void eunsub_stopsTheChannelUntilResubscribed(RespVersion version) throws IOException {
         speak(version);
         append("s", 1);
         String channel = "sierra:stream:s?from=0";
@@ -242,10 +241,10 @@ class PubSubMessagesTest {
         assertThat(client.call("UNSUBSCRIBE", channel)).endsWith(":0\r\n");
     }
 
-    /** Events are on their way all the time, in all stages. */
+    /** Events are continuously in flight, at every stage of delivery. */
     @ParameterizedTest
     @EnumSource
-    void unsubscribe_nothingComesBehindItsConfirmation(RespVersion version) throws IOException {
+    void unsubscribe_noMessageFollowsTheConfirmation(RespVersion version) throws IOException {
         speak(version);
         append("s", 2_000);
         for (int round = 0; round < 100; round++) {
@@ -269,7 +268,7 @@ class PubSubMessagesTest {
 
     @ParameterizedTest
     @EnumSource
-    void shutdown_tellsTheListeners(RespVersion version) throws IOException {
+    void shutdown_notifiesSubscribers(RespVersion version) throws IOException {
         try (TestServer ending = new TestServer();
                 RespClient listening = ending.connect()) {
             listening.call("HELLO", Integer.toString(version.number()));
@@ -296,7 +295,8 @@ class PubSubMessagesTest {
 
     @ParameterizedTest
     @EnumSource
-    void aPartitionThatFails_isToldAndMayBeTriedAgain(RespVersion version) throws IOException {
+    void partitionFailure_isReportedToSubscribers_andAgainOnResubscribe(RespVersion version)
+            throws IOException {
         try (TestServer failing = new TestServer();
                 RespClient listening = failing.connect()) {
             listening.call("HELLO", Integer.toString(version.number()));
@@ -314,7 +314,7 @@ class PubSubMessagesTest {
         }
     }
 
-    /** Replaces the id. */
+    /** Replaces the subscription id in an error frame with a fixed text. */
     private static String error(String frame) {
         return frame.replaceAll(UUID, "ID");
     }
@@ -342,7 +342,7 @@ class PubSubMessagesTest {
         }
     }
 
-    /** Appends an event to the stream to see in which partition it is. */
+    /** Finds a stream's partition by appending an event to it. */
     private int partitionOf(String stream) throws IOException {
         String reply = other.call("EAPPEND", stream, "E");
         Matcher partition = Pattern.compile("partition_id\r\n:(\\d+)").matcher(reply);
@@ -350,7 +350,7 @@ class PubSubMessagesTest {
         return Integer.parseInt(partition.group(1));
     }
 
-    /** The id of the subscription. */
+    /** Expects a message, and returns its subscription id. */
     private String expectMessage(String channel, String stream, int streamVersion, int cursor)
             throws IOException {
         String frame = client.readFrame();
@@ -372,7 +372,7 @@ class PubSubMessagesTest {
                                 + ("\r\n$" + channel.length() + "\r\n" + channel + "\r\n$"));
     }
 
-    /** Waits until another connection has heard of an event. */
+    /** Asserts that no message arrives before another connection has received an event. */
     private void assertNothingComes() throws IOException {
         try (RespClient witness = server.connect()) {
             witness.call("SUBSCRIBE", "sierra:stream:witness");

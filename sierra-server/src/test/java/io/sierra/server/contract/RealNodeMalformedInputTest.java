@@ -5,7 +5,7 @@ import io.sierra.server.testing.Served;
 import io.sierra.testing.IntegrationTest;
 import java.io.IOException;
 
-/** The same over the real store. */
+/** Runs {@link MalformedInputTest} against a real store. */
 @IntegrationTest
 class RealNodeMalformedInputTest extends MalformedInputTest {
     @Override

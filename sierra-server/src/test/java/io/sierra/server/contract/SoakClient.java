@@ -2,7 +2,7 @@ package io.sierra.server.contract;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.sierra.server.contract.SoakTest.Acknowledged;
+import io.sierra.server.contract.SoakTest.AcknowledgedAppends;
 import io.sierra.server.testing.RealServer;
 import io.sierra.server.testing.Reply;
 import io.sierra.server.testing.RespClient;
@@ -15,50 +15,50 @@ import java.util.Map;
 import java.util.Random;
 import java.util.UUID;
 
-/** One connection that sends bursts of mixed commands and checks each reply by itself. */
+/** One connection that sends bursts of mixed commands and checks each reply. */
 final class SoakClient {
     private static final int LONGEST_BURST = 20;
     private static final int LONGEST_PAYLOAD = 300;
 
     private final Random random;
-    private final Acknowledged acknowledged;
+    private final AcknowledgedAppends acknowledged;
 
-    /** Appends that were acknowledged, to be sent again. */
+    /** Acknowledged appends, kept for retries. */
     private final List<Append> done = new ArrayList<>();
 
     /** Version that this client last saw or wrote, by stream. */
     private final Map<String, Long> versions = new HashMap<>();
 
-    SoakClient(Random random, Acknowledged acknowledged) {
+    SoakClient(Random random, AcknowledgedAppends acknowledged) {
         this.random = random;
         this.acknowledged = acknowledged;
     }
 
-    private sealed interface Sent {}
+    private sealed interface SentCommand {}
 
-    private record Append(String stream, String id, String[] words) implements Sent {}
+    private record Append(String stream, String id, String[] words) implements SentCommand {}
 
-    /** A repetition of an acknowledged append. */
-    private record Retry(Append append) implements Sent {}
+    /** A retry of an acknowledged append. */
+    private record Retry(Append append) implements SentCommand {}
 
-    private record ReadVersion(String stream) implements Sent {}
+    private record ReadVersion(String stream) implements SentCommand {}
 
-    private record ReadPage(String stream, long start) implements Sent {}
+    private record ReadPage(String stream, long start) implements SentCommand {}
 
     void run(RealServer server, long deadlineNanos) {
         try (RespClient client = server.connect()) {
             client.call("HELLO", random.nextBoolean() ? "2" : "3");
             while (System.nanoTime() < deadlineNanos) {
-                List<Sent> burst = new ArrayList<>();
+                List<SentCommand> burst = new ArrayList<>();
                 StringBuilder requests = new StringBuilder();
                 int length = 1 + random.nextInt(LONGEST_BURST);
                 for (int i = 0; i < length; i++) {
-                    Sent next = next();
+                    SentCommand next = next();
                     burst.add(next);
                     requests.append(RespClient.request(wordsOf(next)));
                 }
                 client.sendRaw(requests.toString());
-                for (Sent sent : burst) {
+                for (SentCommand sent : burst) {
                     check(sent, Reply.read(client));
                 }
             }
@@ -67,7 +67,7 @@ final class SoakClient {
         }
     }
 
-    private Sent next() {
+    private SentCommand next() {
         String stream = SoakTest.anyStream(random);
         return switch (random.nextInt(8)) {
             case 0 -> new ReadVersion(stream);
@@ -78,7 +78,7 @@ final class SoakClient {
         };
     }
 
-    private Sent retry() {
+    private SentCommand retry() {
         return new Retry(done.get(random.nextInt(done.size())));
     }
 
@@ -91,7 +91,7 @@ final class SoakClient {
         return new Append(stream, id, words);
     }
 
-    private static String[] wordsOf(Sent sent) {
+    private static String[] wordsOf(SentCommand sent) {
         return switch (sent) {
             case Append append -> append.words;
             case Retry(var append) -> append.words;
@@ -101,7 +101,7 @@ final class SoakClient {
         };
     }
 
-    private void check(Sent sent, Reply reply) {
+    private void check(SentCommand sent, Reply reply) {
         switch (sent) {
             case Append append -> onAppend(append, reply);
             case Retry(var append) ->
@@ -135,7 +135,7 @@ final class SoakClient {
         done.add(append);
     }
 
-    /** A connection never sees a stream go back. */
+    /** Checks that a stream's version never decreases on this connection. */
     private void saw(String stream, long version) {
         assertThat(version).isGreaterThanOrEqualTo(version(stream));
         versions.put(stream, version);

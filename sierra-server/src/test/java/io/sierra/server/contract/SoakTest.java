@@ -23,8 +23,8 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
 /**
- * Many connections append to the same streams, pipelined, with lost races for versions, retries and
- * reads in between. Afterwards every stream holds each acknowledged event once, without a gap.
+ * Many connections pipeline appends to the same streams, mixed with version conflicts, retries and
+ * reads. Afterwards every stream must hold each acknowledged event once, without gaps.
  */
 @Timeout(value = 120, threadMode = ThreadMode.SEPARATE_THREAD)
 @IntegrationTest
@@ -33,7 +33,7 @@ class SoakTest {
     private static final int STREAMS = 40;
     private static final long SECONDS = 4;
 
-    /** Seeds of requests; the machine decides how they interleave. */
+    /** The seeds determine the requests, but not their interleaving. */
     static LongStream seeds() {
         String seed = System.getProperty("sierra.seed");
         return LongStream.of(seed == null ? System.nanoTime() : Long.parseLong(seed));
@@ -41,8 +41,8 @@ class SoakTest {
 
     @ParameterizedTest(name = "-Dsierra.seed={0}")
     @MethodSource("seeds")
-    void everyStreamHoldsWhatWasAcknowledgedOnce(long seed) throws Exception {
-        Acknowledged acknowledged = new Acknowledged();
+    void everyAcknowledgedEventIsStoredExactlyOnce(long seed) throws Exception {
+        AcknowledgedAppends acknowledged = new AcknowledgedAppends();
         Queue<Throwable> problems = new ConcurrentLinkedQueue<>();
         try (RealServer server =
                 new RealServer(settings -> settings.maxConnections = CONNECTIONS + 1)) {
@@ -72,12 +72,12 @@ class SoakTest {
         }
     }
 
-    /** Name of a stream, which any client may use. */
+    /** Returns the id of a stream that all clients share. */
     static String streamName(int number) {
         return "soak-" + number;
     }
 
-    /** A stream that the next word of {@code random} chooses. */
+    /** Picks a random stream. */
     static String anyStream(Random random) {
         return streamName(random.nextInt(STREAMS));
     }
@@ -99,7 +99,7 @@ class SoakTest {
     }
 
     /** Results of all clients together. */
-    static final class Acknowledged {
+    static final class AcknowledgedAppends {
         private final Map<String, Map<Long, String>> streams = new ConcurrentHashMap<>();
         private final Queue<String> conflicts = new ConcurrentLinkedQueue<>();
         private final Queue<String> retries = new ConcurrentLinkedQueue<>();

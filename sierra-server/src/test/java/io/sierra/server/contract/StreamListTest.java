@@ -64,7 +64,7 @@ class StreamListTest extends ServedTest<RealServer> {
     }
 
     @Test
-    void streams_areInTheOrderOfTheirBytes() throws IOException {
+    void streams_areListedInByteOrder() throws IOException {
         try (RespClient resp3 = connectInResp3()) {
             Reply page = list(resp3);
 
@@ -92,7 +92,8 @@ class StreamListTest extends ServedTest<RealServer> {
         "PREFIX order- AFTER user-1, '', false",
         "COUNT 8, 'Zoo,a,order-1,order-10,order-2,twice,twice,user-1', false"
     })
-    void options_chooseAPart(String options, String expected, boolean hasMore) throws IOException {
+    void options_selectASubsetOfStreams(String options, String expected, boolean hasMore)
+            throws IOException {
         try (RespClient resp3 = connectInResp3()) {
             Reply page = list(resp3, options.split(" "));
 
@@ -102,7 +103,7 @@ class StreamListTest extends ServedTest<RealServer> {
     }
 
     @Test
-    void fields_areThoseAskedFor() throws IOException {
+    void reply_containsTheRequestedFields() throws IOException {
         assertThat(
                         client.call(
                                 "ESTREAMS",
@@ -128,13 +129,13 @@ class StreamListTest extends ServedTest<RealServer> {
         "PREFIX, expected text after PREFIX",
         "orders, 'expected PREFIX, AFTER, COUNT, WITH or end of input'"
     })
-    void whatIsWrong_isSaid(String options, String problem) throws IOException {
+    void invalidArguments_returnASpecificError(String options, String problem) throws IOException {
         String[] command = ("ESTREAMS " + options).split(" ");
         assertThat(client.call(command)).startsWith("-INVALIDARG ").contains(problem);
     }
 
     @Test
-    void hiddenStreams_areNotThere() throws IOException {
+    void hiddenStreams_areNotListed() throws IOException {
         client.call("ACL", "SETUSER", "alice", "on", "nopass", "~order-*", "%R~*ce", "+@all");
         client.call("ACL", "SETUSER", "bob", "on", "nopass", "~order-1*", "~user*", "+@all");
         client.call("ACL", "SETUSER", "eve", "on", "nopass", "%W~*", "+@all");
@@ -161,7 +162,7 @@ class StreamListTest extends ServedTest<RealServer> {
     }
 
     @Test
-    void inTransaction_isRefused() throws IOException {
+    void listingInATransaction_isRejected() throws IOException {
         client.call("MULTI");
         assertThat(client.call("ESTREAMS")).startsWith("-ERR Command not allowed inside");
     }

@@ -14,7 +14,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
-/** ESUBS: subscriptions and their positions. */
+/** Tests ESUBS, which lists subscriptions and their positions. */
 @Timeout(60)
 @IntegrationTest
 class SubscriptionListTest extends ServedTest<RealServer> {
@@ -50,7 +50,7 @@ class SubscriptionListTest extends ServedTest<RealServer> {
         return words;
     }
 
-    /** Subscribes, reads confirmation and events, and returns the id. */
+    /** Subscribes, reads the confirmation and the events, and returns the subscription id. */
     private String follow(int events, String... command) throws IOException {
         String id = consumer.call(command).substring(1, 37);
         for (int i = 0; i <= events; i++) {
@@ -60,7 +60,7 @@ class SubscriptionListTest extends ServedTest<RealServer> {
     }
 
     @Test
-    void ofStream_tellsPositionLagAndWindow() throws IOException {
+    void streamSubscription_reportsPositionLagAndWindow() throws IOException {
         String id = follow(2, "ESUB", "order-1", "FROM", "0", "WINDOW", "2");
 
         Reply full = list(client).getFirst();
@@ -88,7 +88,7 @@ class SubscriptionListTest extends ServedTest<RealServer> {
     }
 
     @Test
-    void ofPartitions_tellsThoseFurthestBehindFirst() throws IOException {
+    void partitionSubscription_listsTheLargestLagFirst() throws IOException {
         follow(1, "EPSUB", "*", "FROM", "0", "WINDOW", "1");
 
         Reply found = list(client, "POSITIONS", "2").getFirst();
@@ -103,7 +103,7 @@ class SubscriptionListTest extends ServedTest<RealServer> {
     }
 
     @Test
-    void ofChannel_hasNoWindow() throws IOException {
+    void channelSubscription_hasNoWindow() throws IOException {
         consumer.call("SUBSCRIBE", "sierra:stream:order-1");
 
         Reply found = list(client).getFirst();
@@ -113,7 +113,7 @@ class SubscriptionListTest extends ServedTest<RealServer> {
     }
 
     @Test
-    void ofHiddenStream_isNotTold() throws IOException {
+    void subscriptionToHiddenStream_isNotRevealed() throws IOException {
         client.call("ACL", "SETUSER", "alice", "on", "nopass", "~user-*", "+@all");
         client.call("ACL", "SETUSER", "bob", "on", "nopass", "~*", "+@read");
         follow(0, "ESUB", "order-1");
@@ -139,7 +139,7 @@ class SubscriptionListTest extends ServedTest<RealServer> {
     }
 
     @Test
-    void otherArguments_areRefused() throws IOException {
+    void unknownArguments_areRejected() throws IOException {
         assertThat(client.call("ESUBS", "order-1")).contains("expected ESUBS [POSITIONS n]");
         assertThat(client.call("ESUBS", "POSITIONS", "-1"))
                 .contains("POSITIONS must be a non-negative integer");

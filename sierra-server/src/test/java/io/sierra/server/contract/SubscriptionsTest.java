@@ -23,7 +23,7 @@ import org.junit.jupiter.api.Timeout.ThreadMode;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** ESUB, EPSUB, EACK and EUNSUB over a real node, in bytes. */
+/** Tests the exact replies and pushes of ESUB, EPSUB, EACK and EUNSUB against a real store. */
 @Timeout(value = 60, threadMode = ThreadMode.SEPARATE_THREAD)
 @IntegrationTest
 class SubscriptionsTest {
@@ -57,7 +57,7 @@ class SubscriptionsTest {
         return connected;
     }
 
-    /** Subscribes, checks the confirmation, returns the id. */
+    /** Subscribes, checks the confirmation, and returns the subscription id. */
     private static String subscribe(RespClient client, int count, String... words)
             throws IOException {
         String reply = client.call(words);
@@ -90,9 +90,9 @@ class SubscriptionsTest {
         }
     }
 
-    /** Events after the first come whatever their time is. */
+    /** All events after the first match are delivered, whatever their timestamps. */
     @Test
-    void fromTime_beginsWithTheFirstEventOfThatTimeOrLater() throws IOException {
+    void fromTime_startsAtTheFirstEventAtOrAfterThatTime() throws IOException {
         appendAt(client, "s", 1000, 3000, 2000, 4000);
         subscribe(client, 1, "ESUB", "s", "FROM", "TIME", "1970-01-01T00:00:02.5Z");
         readMessages(client, 0, 1, 3);
@@ -103,7 +103,7 @@ class SubscriptionsTest {
     }
 
     @Test
-    void fromTime_thereIsNone_beginsWithTheNextEvent() throws IOException {
+    void fromTime_afterAllEvents_startsAtTheNextAppend() throws IOException {
         appendAt(client, "s", 1000, 2000);
         subscribe(client, 1, "ESUB", "s", "FROM", "TIME", "2001");
         subscribe(client, 2, "EPSUB", "*", "FROM", "TIME", "2001");
@@ -113,9 +113,9 @@ class SubscriptionsTest {
         assertThat(number(VERSION, client.readFrame())).isEqualTo(2);
     }
 
-    /** More events than are looked at in one go. */
+    /** The start lies beyond the events that one search step examines. */
     @Test
-    void fromTime_farBehind_isFound() throws IOException {
+    void fromTime_deepInALongHistory_findsTheStart() throws IOException {
         append(client, "s", 11_000);
         appendAt(client, "s", 4_000_000_000_000L);
         subscribe(client, 1, "ESUB", "s", "FROM", "TIME", "2096-01-01");
@@ -134,7 +134,9 @@ class SubscriptionsTest {
         return Long.parseLong(matcher.group(1));
     }
 
-    /** Reads messages: cursors from {@code cursor} on, versions from {@code version} on. */
+    /**
+     * Expects {@code count} messages with consecutive cursors and versions from the given values.
+     */
     private static void readMessages(RespClient client, long cursor, long version, int count)
             throws IOException {
         for (int i = 0; i < count; i++) {
@@ -145,7 +147,7 @@ class SubscriptionsTest {
     }
 
     @Test
-    void replyAndConfirmation_areOneWrite() throws IOException {
+    void replyAndConfirmation_areSentInOneWrite() throws IOException {
         try (RespClient fresh = server.connect()) {
             fresh.send("HELLO", "3");
             assertThat(fresh.readOnce()).startsWith("%9");
@@ -162,7 +164,7 @@ class SubscriptionsTest {
     }
 
     @Test
-    void count_isThatOfTheConnection() throws IOException {
+    void subscriptionCount_isPerConnection() throws IOException {
         String first = subscribe(client, 1, "ESUB", "a");
         subscribe(client, 2, "ESUB", "a");
         subscribe(other, 1, "EPSUB", "*");
@@ -171,7 +173,7 @@ class SubscriptionsTest {
     }
 
     @Test
-    void message_isTheEventAsEgetShowsIt() throws IOException {
+    void message_hasTheSameEventFormatAsEget() throws IOException {
         String eventId = UUID.randomUUID().toString();
         other.call(
                 "EAPPEND",
@@ -265,7 +267,7 @@ class SubscriptionsTest {
     }
 
     @Test
-    void ordinaryCommands_onASubscribedConnection() throws IOException {
+    void ordinaryCommands_workOnASubscribedConnection() throws IOException {
         subscribe(client, 1, "ESUB", "nobody");
         assertThat(client.call("PING")).isEqualTo(PONG);
         assertThat(client.call("EAPPEND", "s", "E")).startsWith("%6");
@@ -276,7 +278,7 @@ class SubscriptionsTest {
     }
 
     @Test
-    void acknowledgeAndUnsubscribe_fromAnotherConnection() throws IOException {
+    void acknowledgeAndUnsubscribe_workFromAnotherConnection() throws IOException {
         String id = subscribe(client, 1, "ESUB", "s", "WINDOW", "2");
         append(other, "s", 5);
         readMessages(client, 0, 0, 2);
@@ -290,7 +292,7 @@ class SubscriptionsTest {
     }
 
     @Test
-    void acknowledge_unknownOrOfAClosedConnection_isNotFound() throws Exception {
+    void acknowledge_unknownOrClosedSubscription_returnsNotFound() throws Exception {
         assertThat(client.call("EACK", UUID.randomUUID().toString(), "0")).isEqualTo(NOT_FOUND);
         String id = subscribe(client, 1, "ESUB", "s");
         client.close();
@@ -301,7 +303,7 @@ class SubscriptionsTest {
     }
 
     @Test
-    void acknowledge_lateTwiceOrTooLarge() throws IOException {
+    void acknowledge_staleCursorIsIgnored_andFutureCursorIsClamped() throws IOException {
         String id = subscribe(client, 1, "ESUB", "s", "WINDOW", "2");
         assertThat(client.call("EACK", id, "18446744073709551615")).isEqualTo(OK);
         append(other, "s", 10);
@@ -316,7 +318,7 @@ class SubscriptionsTest {
     }
 
     @Test
-    void windowOfOne_isPingPong() throws IOException {
+    void windowOfOne_deliversOneEventPerAck() throws IOException {
         append(other, "s", 50);
         String id = subscribe(client, 1, "ESUB", "s", "FROM", "0", "WINDOW", "1");
         for (int i = 0; i < 50; i++) {
@@ -327,7 +329,7 @@ class SubscriptionsTest {
     }
 
     @Test
-    void noMessage_afterUnsubscribed() throws Exception {
+    void noMessageArrivesAfterUnsubscribe() throws Exception {
         AtomicBoolean done = new AtomicBoolean();
         Thread appending =
                 Thread.ofVirtual()
@@ -341,7 +343,7 @@ class SubscriptionsTest {
                             }
                         });
         for (int round = 0; round < 100; round++) {
-            // The appends hold the pushes back, which then wait in line before the EUNSUB.
+            // The appends delay the pushes, which are then queued ahead of the EUNSUB reply.
             String id = subscribe(client, 1, "EPSUB", "*", "FROM", "0", "WINDOW", "1000000");
             client.sendRaw(
                     RespClient.request("EAPPEND", "t", "E").repeat(round % 5)
@@ -380,7 +382,7 @@ class SubscriptionsTest {
     }
 
     @Test
-    void respTwo_isRefused() throws IOException {
+    void subscriptionInResp2_isRejected() throws IOException {
         try (RespClient old = server.connect()) {
             assertThat(old.call("ESUB", "s"))
                     .startsWith(
@@ -393,7 +395,7 @@ class SubscriptionsTest {
 
     @ParameterizedTest
     @CsvSource({"32, 32", "'1,2,99', 99", "0-99, 32", "31-32, 32"})
-    void impossiblePartition_isAnErrorAtOnce(String selector, int missing) throws IOException {
+    void unknownPartition_failsImmediately(String selector, int missing) throws IOException {
         assertThat(client.call("EPSUB", selector, "FROM", "0"))
                 .isEqualTo(
                         "-INVALIDARG partition "
@@ -403,7 +405,7 @@ class SubscriptionsTest {
     }
 
     @Test
-    void heartbeat_tellsThePositions() throws IOException {
+    void heartbeat_reportsPositions() throws IOException {
         append(other, "s", 3);
         String id = subscribe(client, 1, "ESUB", "s", "FROM", "1", "WITH", "HEARTBEAT", "100");
         readMessages(client, 0, 1, 2);
@@ -413,7 +415,7 @@ class SubscriptionsTest {
     }
 
     @Test
-    void caughtUp_tellsThePositionsEachTime() throws IOException {
+    void caughtUp_reportsPositionsEachTime() throws IOException {
         append(other, "s", 2);
         String id = subscribe(client, 1, "ESUB", "s", "FROM", "0", "WITH", "CAUGHTUP");
         String caughtUp = ">3\r\n+caughtup\r\n+" + id + "\r\n%1\r\n$1\r\ns\r\n:";
@@ -425,7 +427,7 @@ class SubscriptionsTest {
     }
 
     @Test
-    void caughtUp_ofAllPartitions_isNotToldBeforeTheirEnd() throws IOException {
+    void caughtUp_isSentOnlyAfterAllPartitionsCatchUp() throws IOException {
         for (int i = 0; i < 64; i++) {
             append(other, "s-" + i, 2);
         }
@@ -440,7 +442,7 @@ class SubscriptionsTest {
     }
 
     @Test
-    void pushKind_isFlatAndWithoutConfirmation() throws IOException {
+    void customPushKind_sendsFlatMessagesWithoutConfirmation() throws IOException {
         String reply = client.call("ESUB", "s", "WITH", "PUSH", "sierra");
         String id = reply.substring(1, 37);
         assertThat(reply).isEqualTo("+" + id + "\r\n");
@@ -451,7 +453,7 @@ class SubscriptionsTest {
     }
 
     @Test
-    void formatJson_isOneBulkString() throws IOException {
+    void formatJson_sendsTheEventAsOneBulkString() throws IOException {
         String id = subscribe(client, 1, "ESUB", "s", "WITH", "FORMAT", "JSON");
         append(other, "s", 1);
         assertThat(client.readFrame())
@@ -462,7 +464,7 @@ class SubscriptionsTest {
     }
 
     @Test
-    void filters_choose() throws IOException {
+    void filters_deliverOnlyMatchingEvents() throws IOException {
         String[] words = {"EPSUB", "*", "WITH", "NAMES", "2", "A", "B", "STREAMPREFIX", "user-"};
         subscribe(client, 1, words);
         for (String stream : List.of("user-1", "order-1", "user-1")) {
@@ -478,7 +480,7 @@ class SubscriptionsTest {
     }
 
     @Test
-    void examplesOfStreams() throws IOException {
+    void streamSubscriptionExamples_work() throws IOException {
         append(other, "user-123", 60);
         append(other, "user-1", 12);
         append(other, "user-2", 23);
@@ -493,7 +495,7 @@ class SubscriptionsTest {
     }
 
     @Test
-    void examplesOfPartitions() throws IOException {
+    void partitionSubscriptionExamples_work() throws IOException {
         appendTo(1, 103);
         appendTo(2, 205);
         appendTo(3, 7);
@@ -531,7 +533,7 @@ class SubscriptionsTest {
     }
 
     @Test
-    void shutDown_tellsWhy() throws IOException {
+    void shutdown_sendsTheReasonToSubscribers() throws IOException {
         String id = subscribe(client, 1, "ESUB", "s");
         append(other, "s", 1);
         readMessages(client, 0, 0, 1);

@@ -17,7 +17,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** MULTI and EXEC: stored events, replies and refusals. */
+/** Tests MULTI and EXEC: the stored events, the replies and the errors. */
 @Timeout(value = 60, threadMode = ThreadMode.SEPARATE_THREAD)
 @IntegrationTest
 class TransactionTest extends ServedTest<RealServer> {
@@ -33,7 +33,7 @@ class TransactionTest extends ServedTest<RealServer> {
 
     @ParameterizedTest
     @ValueSource(strings = {"2", "3"})
-    void exec_answersEachCommandInItsOwnShape(String protocol) throws IOException {
+    void exec_returnsEachCommandsUsualReply(String protocol) throws IOException {
         client.call("HELLO", protocol);
         Reply reply =
                 transaction(
@@ -66,7 +66,7 @@ class TransactionTest extends ServedTest<RealServer> {
         assertThat(reply.elements().get(3).get("stream_version").number()).isEqualTo(1);
     }
 
-    /** One frame on disk is one transaction id. */
+    /** Events that share a transaction id are stored in one frame. */
     @Test
     void exec_storesAllEventsAsOneTransaction() throws IOException {
         transaction(words("EAPPEND a E 1"), words("EAPPEND a E 2"), words("EAPPEND a E 3"));
@@ -82,7 +82,7 @@ class TransactionTest extends ServedTest<RealServer> {
     }
 
     @Test
-    void exec_refusedVersion_writesNothingAndSaysWhy() throws IOException {
+    void exec_wrongVersion_abortsWithTheReason() throws IOException {
         client.call("EAPPEND", "a", "E");
         begin(words("EAPPEND a E EXPECTED_VERSION 0"), words("EAPPEND a E EXPECTED_VERSION 7"));
 
@@ -94,7 +94,7 @@ class TransactionTest extends ServedTest<RealServer> {
     }
 
     @Test
-    void exec_takenEventId_writesNothingAndSaysWhy() throws IOException {
+    void exec_conflictingEventId_abortsWithTheReason() throws IOException {
         client.call("EAPPEND", "a", "E", "x", "EVENT_ID", ID + 1);
         begin(words("EAPPEND a E"), words("EAPPEND a E other EVENT_ID " + ID + 1));
 
@@ -102,24 +102,24 @@ class TransactionTest extends ServedTest<RealServer> {
         assertThat(client.call("ESVER", "a")).isEqualTo(":0\r\n");
     }
 
-    /** Streams of different keys may share a partition by chance; that does not help either. */
+    /** Different keys are rejected even if they happen to map to the same partition. */
     @Test
-    void exec_severalPartitionKeys_writesNothingAndSaysWhatToDo() throws IOException {
+    void exec_severalPartitionKeys_abortsWithAHint() throws IOException {
         for (int other = 0; other < 40; other++) {
             begin(words("EAPPEND a E"));
-            String refusal = client.call("EAPPEND", "other-" + other, "E");
-            assertThat(refusal)
+            String rejection = client.call("EAPPEND", "other-" + other, "E");
+            assertThat(rejection)
                     .startsWith("-INVALIDARG ")
                     .contains("stream a has ", "PARTITION_KEY", "pipeline(transaction=False)");
             assertThat(client.call("EAPPEND", "a", "E")).isEqualTo("+QUEUED\r\n");
-            assertThat(client.call("EXEC")).isEqualTo("-EXECABORT " + refusal.substring(1));
+            assertThat(client.call("EXEC")).isEqualTo("-EXECABORT " + rejection.substring(1));
         }
         assertThat(client.call("ESVER", "a")).isEqualTo("$-1\r\n");
         assertThat(client.call("DBSIZE")).isEqualTo(":0\r\n");
     }
 
     @Test
-    void exec_sentAgain_givesTheFirstAnswersAndStoresNothingTwice() throws IOException {
+    void exec_retried_returnsTheOriginalRepliesWithoutDuplicates() throws IOException {
         client.call("EAPPEND", "a", "E", "before");
         String[][] commands = {
             words("ESVER a"),
@@ -139,7 +139,7 @@ class TransactionTest extends ServedTest<RealServer> {
     }
 
     @Test
-    void reads_seeTheStateBeforeWhereverTheyStand() throws IOException {
+    void reads_atAnyPosition_seeTheStateBeforeTheTransaction() throws IOException {
         client.call("EAPPEND", "a", "E", "PARTITION_KEY", KEY);
         Reply reply =
                 transaction(
@@ -164,7 +164,7 @@ class TransactionTest extends ServedTest<RealServer> {
     }
 
     @Test
-    void reads_alone_areAnsweredEachAndMayFailEach() throws IOException {
+    void readOnlyTransaction_readsSucceedOrFailIndependently() throws IOException {
         client.call("EAPPEND", "a", "E");
         Reply reply = transaction(words("ESVER a"), words("EPSEQ 4711"), words("ESVER a"));
 
@@ -185,7 +185,7 @@ class TransactionTest extends ServedTest<RealServer> {
     }
 
     @Test
-    void clientInfo_saysHowManyCommandsAreQueued() throws IOException {
+    void clientInfo_reportsTheQueuedCommandCount() throws IOException {
         try (RespClient other = server.connect()) {
             begin(words("EAPPEND a E"), words("PING"));
             assertThat(other.call("CLIENT", "LIST")).contains(" multi=2 ", " multi=-1 ");
@@ -195,7 +195,7 @@ class TransactionTest extends ServedTest<RealServer> {
     }
 
     @Test
-    void queue_isDroppedByDiscardResetAndTheEndOfTheConnection() throws IOException {
+    void queuedCommands_areDroppedOnDiscardResetAndDisconnect() throws IOException {
         begin(words("EAPPEND a E"));
         assertThat(client.call("DISCARD")).isEqualTo("+OK\r\n");
         assertThat(client.call("EXEC")).isEqualTo("-ERR EXEC without MULTI\r\n");
@@ -223,9 +223,9 @@ class TransactionTest extends ServedTest<RealServer> {
                 "HELLO 3; ERR Command not allowed inside a transaction",
                 "EREAD STREAMS a 0; ERR Command not allowed inside a transaction",
             })
-    void exec_afterARefusedCommand_doesNothing(String refused, String error) throws IOException {
+    void exec_afterARejectedCommand_aborts(String rejected, String error) throws IOException {
         begin(words("EAPPEND a E"));
-        assertThat(client.call(words(refused))).startsWith("-" + error);
+        assertThat(client.call(words(rejected))).startsWith("-" + error);
         assertThat(client.call("EAPPEND", "a", "E")).isEqualTo("+QUEUED\r\n");
 
         assertThat(client.call("EXEC")).isEqualTo(ABORTED);
@@ -234,7 +234,7 @@ class TransactionTest extends ServedTest<RealServer> {
     }
 
     @Test
-    void whatRedisRefusesWithoutHarm_leavesTheTransactionAsItIs() throws IOException {
+    void nestedMultiAndWatch_failWithoutAbortingTheTransaction() throws IOException {
         assertThat(client.call("DISCARD")).isEqualTo("-ERR DISCARD without MULTI\r\n");
         assertThat(client.call("UNWATCH")).isEqualTo("+OK\r\n");
         assertThat(client.call("WATCH", "a")).contains("EXPECTED_VERSION");
@@ -248,9 +248,9 @@ class TransactionTest extends ServedTest<RealServer> {
         assertThat(reply.elements().get(1).string()).isEqualTo("OK");
     }
 
-    /** An acknowledgement says that the result is stored, so it must not precede that. */
+    /** An acknowledgement implies that the result is stored, so it must wait for the commit. */
     @Test
-    void acknowledgement_ofARefusedTransaction_isNotMade() throws IOException {
+    void abortedTransaction_doesNotApplyItsAcknowledgement() throws IOException {
         try (RespClient subscriber = server.connect()) {
             subscriber.call("HELLO", "3");
             String id = Reply.parse(subscriber.call("ESUB", "s", "WINDOW", "1")).string();

@@ -30,7 +30,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.slf4j.LoggerFactory;
 
-/** ETRIM, XTRIM and ESLIFE. */
+/** Tests ETRIM, XTRIM and ESLIFE. */
 @IntegrationTest
 class TrimTest extends ServedTest<RealServer> {
     private static final String ID = "0190a000-0000-7000-8000-000000000001";
@@ -52,7 +52,7 @@ class TrimTest extends ServedTest<RealServer> {
         return Reply.parse(client.call(new String(command.getBytes(UTF_8), ISO_8859_1).split(" ")));
     }
 
-    /** The reply in one line, without the lengths of texts. */
+    /** Returns the reply on one line, without the length prefixes of strings. */
     private String line(String command) throws IOException {
         return client.callWithText(command.split(" "))
                 .replaceAll("\\$\\d+\r\n", "")
@@ -67,7 +67,7 @@ class TrimTest extends ServedTest<RealServer> {
     }
 
     @Test
-    void before_beyondTheEnd_logsAWarning() throws IOException {
+    void trimBefore_pastTheEnd_logsAWarning() throws IOException {
         Logger logger = (Logger) LoggerFactory.getLogger(TrimCommand.class);
         ListAppender<ILoggingEvent> log = new ListAppender<>();
         log.start();
@@ -91,7 +91,7 @@ class TrimTest extends ServedTest<RealServer> {
     }
 
     @Test
-    void life_reportsTheLatestTrimmedTime_onRequest() throws IOException {
+    void eslife_reportsTheLatestTrimmedTime_onRequest() throws IOException {
         assertThat(line("ESLIFE 客户-1 WITH TRIMMED")).endsWith(" latest_trimmed_time $-1");
         call("ETRIM 客户-1 KEEP 2");
         assertThat(line("ESLIFE 客户-1 PARTITION_KEY " + KEY + " WITH TRIMMED"))
@@ -100,7 +100,7 @@ class TrimTest extends ServedTest<RealServer> {
     }
 
     @Test
-    void keepAndBefore_tellWhatWent() throws IOException {
+    void trimKeepAndBefore_reportTheRemovedEvents() throws IOException {
         assertThat(line("ESLIFE 客户-1"))
                 .isEqualTo("*8 begins :0 first_version :0 last_version :4 can_expire :0");
 
@@ -118,7 +118,7 @@ class TrimTest extends ServedTest<RealServer> {
     }
 
     @Test
-    void all_takesSnapshots_andTheNameCanBeUsedAgain() throws IOException {
+    void trimAll_removesSnapshots_andFreesTheStreamId() throws IOException {
         call("EAPPEND 客户-1~ Snapshot PARTITION_KEY " + KEY);
 
         assertThat(call("ETRIM 客户-1 ALL").get("events").number()).isEqualTo(5);
@@ -132,22 +132,22 @@ class TrimTest extends ServedTest<RealServer> {
     }
 
     @Test
-    void all_takesAnEventThatOvertakesTheOrder() throws IOException {
-        deleteOvertakenBy(1);
+    void trimAll_removesAnEventAppendedJustBeforeTheTombstone() throws IOException {
+        deleteWithConcurrentAppends(1);
 
         assertThat(line("ESLIFE 客户-1"))
                 .startsWith("*8 begins :6 first_version $-1 last_version :5");
     }
 
     @Test
-    void all_ends_evenIfEventsAlwaysOvertakeTheOrder() throws IOException {
-        StreamOrder.Stored stored = deleteOvertakenBy(Integer.MAX_VALUE);
+    void trimAll_terminatesDespiteContinuousAppends() throws IOException {
+        StreamOrder.Stored stored = deleteWithConcurrentAppends(Integer.MAX_VALUE);
 
         assertThat(versions("客户-1")).containsExactly(stored.lastVersion() + 1);
     }
 
-    /** Deletes the stream, which gets an event each time the order is made, so many times. */
-    private StreamOrder.Stored deleteOvertakenBy(int events) throws IOException {
+    /** Deletes the stream while a concurrent append beats the tombstone, {@code events} times. */
+    private StreamOrder.Stored deleteWithConcurrentAppends(int events) throws IOException {
         StreamId stream = StreamId.of("客户-1");
         PartitionKey key = stream.defaultPartitionKey();
         int[] left = {events};
@@ -167,7 +167,7 @@ class TrimTest extends ServedTest<RealServer> {
     }
 
     @Test
-    void listsAndCounts_leaveExpiredEventsOut() throws IOException {
+    void listsAndCounts_excludeExpiredEvents() throws IOException {
         call("EAPPEND größe Named");
         call("ETRIM größe ALL");
         call("ETRIM 客户-1 KEEP 2");
@@ -177,7 +177,7 @@ class TrimTest extends ServedTest<RealServer> {
         assertThat(line("ECOUNT PREFIX 客户")).isEqualTo("*4 streams :1 events :2");
         assertThat(line("ECOUNT PREFIX größe")).isEqualTo("*4 streams :0 events :0");
         assertThat(call("ECOUNT").get("events").number()).as("with the orders").isEqualTo(4);
-        // INFO does not wait long for its count.
+        // INFO waits only briefly for the count, so poll.
         long deadline = System.nanoTime() + TimeUnit.SECONDS.toNanos(30);
         while (!line("INFO persistence").contains(" events:4 ")) {
             assertThat(System.nanoTime() - deadline).isNegative();
@@ -185,7 +185,7 @@ class TrimTest extends ServedTest<RealServer> {
     }
 
     @Test
-    void ifExists_refusesTheLastVersionOfADeletedStream() throws IOException {
+    void ifExists_rejectsTheLastVersionOfADeletedStream() throws IOException {
         String append = "EMAPPEND " + KEY + " 客户-1 Named EXPECTED_VERSION ";
         assertThat(line(append + "4 IF_EXISTS")).contains("stream_version :5 ");
         call("ETRIM 客户-1 ALL");
@@ -201,7 +201,7 @@ class TrimTest extends ServedTest<RealServer> {
     }
 
     @Test
-    void all_ofAStreamWithoutEvents_endsItsLife() throws IOException {
+    void trimAll_ofAnEmptiedStream_endsItsGeneration() throws IOException {
         call("ETRIM 客户-1 KEEP 0");
         assertThat(line("ESLIFE 客户-1")).startsWith("*8 begins :0 first_version $-1 ");
 
@@ -211,7 +211,7 @@ class TrimTest extends ServedTest<RealServer> {
     }
 
     @Test
-    void repeatedCommand_withItsId_takesNothingNewer() throws IOException {
+    void retryWithSameId_doesNotTrimNewerEvents() throws IOException {
         Reply first = call("ETRIM 客户-1 ALL EVENT_ID " + ID);
         call("EAPPEND 客户-1 Named");
 
@@ -223,7 +223,8 @@ class TrimTest extends ServedTest<RealServer> {
 
     @ParameterizedTest
     @CsvSource({"$processor-größe-1, ProcessorChanged", "$group-größe, GroupChanged"})
-    void latestPositions_stay_alsoBehindOtherEvents(String stream, String name) throws IOException {
+    void latestCheckpoint_isKept_evenIfOtherEventsFollowIt(String stream, String name)
+            throws IOException {
         for (String event : List.of(name, name, name, "Other")) {
             server.appendUnchecked(stream, StreamId.of(stream).defaultPartitionKey(), event, "{}");
         }
@@ -261,7 +262,7 @@ class TrimTest extends ServedTest<RealServer> {
                     XTRIM $users MAXLEN 0 | -INVALIDARG stream $users is a system stream and cannot be erased or trimmed
                     ESLIFE nobody | *8 begins :0 first_version $-1 last_version $-1 can_expire :0
                     """)
-    void edges_leaveTheStoreAsItIs(String command, String reply) throws IOException {
+    void edgeCases_leaveTheStoreUnchanged(String command, String reply) throws IOException {
         assertThat(line(command)).isEqualTo(reply);
         assertThat(server.node().features()).doesNotContain(Features.EXPIRED);
     }
@@ -282,13 +283,13 @@ class TrimTest extends ServedTest<RealServer> {
         "MAXLEN ~ 0 LIMIT 2, 2",
         "MINID ~ 2000 LIMIT 0, 5"
     })
-    void xtrim_tellsHowManyWent(String options, int went) throws IOException {
-        assertThat(call("XTRIM 客户-1 " + options).number()).isEqualTo(went);
-        assertThat(versions("客户-1")).hasSize(5 - went);
+    void xtrim_returnsTheNumberOfRemovedEntries(String options, int removed) throws IOException {
+        assertThat(call("XTRIM 客户-1 " + options).number()).isEqualTo(removed);
+        assertThat(versions("客户-1")).hasSize(5 - removed);
     }
 
     @Test
-    void xtrim_approximately_waitsForAHundred() throws IOException {
+    void approximateXtrim_removesNothingBelowAHundredEntries() throws IOException {
         call("EMAPPEND " + KEY + " 客户-1 Named".repeat(100));
 
         assertThat(call("XTRIM 客户-1 MAXLEN ~ 6").number()).isZero();
@@ -298,7 +299,7 @@ class TrimTest extends ServedTest<RealServer> {
     }
 
     @Test
-    void xtrim_leavesWhatAGroupHasNotAcknowledged() throws IOException {
+    void xtrim_keepsUnacknowledgedEntries() throws IOException {
         call("XGROUP CREATE 客户-1 größe 0");
         assertThat(call("XTRIM 客户-1 MAXLEN 0").number()).as("not delivered").isZero();
         call("XREADGROUP GROUP größe worker COUNT 4 STREAMS 客户-1 >");
@@ -312,7 +313,7 @@ class TrimTest extends ServedTest<RealServer> {
     }
 
     @Test
-    void groupOfPartitions_goesOnBehindAGap() throws Exception {
+    void partitionGroup_continuesAfterTrimmedEvents() throws Exception {
         call("ETRIM 客户-1 KEEP 1");
         try (RespClient member = server.connect()) {
             member.call("HELLO", "3");
@@ -330,7 +331,7 @@ class TrimTest extends ServedTest<RealServer> {
     }
 
     @Test
-    void transaction_refusesIt() throws IOException {
+    void trimInATransaction_isRejected() throws IOException {
         call("MULTI");
         assertThat(line("ETRIM 客户-1 ALL")).startsWith("-");
         call("EXEC");
@@ -338,7 +339,7 @@ class TrimTest extends ServedTest<RealServer> {
     }
 
     @Test
-    void user_needsTheRightToErase_andThatForSnapshots() throws IOException {
+    void trim_requiresErasePermissionOnStreamAndSnapshots() throws IOException {
         call("EAPPEND 客户-1~ Snapshot PARTITION_KEY " + KEY);
         call("EAPPEND hidden Named");
         call("ACL SETUSER writer on nopass ~客户-1 +@write +@read");

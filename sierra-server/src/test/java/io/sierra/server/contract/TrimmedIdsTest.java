@@ -24,7 +24,7 @@ class TrimmedIdsTest extends ServedTest<RealServer> {
         return new RealServer();
     }
 
-    /** Entries 1000-0, 5000-1, 3000-2, 4000-3 and 6000-4: two of them arrived late. */
+    /** Adds the entries 1000-0, 5000-1, 3000-2, 4000-3 and 6000-4, with timestamps out of order. */
     @BeforeEach
     void fill() throws IOException {
         for (int second : new int[] {1, 5, 3, 4, 6}) {

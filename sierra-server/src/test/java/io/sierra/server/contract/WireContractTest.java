@@ -20,7 +20,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.Timeout.ThreadMode;
 
-/** Decisions of the server where there was a choice, each against the real store. */
+/** Pins down the protocol behaviour that clients may rely on, against a real store. */
 @Timeout(value = 60, threadMode = ThreadMode.SEPARATE_THREAD)
 @IntegrationTest
 class WireContractTest extends ServedTest<RealServer> {
@@ -50,7 +50,7 @@ class WireContractTest extends ServedTest<RealServer> {
     }
 
     @Test
-    void thirdArgumentThatIsNoOption_isThePayload() throws IOException {
+    void thirdArgument_isThePayloadUnlessItIsAnOption() throws IOException {
         call("EAPPEND", "s", "E", "{\"a\":1}");
 
         assertThat(scan("s").getFirst().get("payload").string()).isEqualTo("{\"a\":1}");
@@ -63,7 +63,7 @@ class WireContractTest extends ServedTest<RealServer> {
     }
 
     @Test
-    void eventId_mayBeAnyUuidAndGeneratedOnesNameTheirPartition() throws IOException {
+    void eventId_mayBeAnyUuid_andGeneratedIdsEncodeThePartition() throws IOException {
         PartitionKey key = StreamId.of("s").defaultPartitionKey();
         for (String id : List.of(ID, OTHER_ID)) {
             assertThat(PARTITIONING.partitionNamedBy(EventId.of(UUID.fromString(id))))
@@ -83,7 +83,7 @@ class WireContractTest extends ServedTest<RealServer> {
     }
 
     @Test
-    void repeatedAppend_getsTheFirstReplyOrAConflict() throws IOException {
+    void retriedAppend_returnsTheOriginalReplyOrAConflict() throws IOException {
         String[] append = {"EAPPEND", "s", "E", "EVENT_ID", ID, "PAYLOAD", "p", "METADATA", "m"};
         Reply first = call(append);
         call("EAPPEND", "s", "E");
@@ -112,7 +112,7 @@ class WireContractTest extends ServedTest<RealServer> {
     }
 
     @Test
-    void malformedOptionsOfEmappend_areErrorsAndNeverEvents() throws IOException {
+    void malformedEmappendOptions_areNeverParsedAsEvents() throws IOException {
         for (String option :
                 List.of("TIMESTAMP abc", "EVENT_ID abc", "EXPECTED_VERSION abc", "PAYLOAD")) {
             String[] request = ("EMAPPEND " + KEY + " s E " + option).split(" ");
@@ -142,7 +142,7 @@ class WireContractTest extends ServedTest<RealServer> {
     }
 
     @Test
-    void scans_includeBothEndsAndKnowExactlyWhetherThereIsMore() throws IOException {
+    void scans_haveInclusiveBounds_andAnExactHasMore() throws IOException {
         for (int i = 0; i < 10; i++) {
             call("EAPPEND", "s", "E", "PARTITION_KEY", KEY);
         }
@@ -166,7 +166,7 @@ class WireContractTest extends ServedTest<RealServer> {
 
     /** Partitions of one bucket share its indexes. */
     @Test
-    void streamOfTheSameNameInAnotherPartitionOfTheBucket_isAnotherOne() throws IOException {
+    void sameStreamIdInAnotherPartitionOfTheBucket_isADifferentStream() throws IOException {
         String here = keyIn(4).toString();
         String there = keyIn(8).toString();
         assertThat(PARTITIONING.bucketOf(4)).isEqualTo(PARTITIONING.bucketOf(8));
@@ -184,7 +184,7 @@ class WireContractTest extends ServedTest<RealServer> {
     }
 
     @Test
-    void whoeverHasTheReply_readsTheEventWithEveryCommandOnEveryConnection() throws IOException {
+    void acknowledgedEvent_isVisibleToEveryReadOnEveryConnection() throws IOException {
         try (RespClient other = server.connect()) {
             for (int i = 0; i < 200; i++) {
                 String stream = "stream-" + i;
@@ -205,7 +205,7 @@ class WireContractTest extends ServedTest<RealServer> {
     }
 
     @Test
-    void errors_beginWithACodeAndNeverHoldTheLineEndsOfUsers() throws IOException {
+    void errors_startWithACode_andNeverEchoLineBreaks() throws IOException {
         call("EAPPEND", "user-123", "E");
         assertThat(error("EAPPEND", "user-123", "E", "EXPECTED_VERSION", "empty"))
                 .isEqualTo(
@@ -228,7 +228,7 @@ class WireContractTest extends ServedTest<RealServer> {
     }
 
     @Test
-    void streamIdsInTheReplyOfEmappend_areBulkIfTheyAreNoSimpleStrings() throws IOException {
+    void emappendReply_usesBulkStringsForUnsafeStreamIds() throws IOException {
         client.call("HELLO", "3");
 
         List<Reply> events =
@@ -243,7 +243,7 @@ class WireContractTest extends ServedTest<RealServer> {
     }
 
     @Test
-    void protocol_isTwoUntilHelloThreeExceptForTheRustClient() throws IOException {
+    void protocol_defaultsToResp2_exceptForTheRustClient() throws IOException {
         assertThat(client.call("EGET", ID)).isEqualTo("$-1\r\n");
         client.call("HELLO", "3");
         assertThat(client.call("EGET", ID)).isEqualTo("_\r\n");
@@ -262,7 +262,7 @@ class WireContractTest extends ServedTest<RealServer> {
     }
 
     @Test
-    void respTwo_hasBulkStringsForIdsAndNumbersForBooleans() throws IOException {
+    void resp2_encodesIdsAsBulkStrings_andBooleansAsIntegers() throws IOException {
         Reply appended = call("EAPPEND", "s", "E", "EVENT_ID", ID);
         Reply page = call("ESCAN", "s", "-", "+");
         Reply event = page.events().getFirst();
@@ -280,7 +280,7 @@ class WireContractTest extends ServedTest<RealServer> {
     }
 
     @Test
-    void hello_introducesTheServerInItsOrder() throws IOException {
+    void hello_returnsServerFieldsInAFixedOrder() throws IOException {
         for (String version : List.of("2", "3")) {
             Reply hello = call("HELLO", version, "AUTH", "default", "x", "SETNAME", "me");
             assertThat(hello.map().keySet())
@@ -302,9 +302,9 @@ class WireContractTest extends ServedTest<RealServer> {
         assertThat(error("HELLO", "4")).isEqualTo("NOPROTO unsupported protocol version");
     }
 
-    /** {@link LibraryCommandsTest} checks each reply. */
+    /** {@link ClientLibraryCommandsTest} checks each reply. */
     @Test
-    void commandsOfLibraries_areAnsweredOrUnknownInTheWordsOfRedis() throws IOException {
+    void libraryCommands_succeedOrReturnTheRedisUnknownCommandError() throws IOException {
         client.sendRaw("ping\r\n");
         assertThat(client.readFrame()).isEqualTo("+PONG\r\n");
         for (Reply name : call("COMMAND", "LIST").elements()) {
@@ -319,7 +319,7 @@ class WireContractTest extends ServedTest<RealServer> {
     }
 
     @Test
-    void malformedFrames_areNamedAndEndTheConnection() throws IOException {
+    void malformedFrames_areReported_andCloseTheConnection() throws IOException {
         client.sendRaw("*1\r\n$4\r\nPING\r\n*1\r\n$abc\r\n" + RespClient.request("PING"));
         assertThat(client.readToEnd())
                 .isEqualTo("+PONG\r\n-ERR Protocol error: invalid bulk length\r\n");
@@ -342,7 +342,7 @@ class WireContractTest extends ServedTest<RealServer> {
     }
 
     @Test
-    void partitionsThatDoNotExist_areNamedWithTheirNumber() throws IOException {
+    void unknownPartition_isReportedByNumber() throws IOException {
         String text = "INVALIDARG partition 32 does not exist, this cluster has 32";
 
         assertThat(error("EPSCAN", "32", "-", "+")).isEqualTo(text);
@@ -351,7 +351,7 @@ class WireContractTest extends ServedTest<RealServer> {
     }
 
     @Test
-    void pipelinedCommands_areAnsweredInTheirOrderAndSeeWhatIsBeforeThem() throws IOException {
+    void pipelinedCommands_areAnsweredInOrder_andSeeEarlierWrites() throws IOException {
         int rounds = 500;
         StringBuilder requests = new StringBuilder();
         for (int i = 0; i < rounds; i++) {
@@ -397,7 +397,7 @@ class WireContractTest extends ServedTest<RealServer> {
         assertThat(page.get("has_more").bool()).as("%s", request).isEqualTo(hasMore);
     }
 
-    /** A key whose streams are in this partition. */
+    /** Returns a partition key that maps to the given partition. */
     private static UUID keyIn(int partitionId) {
         UUID key = new UUID(0x4000, Long.MIN_VALUE | (long) partitionId << 46);
         assertThat(PARTITIONING.partitionOf(PartitionKey.of(key))).isEqualTo(partitionId);
@@ -420,7 +420,7 @@ class WireContractTest extends ServedTest<RealServer> {
         return Reply.parse(client.call(request));
     }
 
-    /** Text of the error that answers the request. */
+    /** Sends a request that must fail, and returns the error text. */
     private String error(String... request) throws IOException {
         Reply reply = call(request);
         assertThat(reply.isError()).as("%s", reply).isTrue();

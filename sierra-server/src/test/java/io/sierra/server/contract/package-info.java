@@ -1,4 +1,7 @@
-/** The wire contract, checked byte by byte through a socket. */
+/**
+ * Tests the wire protocol through a socket, often byte for byte. Start with {@code
+ * WireContractTest}.
+ */
 @NullMarked
 package io.sierra.server.contract;
 

@@ -173,7 +173,7 @@ final class MetricsPageTest {
                 .collect(joining(", "));
     }
 
-    /** Names in the source, where conditional metrics cannot hide. */
+    /** Finds the metric names in the source code, including those that a scrape may omit. */
     private static List<String> declaredNames() throws IOException {
         List<String> names = new ArrayList<>();
         try (Stream<Path> files = Files.list(Path.of("src/main/java/io/sierra/server/admin"))) {

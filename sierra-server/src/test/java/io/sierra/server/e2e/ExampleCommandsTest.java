@@ -10,7 +10,7 @@ import java.io.IOException;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** The example commands of the documentation, word for word, in both protocols. */
+/** Runs the example commands of the documentation verbatim, in RESP2 and RESP3. */
 @IntegrationTest
 class ExampleCommandsTest extends ServedTest<RealServer> {
     private static final String KEY = "550e8400-e29b-41d4-a716-446655440000";
@@ -26,7 +26,7 @@ class ExampleCommandsTest extends ServedTest<RealServer> {
 
     @ParameterizedTest
     @ValueSource(ints = {2, 3})
-    void eappendPayload(int version) throws IOException {
+    void eappendExample_storesThePayload(int version) throws IOException {
         speak(version);
         Reply reply =
                 run(
@@ -58,7 +58,7 @@ class ExampleCommandsTest extends ServedTest<RealServer> {
 
     @ParameterizedTest
     @ValueSource(ints = {2, 3})
-    void eappendPayloadAndMetadata(int version) throws IOException {
+    void eappendExample_storesPayloadAndMetadata(int version) throws IOException {
         speak(version);
 
         assertAppended(
@@ -76,7 +76,7 @@ class ExampleCommandsTest extends ServedTest<RealServer> {
 
     @ParameterizedTest
     @ValueSource(ints = {2, 3})
-    void eappendEventIdAndExpectedVersion(int version) throws IOException {
+    void eappendExample_acceptsEventIdAndExpectedVersion(int version) throws IOException {
         speak(version);
         String command = "EAPPEND orders OrderPlaced EVENT_ID " + KEY + " EXPECTED_VERSION empty";
         assertThat(run("EGET " + KEY).isNull()).isTrue();
@@ -92,7 +92,7 @@ class ExampleCommandsTest extends ServedTest<RealServer> {
 
     @ParameterizedTest
     @ValueSource(ints = {2, 3})
-    void emappendTwoStreams(int version) throws IOException {
+    void emappendExample_appendsToTwoStreams(int version) throws IOException {
         speak(version);
         Reply reply =
                 run(
@@ -118,7 +118,7 @@ class ExampleCommandsTest extends ServedTest<RealServer> {
 
     @ParameterizedTest
     @ValueSource(ints = {2, 3})
-    void scansOfStreams(int version) throws IOException {
+    void streamScanExamples_work(int version) throws IOException {
         speak(version);
         for (int i = 0; i < 60; i++) {
             run("EAPPEND my-stream E " + i);
@@ -139,7 +139,7 @@ class ExampleCommandsTest extends ServedTest<RealServer> {
 
     @ParameterizedTest
     @ValueSource(ints = {2, 3})
-    void partitions(int version) throws IOException {
+    void partitionCommandExamples_work(int version) throws IOException {
         speak(version);
 
         assertThat(run("EPSCAN 42 100 200 COUNT 50").text())
@@ -155,7 +155,7 @@ class ExampleCommandsTest extends ServedTest<RealServer> {
 
     @ParameterizedTest
     @ValueSource(ints = {2, 3})
-    void helloAndPing(int version) throws IOException {
+    void helloAndPingExamples_work(int version) throws IOException {
         speak(version);
 
         assertThat(run("PING")).isEqualTo(Reply.parse("+PONG\r\n"));
@@ -172,7 +172,7 @@ class ExampleCommandsTest extends ServedTest<RealServer> {
     }
 
     private Reply run(String line) throws IOException {
-        client.send(CommandWords.of(line));
+        client.send(CommandLineSplitter.of(line));
         return Reply.read(client);
     }
 

@@ -18,7 +18,7 @@ import java.util.Random;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Import and export as processes against a server that is killed in between. */
+/** Runs import and export as processes, and kills the server during the import. */
 @SystemTest
 class ImportProcessTest {
     private static final ObjectMapper JSON = new ObjectMapper();
@@ -28,7 +28,7 @@ class ImportProcessTest {
     @TempDir Path directory;
 
     @Test
-    void importGoesOnAfterTheServerWasKilledAndExportGivesItBack() throws Exception {
+    void importResumesAfterServerKill_andExportReturnsTheSameEvents() throws Exception {
         Path file = directory.resolve("events.jsonl");
         Files.write(file, lines());
         Path data = directory.resolve("data");
@@ -70,7 +70,7 @@ class ImportProcessTest {
         assertThat(byStream(exported)).isEqualTo(byStream(file));
     }
 
-    /** Waits for so many events, and returns their number. */
+    /** Waits until the server has at least {@code least} events, and returns the actual count. */
     private static long awaitEvents(ServerProcess server, long least) throws Exception {
         try (RespClient client = server.connect()) {
             long events = 0;
@@ -89,7 +89,7 @@ class ImportProcessTest {
         }
     }
 
-    /** The events of each stream in their order, without what the server adds. */
+    /** Returns the events of each stream in order, without server-assigned fields. */
     private static Map<String, List<JsonNode>> byStream(Path file) throws Exception {
         Map<String, List<JsonNode>> streams = new HashMap<>();
         for (String line : Files.readAllLines(file)) {

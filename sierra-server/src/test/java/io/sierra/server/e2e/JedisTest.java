@@ -25,8 +25,8 @@ import redis.clients.jedis.exceptions.JedisDataException;
 import redis.clients.jedis.util.KeyValue;
 import redis.clients.jedis.util.SafeEncoder;
 
-/** The commands through Jedis: as it connects by itself, and in each protocol. */
-@SuppressWarnings("deprecation") // sendCommand: what programs for every version of Jedis call
+/** Tests the commands through Jedis, with its default protocol, RESP2 and RESP3. */
+@SuppressWarnings("deprecation") // sendCommand works in every Jedis version
 @IntegrationTest
 class JedisTest {
     private static final String ID = "550e8400-e29b-41d4-a716-446655440000";
@@ -38,7 +38,7 @@ class JedisTest {
         RESP3
     }
 
-    private enum Word implements ProtocolCommand {
+    private enum SierraCommand implements ProtocolCommand {
         EAPPEND,
         EGET,
         EREAD,
@@ -59,96 +59,105 @@ class JedisTest {
             byte[] payload = {0, (byte) 0xff, '\r', '\n', '$', (byte) 0x80};
             Object appended =
                     client.sendCommand(
-                            Word.EAPPEND, arguments(payload, "s", "E", "EVENT_ID", ID, "PAYLOAD"));
+                            SierraCommand.EAPPEND,
+                            arguments(payload, "s", "E", "EVENT_ID", ID, "PAYLOAD"));
             assertThat(appended).isInstanceOf(List.class);
-            assertThat(contains(client.sendCommand(Word.EGET, ID), payload)).isTrue();
-            assertThat(contains(client.sendCommand(Word.ESCAN, "s", "-", "+"), payload)).isTrue();
-            Object polled = client.sendCommand(Word.EREAD, "BLOCK", "0", "STREAMS", "s", "0");
+            assertThat(contains(client.sendCommand(SierraCommand.EGET, ID), payload)).isTrue();
+            assertThat(contains(client.sendCommand(SierraCommand.ESCAN, "s", "-", "+"), payload))
+                    .isTrue();
+            Object polled =
+                    client.sendCommand(SierraCommand.EREAD, "BLOCK", "0", "STREAMS", "s", "0");
             assertThat(contains(polled, payload)).isTrue();
-            assertThat(client.sendCommand(Word.EREAD, "BLOCK", "20", "STREAMS", "s", "1")).isNull();
+            assertThat(client.sendCommand(SierraCommand.EREAD, "BLOCK", "20", "STREAMS", "s", "1"))
+                    .isNull();
             try (Pipeline pipeline = client.pipelined()) {
                 for (int i = 0; i < PIPELINE; i++) {
-                    pipeline.sendCommand(Word.EAPPEND, "s" + i % 10, "E", Integer.toString(i));
+                    pipeline.sendCommand(
+                            SierraCommand.EAPPEND, "s" + i % 10, "E", Integer.toString(i));
                 }
                 assertThat(pipeline.syncAndReturnAll()).hasSize(PIPELINE);
             }
-            assertThat(client.sendCommand(Word.ESVER, "s1")).isEqualTo(PIPELINE / 10 - 1L);
+            assertThat(client.sendCommand(SierraCommand.ESVER, "s1")).isEqualTo(PIPELINE / 10 - 1L);
         }
     }
 
     @ParameterizedTest
     @EnumSource
-    void transactions(Protocol protocol) throws Exception {
+    void runsTransactions(Protocol protocol) throws Exception {
         try (RealServer server = new RealServer();
                 RedisClient client = connect(server, protocol)) {
             try (AbstractTransaction transaction = client.multi()) {
-                transaction.sendCommand(new CommandArguments(Word.EAPPEND).add("s").add("E"));
+                transaction.sendCommand(
+                        new CommandArguments(SierraCommand.EAPPEND).add("s").add("E"));
                 Response<Object> version =
-                        transaction.sendCommand(new CommandArguments(Word.ESVER).add("s"));
-                transaction.sendCommand(new CommandArguments(Word.EAPPEND).add("s").add("E"));
+                        transaction.sendCommand(new CommandArguments(SierraCommand.ESVER).add("s"));
+                transaction.sendCommand(
+                        new CommandArguments(SierraCommand.EAPPEND).add("s").add("E"));
                 assertThat(transaction.exec()).hasSize(3);
                 assertThat(version.get()).isNull();
             }
             try (AbstractTransaction transaction = client.multi()) {
-                transaction.sendCommand(new CommandArguments(Word.EAPPEND).add("s").add("E"));
-                transaction.sendCommand(new CommandArguments(Word.EAPPEND).add("t").add("E"));
+                transaction.sendCommand(
+                        new CommandArguments(SierraCommand.EAPPEND).add("s").add("E"));
+                transaction.sendCommand(
+                        new CommandArguments(SierraCommand.EAPPEND).add("t").add("E"));
                 assertThatThrownBy(transaction::exec)
                         .isInstanceOf(JedisDataException.class)
                         .hasMessageContaining("the same PARTITION_KEY");
             }
-            assertThat(client.sendCommand(Word.ESVER, "s")).isEqualTo(1L);
+            assertThat(client.sendCommand(SierraCommand.ESVER, "s")).isEqualTo(1L);
         }
     }
 
     @ParameterizedTest
     @EnumSource
     @Timeout(value = 60, threadMode = ThreadMode.SEPARATE_THREAD)
-    void subscribesToHistoryAndWhatComes(Protocol protocol) throws Exception {
+    void subscriptionReceivesHistoryThenLiveEvents(Protocol protocol) throws Exception {
         try (RealServer server = new RealServer();
                 RedisClient client = connect(server, protocol);
                 RedisClient writer = connect(server, protocol)) {
-            writer.sendCommand(Word.EAPPEND, "s", "E", "first");
-            Heard heard = new Heard();
+            writer.sendCommand(SierraCommand.EAPPEND, "s", "E", "first");
+            RecordingListener received = new RecordingListener();
             Thread listening =
                     Thread.ofVirtual()
-                            .start(() -> client.subscribe(heard, "sierra:stream:s?from=0"));
+                            .start(() -> client.subscribe(received, "sierra:stream:s?from=0"));
 
-            heard.told.expect("subscribed sierra:stream:s?from=0 1");
-            heard.told.expect("sierra:stream:s?from=0 {", "\"payload\":\"first\"");
-            writer.sendCommand(Word.EAPPEND, "s", "E", "second");
-            heard.told.expect("sierra:stream:s?from=0 {", "\"payload\":\"second\"");
-            heard.psubscribe("sierra:stream:t*");
-            heard.told.expect("psubscribed sierra:stream:t* 2");
-            writer.sendCommand(Word.EAPPEND, "t1", "E", "third");
-            heard.told.expect("sierra:stream:t* sierra:stream:t1 {", "\"payload\":\"third\"");
-            heard.unsubscribe();
-            heard.punsubscribe();
+            received.receivedMessages.expect("subscribed sierra:stream:s?from=0 1");
+            received.receivedMessages.expect("sierra:stream:s?from=0 {", "\"payload\":\"first\"");
+            writer.sendCommand(SierraCommand.EAPPEND, "s", "E", "second");
+            received.receivedMessages.expect("sierra:stream:s?from=0 {", "\"payload\":\"second\"");
+            received.psubscribe("sierra:stream:t*");
+            received.receivedMessages.expect("psubscribed sierra:stream:t* 2");
+            writer.sendCommand(SierraCommand.EAPPEND, "t1", "E", "third");
+            received.receivedMessages.expect(
+                    "sierra:stream:t* sierra:stream:t1 {", "\"payload\":\"third\"");
+            received.unsubscribe();
+            received.punsubscribe();
             listening.join();
         }
     }
 
-    /** Messages that a subscription got. */
-    private static final class Heard extends JedisPubSub {
-        final Told told = new Told();
+    private static final class RecordingListener extends JedisPubSub {
+        final ReceivedMessageQueue receivedMessages = new ReceivedMessageQueue();
 
         @Override
         public void onSubscribe(String channel, int count) {
-            told.add("subscribed " + channel + ' ' + count);
+            receivedMessages.add("subscribed " + channel + ' ' + count);
         }
 
         @Override
         public void onPSubscribe(String pattern, int count) {
-            told.add("psubscribed " + pattern + ' ' + count);
+            receivedMessages.add("psubscribed " + pattern + ' ' + count);
         }
 
         @Override
         public void onMessage(String channel, String message) {
-            told.add(channel + ' ' + message);
+            receivedMessages.add(channel + ' ' + message);
         }
 
         @Override
         public void onPMessage(String pattern, String channel, String message) {
-            told.add(pattern + ' ' + channel + ' ' + message);
+            receivedMessages.add(pattern + ' ' + channel + ' ' + message);
         }
     }
 
@@ -175,7 +184,7 @@ class JedisTest {
         return arguments;
     }
 
-    /** Looks for these bytes in a reply. */
+    /** Returns true if the reply contains the bytes, at any depth. */
     private static boolean contains(Object reply, byte[] bytes) {
         return switch (reply) {
             case byte[] bulk -> Arrays.equals(bulk, bytes);

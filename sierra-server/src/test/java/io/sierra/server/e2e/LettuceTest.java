@@ -38,13 +38,13 @@ import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.NullSource;
 import org.slf4j.LoggerFactory;
 
-/** The commands through Lettuce: as it connects by itself, and in each protocol. */
+/** Tests the commands through Lettuce, with its default protocol, RESP2 and RESP3. */
 @IntegrationTest
 class LettuceTest {
     private static final String ID = "550e8400-e29b-41d4-a716-446655440000";
     private static final int PIPELINE = 1000;
 
-    private record Word(String text) implements ProtocolKeyword {
+    private record SierraCommand(String text) implements ProtocolKeyword {
         @Override
         public byte[] getBytes() {
             return text.getBytes(StandardCharsets.US_ASCII);
@@ -56,7 +56,7 @@ class LettuceTest {
         }
     }
 
-    /** Lettuce warns of two transports, a choice that is not the test's. */
+    /** Silences Lettuce's irrelevant warning that two native transports are available. */
     @BeforeAll
     static void silence() {
         ((Logger) LoggerFactory.getLogger("io.lettuce.core")).setLevel(Level.ERROR);
@@ -85,7 +85,8 @@ class LettuceTest {
     @NullSource
     @EnumSource
     @Timeout(value = 60, threadMode = ThreadMode.SEPARATE_THREAD)
-    void subscribesToHistoryAndWhatComes(@Nullable ProtocolVersion protocol) throws Exception {
+    void subscriptionReceivesHistoryThenLiveEvents(@Nullable ProtocolVersion protocol)
+            throws Exception {
         try (RealServer server = new RealServer();
                 RespClient writer = server.connect();
                 RedisClient client =
@@ -96,53 +97,55 @@ class LettuceTest {
             writer.call("EAPPEND", "s", "E", "first");
             try (StatefulRedisPubSubConnection<String, String> connection =
                     client.connectPubSub()) {
-                Heard heard = new Heard();
-                connection.addListener(heard);
+                RecordingListener received = new RecordingListener();
+                connection.addListener(received);
                 connection.sync().subscribe("sierra:stream:s?from=0");
 
-                heard.told.expect("subscribed sierra:stream:s?from=0 1");
-                heard.told.expect("sierra:stream:s?from=0 {", "\"payload\":\"first\"");
+                received.receivedMessages.expect("subscribed sierra:stream:s?from=0 1");
+                received.receivedMessages.expect(
+                        "sierra:stream:s?from=0 {", "\"payload\":\"first\"");
                 writer.call("EAPPEND", "s", "E", "second");
-                heard.told.expect("sierra:stream:s?from=0 {", "\"payload\":\"second\"");
+                received.receivedMessages.expect(
+                        "sierra:stream:s?from=0 {", "\"payload\":\"second\"");
                 connection.sync().psubscribe("sierra:stream:t*");
-                heard.told.expect("psubscribed sierra:stream:t* 2");
+                received.receivedMessages.expect("psubscribed sierra:stream:t* 2");
                 writer.call("EAPPEND", "t1", "E", "third");
-                heard.told.expect("sierra:stream:t* sierra:stream:t1 {", "\"payload\":\"third\"");
+                received.receivedMessages.expect(
+                        "sierra:stream:t* sierra:stream:t1 {", "\"payload\":\"third\"");
                 connection.sync().unsubscribe("sierra:stream:s?from=0");
-                heard.told.expect("unsubscribed sierra:stream:s?from=0 1");
+                received.receivedMessages.expect("unsubscribed sierra:stream:s?from=0 1");
                 connection.sync().punsubscribe("sierra:stream:t*");
                 assertThat(connection.sync().ping()).isEqualTo("PONG");
             }
         }
     }
 
-    /** Messages that a subscription got. */
-    private static final class Heard extends RedisPubSubAdapter<String, String> {
-        final Told told = new Told();
+    private static final class RecordingListener extends RedisPubSubAdapter<String, String> {
+        final ReceivedMessageQueue receivedMessages = new ReceivedMessageQueue();
 
         @Override
         public void subscribed(String channel, long count) {
-            told.add("subscribed " + channel + ' ' + count);
+            receivedMessages.add("subscribed " + channel + ' ' + count);
         }
 
         @Override
         public void psubscribed(String pattern, long count) {
-            told.add("psubscribed " + pattern + ' ' + count);
+            receivedMessages.add("psubscribed " + pattern + ' ' + count);
         }
 
         @Override
         public void unsubscribed(String channel, long count) {
-            told.add("unsubscribed " + channel + ' ' + count);
+            receivedMessages.add("unsubscribed " + channel + ' ' + count);
         }
 
         @Override
         public void message(String channel, String message) {
-            told.add(channel + ' ' + message);
+            receivedMessages.add(channel + ' ' + message);
         }
 
         @Override
         public void message(String pattern, String channel, String message) {
-            told.add(pattern + ' ' + channel + ' ' + message);
+            receivedMessages.add(pattern + ' ' + channel + ' ' + message);
         }
     }
 
@@ -152,15 +155,16 @@ class LettuceTest {
 
         Object appended =
                 sync.dispatch(
-                        new Word("EAPPEND"),
+                        new SierraCommand("EAPPEND"),
                         output(),
                         words("s", "E", "EVENT_ID", ID, "PAYLOAD").add(payload));
         assertThat(appended).isNotNull();
-        assertThat(contains(sync.dispatch(new Word("EGET"), output(), words(ID)), payload))
+        assertThat(contains(sync.dispatch(new SierraCommand("EGET"), output(), words(ID)), payload))
                 .isTrue();
         assertThat(
                         contains(
-                                sync.dispatch(new Word("ESCAN"), output(), words("s", "-", "+")),
+                                sync.dispatch(
+                                        new SierraCommand("ESCAN"), output(), words("s", "-", "+")),
                                 payload))
                 .isTrue();
     }
@@ -169,31 +173,32 @@ class LettuceTest {
         List<RedisFuture<?>> futures = new ArrayList<>();
         for (int i = 0; i < PIPELINE; i++) {
             CommandArgs<byte[], byte[]> arguments = words("s" + i % 10, "E", Integer.toString(i));
-            futures.add(connection.async().dispatch(new Word("EAPPEND"), output(), arguments));
+            futures.add(
+                    connection.async().dispatch(new SierraCommand("EAPPEND"), output(), arguments));
         }
         assertThat(
                         LettuceFutures.awaitAll(
                                 Duration.ofSeconds(20), futures.toArray(new RedisFuture<?>[0])))
                 .isTrue();
-        assertThat(connection.sync().dispatch(new Word("ESVER"), version(), words("s1")))
+        assertThat(connection.sync().dispatch(new SierraCommand("ESVER"), version(), words("s1")))
                 .isEqualTo(PIPELINE / 10 - 1L);
     }
 
     private static void transact(StatefulRedisConnection<byte[], byte[]> connection) {
         var sync = connection.sync();
         sync.multi();
-        sync.dispatch(new Word("EAPPEND"), output(), words("t", "E", "1"));
-        sync.dispatch(new Word("ESVER"), version(), words("t"));
-        sync.dispatch(new Word("EAPPEND"), output(), words("t", "E", "2"));
+        sync.dispatch(new SierraCommand("EAPPEND"), output(), words("t", "E", "1"));
+        sync.dispatch(new SierraCommand("ESVER"), version(), words("t"));
+        sync.dispatch(new SierraCommand("EAPPEND"), output(), words("t", "E", "2"));
         TransactionResult result = sync.exec();
 
         assertThat(result.wasDiscarded()).isFalse();
         assertThat(result.stream().toList()).hasSize(3).element(1).isNull();
         sync.multi();
-        sync.dispatch(new Word("EAPPEND"), output(), words("t", "E"));
-        sync.dispatch(new Word("EAPPEND"), output(), words("u", "E"));
+        sync.dispatch(new SierraCommand("EAPPEND"), output(), words("t", "E"));
+        sync.dispatch(new SierraCommand("EAPPEND"), output(), words("u", "E"));
         assertThatThrownBy(sync::exec).hasMessageContaining("the same PARTITION_KEY");
-        assertThat(sync.dispatch(new Word("ESVER"), version(), words("t"))).isEqualTo(1L);
+        assertThat(sync.dispatch(new SierraCommand("ESVER"), version(), words("t"))).isEqualTo(1L);
     }
 
     private static CommandOutput<byte[], byte[], Long> version() {
@@ -212,7 +217,7 @@ class LettuceTest {
         return arguments;
     }
 
-    /** Looks for these bytes in a reply. */
+    /** Returns true if the reply contains the bytes, at any depth. */
     private static boolean contains(@Nullable Object reply, byte[] bytes) {
         return switch (reply) {
             case null -> false;

@@ -27,17 +27,17 @@ import redis.clients.jedis.RedisProtocol;
 import redis.clients.jedis.commands.ProtocolCommand;
 import redis.clients.jedis.exceptions.JedisAccessControlException;
 
-/** Jedis and Lettuce with user and password. */
-@SuppressWarnings("deprecation") // sendCommand: what programs for every version of Jedis call
+/** Tests authentication with Jedis and Lettuce. */
+@SuppressWarnings("deprecation") // sendCommand works in every Jedis version
 @IntegrationTest
 class LoginTest {
-    /** SHA-256 hash. */
+    /** The SHA-256 hash of the password. */
     private static final String WONDERLAND =
             "a71a7c7011f53a1bab3642ec2ce12593f05230ace8de1e3e7645f69efac1443d";
 
     private static RealServer server;
 
-    private enum Word implements ProtocolCommand, ProtocolKeyword {
+    private enum SierraCommand implements ProtocolCommand, ProtocolKeyword {
         EAPPEND,
         ESVER;
 
@@ -94,16 +94,16 @@ class LoginTest {
     void jedis_logsIn(RedisProtocol protocol) {
         String stream = "order-j" + protocol;
         try (RedisClient client = jedis(protocol, "wonderland")) {
-            client.sendCommand(Word.EAPPEND, stream, "E");
-            assertThat(client.sendCommand(Word.ESVER, stream)).isEqualTo(0L);
-            assertThatThrownBy(() -> client.sendCommand(Word.EAPPEND, "cart", "E"))
+            client.sendCommand(SierraCommand.EAPPEND, stream, "E");
+            assertThat(client.sendCommand(SierraCommand.ESVER, stream)).isEqualTo(0L);
+            assertThatThrownBy(() -> client.sendCommand(SierraCommand.EAPPEND, "cart", "E"))
                     .isInstanceOf(JedisAccessControlException.class)
                     .hasMessageStartingWith("NOPERM ");
         }
         assertThatThrownBy(
                         () -> {
                             try (RedisClient client = jedis(protocol, "wrong")) {
-                                client.sendCommand(Word.ESVER, stream);
+                                client.sendCommand(SierraCommand.ESVER, stream);
                             }
                         })
                 .hasStackTraceContaining("WRONGPASS ");
@@ -121,14 +121,14 @@ class LoginTest {
                 connection
                         .sync()
                         .dispatch(
-                                Word.EAPPEND,
+                                SierraCommand.EAPPEND,
                                 new ArrayOutput<>(codec),
                                 new CommandArgs<>(codec).add(stream).add("E"));
                 assertThat(
                                 connection
                                         .sync()
                                         .dispatch(
-                                                Word.ESVER,
+                                                SierraCommand.ESVER,
                                                 new IntegerOutput<>(codec),
                                                 new CommandArgs<>(codec).add(stream)))
                         .isZero();

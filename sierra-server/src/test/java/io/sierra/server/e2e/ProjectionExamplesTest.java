@@ -29,9 +29,9 @@ import org.junit.jupiter.api.Timeout.ThreadMode;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * Examples of docs/develop/read-models.md that need only redis-cli. They count each event once,
- * though killed while events come in, and started again. {@code docs/examples/run-all.sh} does the
- * same with all examples.
+ * Runs the examples of docs/develop/read-models.md that need only redis-cli. Each must count every
+ * event exactly once, although it is killed and restarted under load. {@code
+ * docs/examples/run-all.sh} runs the same check on all examples.
  */
 @Timeout(value = 180, threadMode = ThreadMode.SEPARATE_THREAD)
 @SystemTest
@@ -48,13 +48,13 @@ class ProjectionExamplesTest {
     private final Random random = new Random();
 
     @Test
-    void shell() throws Exception {
+    void shellExample_countsEachEventOnce() throws Exception {
         RedisCli.assumeInstalled();
         run("sh", EXAMPLES.resolve("count-events.sh").toString());
     }
 
     @Test
-    void java() throws Exception {
+    void javaExample_countsEachEventOnce() throws Exception {
         run(
                 ChildJvm.JAVA,
                 ChildJvm.QUICK_START,
@@ -70,7 +70,7 @@ class ProjectionExamplesTest {
             command.add(state.toString());
             command.add(Integer.toString(server.address().getPort()));
 
-            try (Writer writer = new Writer(server.address())) {
+            try (BackgroundAppender writer = new BackgroundAppender(server.address())) {
                 for (int kill = 0; kill < KILLS; kill++) {
                     long before = sum(countsIn(state));
                     Process process = start(command);
@@ -85,7 +85,7 @@ class ProjectionExamplesTest {
                 Process process = start(command);
                 try {
                     await(process, state, counts -> sum(counts) >= sum(appended));
-                    // Events counted twice would show before this one does.
+                    // Any double counting would be visible before this last event is counted.
                     writer.append("another stream", "the last");
                     await(process, state, counts -> sum(counts) >= sum(appended));
                     assertThat(countsIn(state)).isEqualTo(appended);
@@ -139,8 +139,8 @@ class ProjectionExamplesTest {
                 .collect(Collectors.joining(File.pathSeparator));
     }
 
-    /** Appender to many streams without a pause, which counts events by name. */
-    private static final class Writer implements AutoCloseable {
+    /** Appends continuously to many streams, and counts the events by name. */
+    private static final class BackgroundAppender implements AutoCloseable {
         private static final List<String> NAMES = List.of("Placed", "Shipped", "not done yet");
         private static final int STREAMS = 50;
 
@@ -150,7 +150,7 @@ class ProjectionExamplesTest {
         private volatile boolean finishing;
         private volatile @Nullable Throwable problem;
 
-        Writer(InetSocketAddress server) throws IOException {
+        BackgroundAppender(InetSocketAddress server) throws IOException {
             client = new RespClient(server);
             // Writes to $pending-jobs, which polls return and subscriptions skip. Neither counts
             // it.
@@ -170,7 +170,7 @@ class ProjectionExamplesTest {
         }
 
         private void append(String stream, String name) throws IOException {
-            // The payload looks like a field of what redis-cli prints.
+            // The payload imitates a field in redis-cli's output.
             client.send("EAPPEND", stream, name, "x\n 9# event_name => \"Placed\"");
             assertThat(Reply.read(client).isError()).isFalse();
             appended.merge(name, 1L, Long::sum);
@@ -184,7 +184,7 @@ class ProjectionExamplesTest {
             return appended;
         }
 
-        /** Ends the thread, too, because its next send fails. */
+        /** Closes the connection, which also stops the thread because its next send fails. */
         @Override
         public void close() throws IOException {
             finishing = true;

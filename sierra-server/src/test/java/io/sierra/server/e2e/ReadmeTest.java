@@ -39,25 +39,25 @@ class ReadmeTest {
 
         try (RealServer server = new RealServer();
                 RespClient client = server.connect()) {
-            client.send(CommandWords.of(lines.get(0)));
+            client.send(CommandLineSplitter.of(lines.get(0)));
             assertThat(Reply.read(client).isError()).isFalse();
-            client.send(CommandWords.of(lines.get(1)));
+            client.send(CommandLineSplitter.of(lines.get(1)));
             assertThat(Reply.read(client).toString()).contains("OrderPlaced", "total");
-            client.send(CommandWords.of(lines.get(0)));
+            client.send(CommandLineSplitter.of(lines.get(0)));
             assertThat(Reply.read(client).toString()).contains("WRONGVER");
         }
     }
 
     @Test
-    void theSessionWorks() throws Exception {
+    void theExampleSessionWorks() throws Exception {
         List<String> lines = matches(QUICKSTART_PAGE, PROMPT);
         assertThat(lines).hasSizeGreaterThan(3);
 
-        assertNoErrors(lines.stream().map(CommandWords::of).toList());
+        assertNoErrors(lines.stream().map(CommandLineSplitter::of).toList());
     }
 
     @Test
-    void theSessionWorksInRedisCli() throws Exception {
+    void theExampleSessionWorksInRedisCli() throws Exception {
         RedisCli.assumeInstalled();
         try (RealServer server = new RealServer()) {
             assertThat(RedisCli.run(server.address(), List.of(), matches(QUICKSTART_PAGE, PROMPT)))
@@ -68,7 +68,7 @@ class ReadmeTest {
     }
 
     @Test
-    void theCommandsOfTheShellWork() throws Exception {
+    void theShellCommandsWork() throws Exception {
         List<String> lines = matches(QUICKSTART_PAGE, SHELL);
         assertThat(lines).hasSizeGreaterThan(2);
 
@@ -76,13 +76,13 @@ class ReadmeTest {
         for (String line : lines) {
             List<String[]> commands = new ArrayList<>();
             commands.add(new String[] {"EAPPEND", "order-1", "OrderPlaced"});
-            commands.add(CommandWords.of(line));
+            commands.add(CommandLineSplitter.of(line));
             assertNoErrors(commands);
         }
     }
 
     @Test
-    void theProgramsCommandsWork() throws Exception {
+    void theSierradbSubcommandsWork() throws Exception {
         List<String[]> commands = new ArrayList<>();
         for (String arguments : matches(QUICKSTART_PAGE, PYTHON)) {
             commands.add(literals(arguments));

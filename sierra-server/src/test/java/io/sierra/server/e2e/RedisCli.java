@@ -7,16 +7,16 @@ import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.List;
 
-/** The real {@code redis-cli}, fed with lines. */
+/** Runs the real {@code redis-cli} with scripted input. */
 final class RedisCli {
     private RedisCli() {}
 
-    /** Skips the test, and says so, where there is none. */
+    /** Skips the test with a message if redis-cli is not installed. */
     static void assumeInstalled() {
         Programs.assumeInstalled("redis-cli", "commands through redis-cli");
     }
 
-    /** A run with these arguments. */
+    /** Starts redis-cli with the given arguments. */
     static Process start(InetSocketAddress server, String... arguments) throws IOException {
         List<String> command = new ArrayList<>(List.of("redis-cli", "--no-raw"));
         command.addAll(List.of("-h", "127.0.0.1", "-p", Integer.toString(server.getPort())));
@@ -24,7 +24,7 @@ final class RedisCli {
         return new ProcessBuilder(command).redirectErrorStream(true).start();
     }
 
-    /** Output for these lines, as on a terminal. */
+    /** Runs the command lines, and returns the output formatted as for a terminal. */
     static String run(InetSocketAddress server, List<String> flags, List<String> lines)
             throws IOException, InterruptedException {
         Process process = start(server, flags.toArray(String[]::new));

@@ -16,7 +16,7 @@ import org.junit.jupiter.api.Timeout.ThreadMode;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** The example commands of the documentation through the real {@code redis-cli}. */
+/** Runs the example commands of the documentation through the real {@code redis-cli}. */
 @IntegrationTest
 class RedisCliTest {
     private static final String KEY = "550e8400-e29b-41d4-a716-446655440000";
@@ -85,7 +85,7 @@ class RedisCliTest {
     @ParameterizedTest
     @Timeout(value = 60, threadMode = ThreadMode.SEPARATE_THREAD)
     @ValueSource(strings = {"-2", "-3"})
-    void subscribePrintsHistoryAndThenWhatComes(String protocol) throws Exception {
+    void subscribePrintsHistoryThenLiveEvents(String protocol) throws Exception {
         try (RealServer server = new RealServer();
                 RespClient writer = server.connect()) {
             writer.call("EAPPEND", "user-123", "UserRegistered", "PAYLOAD", "{\"name\":\"Alice\"}");
@@ -109,7 +109,7 @@ class RedisCliTest {
         }
     }
 
-    /** Output up to a line with this text. */
+    /** Reads output up to the first line that contains {@code text}. */
     private static String readTo(String text, BufferedReader lines) throws IOException {
         StringBuilder printed = new StringBuilder();
         String line = "";
@@ -124,7 +124,7 @@ class RedisCliTest {
     }
 
     @Test
-    void protocolThreeShowsMaps() throws Exception {
+    void resp3ShowsMaps() throws Exception {
         try (RealServer server = new RealServer()) {
             assertThat(RedisCli.run(server.address(), List.of("-3"), List.of("ESCAN s - +")))
                     .startsWith("1# has_more => (false)\n2# events => (empty array)");

@@ -19,7 +19,7 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 
-/** The program as a process of its own, with the flags that {@code bin/sierradb} gives it. */
+/** Runs the server in a child JVM, with the flags of {@code bin/sierradb}. */
 final class ServerProcess implements AutoCloseable {
     private static final Pattern READY =
             Pattern.compile("ready to receive connections on (\\S+):(\\d+): ");
@@ -27,7 +27,7 @@ final class ServerProcess implements AutoCloseable {
     /** Detects a hung process. A process may share two cores with the tests of all modules. */
     private static final int TIMEOUT_SECONDS = 120;
 
-    /** Process; its handle ends it without closing the output. */
+    /** Signalled through its {@link ProcessHandle}, which leaves the output stream open. */
     private final Process process;
 
     private final List<String> lines = new CopyOnWriteArrayList<>();
@@ -41,14 +41,12 @@ final class ServerProcess implements AutoCloseable {
         this.reading = Thread.ofVirtual().unstarted(this::readLines);
     }
 
-    /** A server in a directory, on a free port, that takes connections. */
+    /** Starts a server on a free port, and waits until it accepts connections. */
     static ServerProcess start(Path directory) throws IOException {
         return startAt(directory, "127.0.0.1:0");
     }
 
-    /**
-     * The same with the optimizing compiler, which can expose races, if tests run at full scale.
-     */
+    /** Starts a server. At full test scale it uses the optimizing JIT, which can expose races. */
     static ServerProcess startOptimized(Path directory) throws IOException {
         List<String> options = Scale.choose(List.of(), List.of("-XX:TieredStopAtLevel=4"));
         ServerProcess server =
@@ -63,7 +61,7 @@ final class ServerProcess implements AutoCloseable {
         return server;
     }
 
-    /** The same with a small heap and segments that have room for long events. */
+    /** Starts a server with the given heap size, and segments that fit large events. */
     static ServerProcess startWithHeap(Path directory, String size) throws IOException {
         ServerProcess server =
                 launch(
@@ -77,14 +75,14 @@ final class ServerProcess implements AutoCloseable {
         return server;
     }
 
-    /** The same at an address. */
+    /** Starts a server that listens on the given address. */
     static ServerProcess startAt(Path directory, String address) throws IOException {
         ServerProcess server = launch("--dir", directory.toString(), "--client-address", address);
         server.awaitReady();
         return server;
     }
 
-    /** Starts the program with these arguments; it may fail. */
+    /** Launches {@code sierradb} with the given arguments, without waiting for it to be ready. */
     static ServerProcess launch(String... arguments) throws IOException {
         return launch(List.of(), "1MB", arguments);
     }
@@ -104,7 +102,7 @@ final class ServerProcess implements AutoCloseable {
         return new ServerProcess(builder.start());
     }
 
-    /** All but the tests, which have their own log configuration. */
+    /** Returns the class path without the test classes, which have their own log configuration. */
     private static String classPath() {
         return Arrays.stream(System.getProperty("java.class.path").split(File.pathSeparator))
                 .filter(e -> !e.endsWith("test-classes"))
@@ -119,7 +117,7 @@ final class ServerProcess implements AutoCloseable {
         return new RespClient(address());
     }
 
-    /** Output so far; all of it once the process has ended. */
+    /** Returns the output so far, which is complete once the process has exited. */
     List<String> lines() {
         return List.copyOf(lines);
     }
@@ -134,13 +132,13 @@ final class ServerProcess implements AutoCloseable {
         awaitEnd();
     }
 
-    /** Sends SIGTERM; the exit code. */
+    /** Sends SIGTERM, and returns the exit code. */
     int terminate() throws InterruptedException {
         process.toHandle().destroy();
         return awaitEnd();
     }
 
-    /** The exit code, once it has ended by itself. */
+    /** Waits for the process to exit, and returns the exit code. */
     int awaitEnd() throws InterruptedException {
         if (!process.waitFor(TIMEOUT_SECONDS, TimeUnit.SECONDS)) {
             throw new AssertionError("still running after " + lines);

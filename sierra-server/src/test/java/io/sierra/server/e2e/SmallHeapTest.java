@@ -19,8 +19,8 @@ import org.junit.jupiter.api.Timeout.ThreadMode;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * Clients that ask for more than a small heap has. The program ends when it runs out of memory, so
- * it is tested as a process. It must stay alive and serve others meanwhile.
+ * Tests clients that demand more memory than a small heap has. The server must stay alive and keep
+ * serving other clients. It runs as a separate process because it exits when out of memory.
  */
 @Timeout(value = 120, threadMode = ThreadMode.SEPARATE_THREAD)
 @SystemTest
@@ -28,7 +28,7 @@ class SmallHeapTest {
     private static final String HEAP = "128m";
     private static final int MEBIBYTE = 1 << 20;
 
-    /** All connections of this heap together have 48 MiB. */
+    /** With this heap, the memory budget for all connections is 48 MiB. */
     private static final int LONG_BYTES = 20 * MEBIBYTE;
 
     private static final String USED_UP =
@@ -51,7 +51,7 @@ class SmallHeapTest {
 
     /** A zero byte takes six characters in JSON. */
     @Test
-    void oneLongEventAndSubscribersToJson_comesWholeAndAgainAfterARestart() throws Exception {
+    void largeEvent_reachesJsonSubscribersIntact_beforeAndAfterRestart() throws Exception {
         String payload = "\0".repeat(10 * MEBIBYTE);
         try (RespClient client = server.connect()) {
             assertThat(client.call("EAPPEND", "x", "E", "PAYLOAD", payload)).startsWith("*12");
@@ -79,10 +79,10 @@ class SmallHeapTest {
     }
 
     @Test
-    void sixLongAppendsAtOnce_areStoredOrRefusedAndTheirConnectionsLive() throws Exception {
+    void concurrentLargeAppends_areStoredOrRejected_andKeepConnectionsOpen() throws Exception {
         String payload = "x".repeat(LONG_BYTES);
         List<String> replies =
-                atOnce(6, client -> client.call("EAPPEND", "x", "E", "PAYLOAD", payload));
+                callConcurrently(6, client -> client.call("EAPPEND", "x", "E", "PAYLOAD", payload));
 
         assertThat(replies)
                 .allSatisfy(reply ->
@@ -96,12 +96,12 @@ class SmallHeapTest {
     }
 
     @Test
-    void manyEventsInOneCommand_areRefusedBeforeTheyAreMade() throws Exception {
+    void tooManyEventsInOneCommand_areRejectedBeforeAllocation() throws Exception {
         String request =
                 "*1000002\r\n$8\r\nEMAPPEND\r\n$36\r\n550e8400-e29b-41d4-a716-446655440000\r\n"
                         + "$1\r\ns\r\n$1\r\nE\r\n".repeat(500_000);
         List<String> replies =
-                atOnce(
+                callConcurrently(
                         3,
                         client -> {
                             client.sendRaw(request);
@@ -113,9 +113,9 @@ class SmallHeapTest {
     }
 
     @Test
-    void longEventsForManyWhoDoNotRead_takeNothingFromOthers() throws Exception {
+    void largeEventsForStalledClients_doNotAffectOtherClients() throws Exception {
         String payload = "x".repeat(LONG_BYTES);
-        List<RespClient> deaf = new ArrayList<>();
+        List<RespClient> stalled = new ArrayList<>();
         try (RespClient client = server.connect()) {
             client.call("HELLO", "3");
             String appended = client.call("EAPPEND", "x", "E", "PAYLOAD", payload);
@@ -132,7 +132,7 @@ class SmallHeapTest {
                             {"SUBSCRIBE", "sierra:all?from=0"}
                         }) {
                     RespClient greedy = new RespClient(server.address(), 4096);
-                    deaf.add(greedy);
+                    stalled.add(greedy);
                     greedy.sendRaw("HELLO 3\r\n");
                     greedy.send(command);
                 }
@@ -143,20 +143,19 @@ class SmallHeapTest {
             }
             assertServes();
         } finally {
-            for (RespClient greedy : deaf) {
+            for (RespClient greedy : stalled) {
                 greedy.close();
             }
         }
         assertServes();
     }
 
-    /** A call of a client, which returns the reply. */
-    private interface Call {
+    private interface ClientCall {
         String on(RespClient client) throws IOException;
     }
 
-    /** Replies to so many clients at once; each is served afterwards. */
-    private List<String> atOnce(int count, Call call) throws Exception {
+    /** Runs a call on {@code count} clients concurrently, and checks that each remains usable. */
+    private List<String> callConcurrently(int count, ClientCall call) throws Exception {
         List<Future<String>> calls = new ArrayList<>();
         try (ExecutorService threads = Executors.newFixedThreadPool(count)) {
             for (int i = 0; i < count; i++) {

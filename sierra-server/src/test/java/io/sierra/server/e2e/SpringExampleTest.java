@@ -19,7 +19,7 @@ import org.junit.jupiter.api.Timeout.ThreadMode;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** The example for Spring Data Redis, as it stands in {@code docs/examples}. */
+/** Runs the Spring Data Redis example in {@code docs/examples}. */
 @Timeout(value = 180, threadMode = ThreadMode.SEPARATE_THREAD)
 @SystemTest
 class SpringExampleTest {
@@ -78,7 +78,7 @@ class SpringExampleTest {
         return text.lines().map(String::strip).collect(Collectors.joining("\n"));
     }
 
-    /** Omits the logger, which would write between the lines. */
+    /** Returns the class path without the logger, whose output would mix with the example's. */
     private static String classPath() {
         return Arrays.stream(System.getProperty("java.class.path").split(File.pathSeparator))
                 .filter(entry -> !Path.of(entry).getFileName().toString().startsWith("logback"))

@@ -2,7 +2,7 @@ package io.sierra.server.e2e;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.sierra.server.e2e.KnownLog.Event;
+import io.sierra.server.e2e.AcknowledgedEventLog.Event;
 import io.sierra.server.testing.Leaks;
 import io.sierra.server.testing.RealServer;
 import io.sierra.server.testing.Reply;
@@ -27,9 +27,9 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
 /**
- * Appends, subscriptions of all kinds, acknowledgements, and clients that do not read or that
- * disappear, all at once over sockets. Segments roll over often; results must match what was
- * acknowledged. {@code -Dsierra.soak_seconds=<n>} makes each seed run for longer.
+ * Stress test with concurrent appends, subscriptions of all kinds, acknowledgements, and clients
+ * that stall or disconnect. Segments roll over often, and deliveries must match the acknowledged
+ * appends. {@code -Dsierra.soak_seconds=<n>} makes each seed run for longer.
  */
 @Timeout(value = 30, unit = TimeUnit.MINUTES, threadMode = ThreadMode.SEPARATE_THREAD)
 @SystemTest
@@ -39,8 +39,8 @@ class SubscriptionConcurrencyTest {
     private static final long NANOS =
             TimeUnit.SECONDS.toNanos(Long.getLong("sierra.soak_seconds", 2));
 
-    /** Least number of events to check, even on a busy machine. */
-    private static final int LEAST_EVENTS = 500;
+    /** Minimum number of events to check, even on a busy machine. */
+    private static final int MIN_EVENTS = 500;
 
     private final List<String> streams = new ArrayList<>();
     private final Map<String, String> keys = new LinkedHashMap<>();
@@ -52,10 +52,10 @@ class SubscriptionConcurrencyTest {
 
     @ParameterizedTest(name = "-Dsierra.seed={0}")
     @MethodSource("seeds")
-    void everySubscriptionGetsWhatItAskedForOnceAndInOrder(long seed) throws Exception {
+    void everySubscriptionReceivesItsEventsOnceAndInOrder(long seed) throws Exception {
         SplittableRandom random = new SplittableRandom(seed);
         nameStreams(random);
-        KnownLog log = new KnownLog();
+        AcknowledgedEventLog log = new AcknowledgedEventLog();
         try (Leaks leaks = new Leaks()) {
             try (RealServer server = RealServer.withSmallSegments();
                     ExecutorService threads = Executors.newCachedThreadPool()) {
@@ -65,15 +65,18 @@ class SubscriptionConcurrencyTest {
                     SplittableRandom own = random.split();
                     appenders.add(threads.submit(() -> append(server, log, own, end)));
                 }
-                List<Follower> followers = new ArrayList<>();
+                List<RandomSubscriber> followers = new ArrayList<>();
                 List<Future<?>> following = new ArrayList<>();
                 for (int i = 0; i < FOLLOWERS; i++) {
-                    Follower follower = new Follower(server, log, streams, keys, random.split());
+                    RandomSubscriber follower =
+                            new RandomSubscriber(server, log, streams, keys, random.split());
                     followers.add(follower);
                     following.add(threads.submit(() -> until(end, log, () -> step(follower))));
                 }
-                Projection projection = new Projection(server, log, random.split());
-                following.add(threads.submit(() -> until(end, log, () -> live(projection))));
+                CheckpointingSubscriber projection =
+                        new CheckpointingSubscriber(server, log, random.split());
+                following.add(
+                        threads.submit(() -> until(end, log, () -> runOneConnection(projection))));
                 for (Future<?> appender : appenders) {
                     appender.get();
                 }
@@ -81,38 +84,42 @@ class SubscriptionConcurrencyTest {
                     follower.get();
                 }
                 log.checkGapless();
-                for (Follower follower : followers) {
+                for (RandomSubscriber follower : followers) {
                     follower.finish();
                     follower.close();
                 }
                 projection.finish();
-                assertThat(log.size()).isGreaterThan(LEAST_EVENTS);
-                assertThat(followers.stream().mapToLong(Follower::delivered).sum())
-                        .isGreaterThan(LEAST_EVENTS);
+                assertThat(log.size()).isGreaterThan(MIN_EVENTS);
+                assertThat(followers.stream().mapToLong(RandomSubscriber::delivered).sum())
+                        .isGreaterThan(MIN_EVENTS);
                 assertThat(leaks.find()).isEmpty();
             }
             assertThat(leaks.find()).isEmpty();
         }
     }
 
-    private static boolean step(Follower follower) throws IOException, InterruptedException {
+    private static boolean step(RandomSubscriber follower)
+            throws IOException, InterruptedException {
         follower.step();
         return true;
     }
 
-    private static boolean live(Projection projection) throws IOException {
-        projection.live();
+    private static boolean runOneConnection(CheckpointingSubscriber projection) throws IOException {
+        projection.runOneConnection();
         return true;
     }
 
-    private static Void until(long end, KnownLog log, Callable<Boolean> step) throws Exception {
-        while (System.nanoTime() < end || log.size() <= LEAST_EVENTS) {
+    private static Void until(long end, AcknowledgedEventLog log, Callable<Boolean> step)
+            throws Exception {
+        while (System.nanoTime() < end || log.size() <= MIN_EVENTS) {
             step.call();
         }
         return null;
     }
 
-    /** Some streams have their default key, others share one. */
+    /**
+     * Creates the stream ids. Some streams use their default partition key, the rest share a key.
+     */
     private void nameStreams(SplittableRandom random) {
         for (int i = 0; i < 8; i++) {
             streams.add("d-" + i);
@@ -126,11 +133,12 @@ class SubscriptionConcurrencyTest {
         }
     }
 
-    private Void append(RealServer server, KnownLog log, SplittableRandom random, long end)
+    private Void append(
+            RealServer server, AcknowledgedEventLog log, SplittableRandom random, long end)
             throws Exception {
         try (RespClient client = server.connect()) {
             client.call("HELLO", "3");
-            while (System.nanoTime() < end || log.size() <= LEAST_EVENTS) {
+            while (System.nanoTime() < end || log.size() <= MIN_EVENTS) {
                 int count = 1 + random.nextInt(12);
                 List<List<Event>> batch = new ArrayList<>();
                 StringBuilder requests = new StringBuilder();
@@ -181,7 +189,7 @@ class SubscriptionConcurrencyTest {
         events.add(new Event(0, 0, stream, 0, name, payload, number));
     }
 
-    private static void onReply(Reply reply, List<Event> events, KnownLog log) {
+    private static void onReply(Reply reply, List<Event> events, AcknowledgedEventLog log) {
         int partitionId = (int) reply.get("partition_id").number();
         boolean single = reply.map().containsKey("partition_sequence");
         long first = reply.get(single ? "partition_sequence" : "first_partition_sequence").number();

@@ -21,7 +21,7 @@ import org.junit.jupiter.api.Timeout.ThreadMode;
 import org.junit.jupiter.api.io.TempDir;
 import org.slf4j.LoggerFactory;
 
-/** Subscriptions that must end, and say so. */
+/** Tests that a subscription which cannot continue ends with an error push. */
 @Timeout(value = 60, threadMode = ThreadMode.SEPARATE_THREAD)
 @IntegrationTest
 class SubscriptionFailureTest {
@@ -32,7 +32,7 @@ class SubscriptionFailureTest {
     @TempDir Path directory;
 
     @Test
-    void damagedSegment_isToldAfterTheEventsBeforeIt() throws Exception {
+    void corruptSegment_isReportedAfterThePrecedingEvents() throws Exception {
         int partitionId = StreamId.of("s").defaultPartitionKey().hash() % PARTITIONS;
         ((Logger) LoggerFactory.getLogger("io.sierra.cluster.subscription.Subscription"))
                 .setLevel(Level.OFF);
@@ -41,7 +41,9 @@ class SubscriptionFailureTest {
                 RespClient client = server.connect()) {
             client.call("HELLO", "3");
             fill(client);
-            damage("buckets/0000%d/segments/0000000001/data.evts".formatted(partitionId % BUCKETS));
+            corrupt(
+                    "buckets/0000%d/segments/0000000001/data.evts"
+                            .formatted(partitionId % BUCKETS));
             client.send("EPSUB", Integer.toString(partitionId), "FROM", "0", "WINDOW", "10000");
             String id = Reply.read(client).string();
             assertThat(Reply.read(client).elements().getFirst().string()).isEqualTo("subscribe");
@@ -74,8 +76,8 @@ class SubscriptionFailureTest {
     }
 
     /**
-     * Fills the partition of one stream over several segments. Only a few appends are sent at a
-     * time: the queue of a bucket has no room for all when its disk is slow.
+     * Appends to one stream across several segments. Sends only a few appends at a time, because
+     * the bucket's queue would overflow on a slow disk.
      */
     private static void fill(RespClient client) throws IOException {
         int atOnce = 20;
@@ -89,7 +91,7 @@ class SubscriptionFailureTest {
         }
     }
 
-    private void damage(String file) throws IOException {
+    private void corrupt(String file) throws IOException {
         try (RandomAccessFile bytes =
                 new RandomAccessFile(directory.resolve(file).toFile(), "rw")) {
             long middle = 60_000;
@@ -101,7 +103,7 @@ class SubscriptionFailureTest {
     }
 
     @Test
-    void processIsTerminated_everySubscriptionIsTold() throws Exception {
+    void sigterm_notifiesEverySubscription() throws Exception {
         try (ServerProcess server = ServerProcess.start(directory);
                 RespClient client = server.connect()) {
             client.call("HELLO", "3");
@@ -121,7 +123,6 @@ class SubscriptionFailureTest {
         }
     }
 
-    /** Commands as typed, and their output. */
     @Test
     void redisCli_showsTheReplyOfEachExample() throws Exception {
         RedisCli.assumeInstalled();

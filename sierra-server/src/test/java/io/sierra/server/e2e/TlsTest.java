@@ -43,14 +43,14 @@ import redis.clients.jedis.Pipeline;
 import redis.clients.jedis.RedisClient;
 import redis.clients.jedis.commands.ProtocolCommand;
 
-/** Clients who connect by TLS. */
-@SuppressWarnings("deprecation") // sendCommand: what programs for every version of Jedis call
+/** Tests client connections over TLS. */
+@SuppressWarnings("deprecation") // sendCommand works in every Jedis version
 @Timeout(value = 60, threadMode = ThreadMode.SEPARATE_THREAD)
 @SystemTest
 class TlsTest {
     private static final int PIPELINE = 1000;
 
-    /** Length beyond a piece, a record of TLS and what the socket takes at once. */
+    /** Larger than a reply chunk, a TLS record and the socket buffer. */
     private static final int LONG = 3 << 20;
 
     @TempDir static Path files;
@@ -60,13 +60,13 @@ class TlsTest {
 
     @TempDir Path directory;
 
-    @SuppressWarnings("NullAway.Init") // by start()
+    @SuppressWarnings("NullAway.Init") // set by start()
     private LocalNode node;
 
-    @SuppressWarnings("NullAway.Init") // by start()
+    @SuppressWarnings("NullAway.Init") // set by start()
     private SierraServer server;
 
-    private enum Word implements ProtocolCommand {
+    private enum SierraCommand implements ProtocolCommand {
         EAPPEND,
         ESCAN,
         ESVER;
@@ -138,17 +138,18 @@ class TlsTest {
         try (RedisClient client = jedis();
                 RedisClient writer = jedis()) {
             String payload = "x".repeat(LONG);
-            writer.sendCommand(Word.EAPPEND, "long", "E", "PAYLOAD", payload);
-            assertThat(client.sendCommand(Word.ESCAN, "long", "-", "+").toString()).isNotEmpty();
+            writer.sendCommand(SierraCommand.EAPPEND, "long", "E", "PAYLOAD", payload);
+            assertThat(client.sendCommand(SierraCommand.ESCAN, "long", "-", "+").toString())
+                    .isNotEmpty();
             try (Pipeline pipeline = writer.pipelined()) {
                 for (int i = 0; i < PIPELINE; i++) {
-                    pipeline.sendCommand(Word.EAPPEND, "s", "E", Integer.toString(i));
+                    pipeline.sendCommand(SierraCommand.EAPPEND, "s", "E", Integer.toString(i));
                 }
                 assertThat(pipeline.syncAndReturnAll()).hasSize(PIPELINE);
             }
-            assertThat(client.sendCommand(Word.ESVER, "s")).isEqualTo(PIPELINE - 1L);
+            assertThat(client.sendCommand(SierraCommand.ESVER, "s")).isEqualTo(PIPELINE - 1L);
 
-            Told told = new Told();
+            ReceivedMessageQueue receivedMessages = new ReceivedMessageQueue();
             Thread listening =
                     Thread.ofVirtual()
                             .start(() ->
@@ -156,12 +157,13 @@ class TlsTest {
                                             new JedisPubSub() {
                                                 @Override
                                                 public void onMessage(String channel, String text) {
-                                                    told.add(channel + ' ' + text.length());
+                                                    receivedMessages.add(
+                                                            channel + ' ' + text.length());
                                                     unsubscribe();
                                                 }
                                             },
                                             "sierra:stream:long?from=0"));
-            told.expect("sierra:stream:long?from=0 31");
+            receivedMessages.expect("sierra:stream:long?from=0 31");
             listening.join();
         }
     }
@@ -186,7 +188,7 @@ class TlsTest {
     void redisCli_connects() throws Exception {
         start(/* isOnly= */ false, identity.certificate());
         Programs.assumeInstalled("redis-cli", "TLS through redis-cli");
-        String said =
+        String output =
                 RedisCli.run(
                         Objects.requireNonNull(server.tlsAddress()),
                         List.of(
@@ -199,11 +201,11 @@ class TlsTest {
                                 identity.key().toString()),
                         List.of("PING", "EAPPEND s E", "ESVER s"));
 
-        assertThat(said).startsWith("PONG\n").endsWith("(integer) 0\n");
+        assertThat(output).startsWith("PONG\n").endsWith("(integer) 0\n");
     }
 
     @Test
-    void plainClients_haveAnAddressOfTheirOwn_andNoAnswerHere() throws Exception {
+    void plaintextClients_workOnlyOnThePlaintextPort() throws Exception {
         start(/* isOnly= */ false, null);
         InetSocketAddress tlsAddress = Objects.requireNonNull(server.tlsAddress());
         assertThat(tlsAddress).isNotEqualTo(server.localAddress());
@@ -219,7 +221,7 @@ class TlsTest {
     }
 
     @Test
-    void onlyTls_isTheOnlyAddress() throws Exception {
+    void tlsOnlyMode_opensNoPlaintextPort() throws Exception {
         start(/* isOnly= */ true, null);
 
         assertThat(server.localAddress()).isEqualTo(server.tlsAddress());
@@ -229,7 +231,7 @@ class TlsTest {
     }
 
     @Test
-    void clientAuthorities_letInWhomTheyVouchFor() throws Exception {
+    void mutualTls_acceptsOnlyTrustedClientCertificates() throws Exception {
         start(/* isOnly= */ true, someClient.certificate());
         try (SSLSocket known = connect(identity.clientContext(List.of(someClient)))) {
             assertThat(ping(known)).isEqualTo("+PONG\r\n");
@@ -242,7 +244,7 @@ class TlsTest {
     }
 
     @Test
-    void versionsBefore12_andNegotiatingAnew_areRefused() throws Exception {
+    void versionsBeforeTls12_andRenegotiation_areRejected() throws Exception {
         start(/* isOnly= */ true, null);
         try (SSLSocket socket = connect(identity.clientContext(List.of()))) {
             socket.setEnabledProtocols(new String[] {"TLSv1.1"});

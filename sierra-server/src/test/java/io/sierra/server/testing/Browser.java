@@ -23,14 +23,14 @@ import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/** A Chromium without a window, controlled by its own protocol, which shows one page. */
+/** Controls one page in a headless Chromium through the DevTools protocol. */
 public final class Browser implements AutoCloseable {
-    /** Its name on Debian. */
+    /** The name of the executable on Debian. */
     public static final String PROGRAM = "chromium";
 
     private static final ObjectMapper JSON = new ObjectMapper();
     private static final String LISTENING = "DevTools listening on ";
-    private static final Duration PATIENCE = Duration.ofSeconds(60);
+    private static final Duration TIMEOUT = Duration.ofSeconds(60);
     private static final int MILLIS_BETWEEN_LOOKS = 20;
 
     private final Path profile;
@@ -43,14 +43,14 @@ public final class Browser implements AutoCloseable {
     private volatile boolean hasNetworkChanged;
     private int lastId;
 
-    /** Starts it with an empty profile. */
+    /** Starts Chromium with an empty profile. */
     public Browser() throws IOException, InterruptedException {
         profile = Files.createTempDirectory("sierra-browser");
         process =
                 new ProcessBuilder(
                                 PROGRAM,
                                 "--headless=new",
-                                "--no-sandbox", // it cannot have one as root
+                                "--no-sandbox", // the sandbox does not work as root
                                 "--disable-gpu",
                                 "--disable-background-networking",
                                 "--no-first-run",
@@ -101,7 +101,7 @@ public final class Browser implements AutoCloseable {
      * changes, for example because a container starts, so such a load is retried.
      */
     public void open(String address) {
-        long end = System.nanoTime() + PATIENCE.toNanos();
+        long end = System.nanoTime() + TIMEOUT.toNanos();
         do {
             load("about:blank");
             hasNetworkChanged = false;
@@ -117,15 +117,15 @@ public final class Browser implements AutoCloseable {
 
     private void awaitLoad(String address) {
         try {
-            if (!loads.tryAcquire(PATIENCE.toSeconds(), TimeUnit.SECONDS)) {
-                throw new AssertionError(address + " did not load within " + PATIENCE);
+            if (!loads.tryAcquire(TIMEOUT.toSeconds(), TimeUnit.SECONDS)) {
+                throw new AssertionError(address + " did not load within " + TIMEOUT);
             }
         } catch (InterruptedException e) {
             throw new IllegalStateException(e);
         }
     }
 
-    /** Sets the size of the window and the dark mode. */
+    /** Sets the window size and the colour scheme. */
     public void look(int width, int height, boolean isDark) {
         call(
                 session,
@@ -148,7 +148,7 @@ public final class Browser implements AutoCloseable {
         call(session, "Emulation.setTimezoneOverride", parameters().put("timezoneId", name));
     }
 
-    /** Value of a JavaScript expression as text; waits for a promise. */
+    /** Evaluates JavaScript, awaiting a promise if needed, and returns the result as text. */
     public String evaluate(String expression) {
         JsonNode answer =
                 call(
@@ -164,14 +164,14 @@ public final class Browser implements AutoCloseable {
         return answer.path("result").path("value").asText();
     }
 
-    /** The text of the first element that a selector fits; empty if there is none. */
+    /** Returns the text of the first element that matches, or an empty string. */
     public String textOf(String selector) {
         return evaluate("document.querySelector(%s)?.innerText ?? ''".formatted(quoted(selector)));
     }
 
-    /** Waits until the page has a text in the first element that a selector fits. */
+    /** Waits until the first element that matches the selector contains {@code text}. */
     public void await(String selector, String text) {
-        long end = System.nanoTime() + PATIENCE.toNanos();
+        long end = System.nanoTime() + TIMEOUT.toNanos();
         while (!textOf(selector).contains(text)) {
             if (System.nanoTime() > end) {
                 throw new AssertionError(
@@ -194,7 +194,7 @@ public final class Browser implements AutoCloseable {
         call(session, "Input.insertText", parameters().put("text", text));
     }
 
-    /** Clicks on an element, wherever it is. */
+    /** Clicks an element, even if it is outside the viewport. */
     public void click(String selector) {
         evaluate("document.querySelector(%s).click()".formatted(quoted(selector)));
     }
@@ -228,7 +228,7 @@ public final class Browser implements AutoCloseable {
         }
         socket.sendText(message.toString(), /* last= */ true).join();
         try {
-            JsonNode answer = answers.poll(PATIENCE.toSeconds(), TimeUnit.SECONDS);
+            JsonNode answer = answers.poll(TIMEOUT.toSeconds(), TimeUnit.SECONDS);
             if (answer == null || answer.path("id").asInt() != id || answer.has("error")) {
                 throw new AssertionError(method + ": " + answer);
             }
@@ -259,7 +259,7 @@ public final class Browser implements AutoCloseable {
         }
     }
 
-    /** Receives answers, and the events that {@link #open} waits for. */
+    /** Receives DevTools responses, and the events that {@link #open} waits for. */
     private final class Listener implements WebSocket.Listener {
         private final StringBuilder text = new StringBuilder();
 

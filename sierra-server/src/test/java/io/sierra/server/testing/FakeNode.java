@@ -26,14 +26,14 @@ import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A node in memory: a thread per bucket, batches as they come, visible before acknowledged. Tests
- * hold its appends and reads up and make it refuse or fail.
+ * An in-memory node with one writer thread per bucket. Events become visible before they are
+ * acknowledged. Tests can block its appends and reads, or make them fail.
  */
 public final class FakeNode implements Node {
-    /** Gate for accepted appends. */
+    /** Close this gate to block appends after they have been accepted. */
     public final Gate appendGate = new Gate();
 
-    /** Gate for reads that have begun. */
+    /** Close this gate to block reads after they have started. */
     public final Gate readGate = new Gate();
 
     private final BackPressureCounts backPressure = new BackPressureCounts();
@@ -44,22 +44,21 @@ public final class FakeNode implements Node {
     private final FakeReader reader;
     private final Subscriptions subscriptions;
     private final Map<Integer, Failure> failedPartitions = new ConcurrentHashMap<>();
-    private volatile @Nullable Failure refusal;
+    private volatile @Nullable Failure rejection;
     private volatile @Nullable ClusterStatus clusterStatus;
     private volatile ScrubStatus scrubStatus = ScrubStatus.OFF;
     private volatile boolean closed;
     private volatile String bucketState = "writable";
     private volatile String stall = "";
 
-    /** Source of partition ends; null if readers here see the latest. */
+    /** Simulates the leaders' read index replies; null if local reads are always current. */
     private volatile @Nullable ObjIntConsumer<LatestEnd> leaders;
 
-    /** A node with 32 partitions in 4 buckets. */
+    /** Creates a node with 32 partitions in 4 buckets. */
     public FakeNode() {
         this(new Partitioning(32, 4));
     }
 
-    /** A node with this many partitions and buckets. */
     public FakeNode(Partitioning partitioning) {
         this.partitioning = partitioning;
         this.partitions =
@@ -80,22 +79,22 @@ public final class FakeNode implements Node {
                         .toList();
     }
 
-    /** Makes the node say that it belongs to this cluster. */
+    /** Makes the node report the given cluster status. */
     public void join(ClusterStatus status) {
         clusterStatus = status;
     }
 
-    /** Makes the node report this state of its scrub. */
+    /** Makes the node report the given scrub status. */
     public void reportScrub(ScrubStatus status) {
         scrubStatus = status;
     }
 
-    /** Keeps new events from the node, for this reason. */
+    /** Makes the node report that it receives no new events, for the given reason. */
     public void stallFor(String reason) {
         stall = reason;
     }
 
-    /** Makes readers ask others how far a partition is. */
+    /** Makes the node act as a follower, which gets read indexes from {@code newLeaders}. */
     public void follow(ObjIntConsumer<LatestEnd> newLeaders) {
         leaders = newLeaders;
     }
@@ -120,27 +119,27 @@ public final class FakeNode implements Node {
         return backPressure;
     }
 
-    /** Refuses appends with this failure; null accepts them. */
+    /** Rejects appends with the given failure, or accepts them again if it is null. */
     public void refuseAppendsWith(@Nullable Failure failure) {
-        refusal = failure;
+        rejection = failure;
     }
 
-    /** Makes the node say that its disk has failed. */
+    /** Makes the node report a disk failure. */
     public void failDisk() {
         bucketState = "failed";
     }
 
-    /** Makes reads fail with this text; null: they work. */
+    /** Makes reads fail with the given message, or succeed again if it is null. */
     public void failReadsWith(@Nullable String problem) {
         reader.failWith(problem);
     }
 
-    /** Fails reads of and subscriptions to this partition. */
+    /** Takes a partition offline for reads and subscriptions. */
     public void failPartition(int partitionId) {
         failPartition(partitionId, new Failure.PartitionFailed(partitionId, "a test"));
     }
 
-    /** The same with a reason. */
+    /** Makes reads of and subscriptions to a partition fail with the given failure. */
     public void failPartition(int partitionId, Failure failure) {
         failedPartitions.put(partitionId, failure);
         subscriptions.onBatch(partitioning.bucketOf(partitionId));
@@ -153,7 +152,7 @@ public final class FakeNode implements Node {
 
     @Override
     public @Nullable Failure offer(AppendRequest request) {
-        Failure failure = closed ? new Failure.ShuttingDown() : refusal;
+        Failure failure = closed ? new Failure.ShuttingDown() : rejection;
         if (failure != null) {
             return failure;
         }

@@ -18,7 +18,7 @@ import java.util.concurrent.ThreadLocalRandom;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
-/** A partition in memory with the rules of the real one. */
+/** An in-memory partition that validates appends like a real one. */
 final class FakePartition {
     private static final long NANOS_PER_MILLI = 1_000_000;
 

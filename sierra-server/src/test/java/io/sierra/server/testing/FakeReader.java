@@ -19,7 +19,7 @@ import java.util.TreeMap;
 import java.util.function.ToLongFunction;
 import org.jspecify.annotations.Nullable;
 
-/** Reads of the {@link FakeNode}; they can be held up and made to fail. */
+/** The reader of a {@link FakeNode}. Tests can block its reads or make them fail. */
 final class FakeReader implements EventReader {
     private final Partitioning partitioning;
     private final List<FakePartition> partitions;
@@ -92,7 +92,7 @@ final class FakeReader implements EventReader {
                 visitor);
     }
 
-    /** Lists only the streams of groups of workers, of which it has none. */
+    /** Supports only the listing of consumer group logs, which is always empty. */
     @Override
     public StreamPage listStreams(StreamRange range, int count, long[] watermarks)
             throws IOException {
@@ -101,11 +101,11 @@ final class FakeReader implements EventReader {
                 : EventReader.super.listStreams(range, count, watermarks);
     }
 
-    /** Ignores the grouping. */
+    /** Counts events, ignoring the requested grouping. */
     @Override
     public EventCounts countEvents(byte[] prefix, EventGrouping by, long[] watermarks)
             throws IOException {
-        failIfAsked(); // no gate: the server counts by itself, too, and nobody waits for that
+        failIfAsked(); // skips the gate, which would also block the server's background count
         List<StoredEvent> events = new ArrayList<>();
         for (int id = 0; id < watermarks.length; id++) {
             events.addAll(partitions.get(id).select(watermarks[id], _ -> true));
@@ -122,7 +122,7 @@ final class FakeReader implements EventReader {
                         e -> e.streamId().equals(streamId) && e.partitionKey().equals(key));
     }
 
-    /** Visits events in a range, forwards; tells where there are more. */
+    /** Visits a range in ascending order, and reports where the next page starts. */
     private static long visit(
             List<StoredEvent> events,
             ToLongFunction<StoredEvent> number,

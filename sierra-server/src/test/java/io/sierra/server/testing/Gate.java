@@ -1,16 +1,15 @@
 package io.sierra.server.testing;
 
-/** Barrier for threads while closed; open at first. */
+/** A reusable barrier that blocks threads while it is closed. Initially open. */
 public final class Gate {
     private boolean open = true;
     private int waiting;
 
-    /** Makes threads wait from now on. */
     public synchronized void close() {
         open = false;
     }
 
-    /** Lets everybody pass. */
+    /** Releases all waiting threads. */
     public synchronized void open() {
         open = true;
         notifyAll();

@@ -10,16 +10,16 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.function.Predicate;
 
-/** A directory in which files of some names are not created, or not read, before a gate is open. */
+/** Creates storage devices that block certain file operations until a {@link Gate} opens. */
 public final class HeldDevice {
     private HeldDevice() {}
 
-    /** Holds up the creation of files with this part in their path. */
+    /** Blocks the creation of files whose path contains {@code pathPart}. */
     public static Device open(Path directory, String pathPart, Gate gate) throws IOException {
         return open(directory, "create", path -> path.contains(pathPart), gate);
     }
 
-    /** Holds up the reading of archived files. */
+    /** Blocks reads from cold storage. */
     public static Device withHeldArchive(Path directory, Gate gate) throws IOException {
         return open(
                 directory,

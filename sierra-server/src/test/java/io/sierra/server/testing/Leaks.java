@@ -9,7 +9,7 @@ import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
 import org.slf4j.LoggerFactory;
 
-/** Tracker of all buffers until it is closed; it knows the leaked ones. */
+/** Tracks every Netty buffer until closed, and reports the leaked ones. */
 public final class Leaks implements AutoCloseable {
     private final ResourceLeakDetector.Level levelBefore = ResourceLeakDetector.getLevel();
     private final Logger logger = (Logger) LoggerFactory.getLogger(ResourceLeakDetector.class);
@@ -23,18 +23,18 @@ public final class Leaks implements AutoCloseable {
                 }
             };
 
-    /** Begins to watch. */
+    /** Starts tracking. */
     public Leaks() {
         appender.start();
         logger.addAppender(appender);
         ResourceLeakDetector.setLevel(ResourceLeakDetector.Level.PARANOID);
     }
 
-    /** Leaks so far, each with its place of creation. */
+    /** Returns the leaks so far, each with its allocation site. */
     public List<String> find() {
         for (int i = 0; i < 5; i++) {
             System.gc();
-            // A leak is noticed when the next buffer is made.
+            // Netty detects a leak only when the next buffer is allocated.
             PooledByteBufAllocator.DEFAULT.buffer(1).release();
         }
         return List.copyOf(found);

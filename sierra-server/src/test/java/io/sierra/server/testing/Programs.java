@@ -7,14 +7,14 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Arrays;
 
-/** Programs that tests run where they are installed. */
+/** Skips tests that need an external program which is not installed. */
 public final class Programs {
     private Programs() {}
 
     /**
-     * Skips the test, and says so, where a program is not installed.
+     * Skips the test with a message if the program is not installed.
      *
-     * @param tested subject of the test
+     * @param tested what remains untested, for the message
      */
     public static void assumeInstalled(String name, String tested) {
         boolean installed =

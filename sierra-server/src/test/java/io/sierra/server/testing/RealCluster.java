@@ -18,12 +18,12 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 
-/** Several nodes in this process that are one store, each with a server. */
+/** An in-process cluster of real nodes, each with its own server. */
 public final class RealCluster implements AutoCloseable {
     private static final int LIMIT_SECONDS = 60;
 
     private final Path directory;
-    private final int copies;
+    private final int replicas;
     private final List<String> addresses = new ArrayList<>();
     private final @Nullable Running[] running;
 
@@ -31,10 +31,10 @@ public final class RealCluster implements AutoCloseable {
 
     private record Running(LocalNode node, SierraServer server) {}
 
-    /** Creates nodes with data below a directory, and starts none. */
-    public RealCluster(Path directory, int count, int copies) {
+    /** Prepares {@code count} nodes under {@code directory}, without starting them. */
+    public RealCluster(Path directory, int count, int replicas) {
         this.directory = directory;
-        this.copies = copies;
+        this.replicas = replicas;
         this.running = new @Nullable Running[count];
         int first = TestPorts.forNodes(count);
         for (int i = 0; i < count; i++) {
@@ -43,17 +43,16 @@ public final class RealCluster implements AutoCloseable {
         }
     }
 
-    /** Directory of a node's data. */
     public Path data(int index) {
         return directory.resolve("node" + index);
     }
 
-    /** Clock of a node's store. */
+    /** Returns the adjustable clock of a node's store. */
     public ShiftedClock clock(int index) {
         return clocks.get(index);
     }
 
-    /** Starts a node with the data that it has. */
+    /** Starts a node on its existing data. */
     public void start(int index) throws IOException {
         StoreOptions store =
                 StoreOptions.defaults().withPartitioning(8, 2).withSegmentSizeBytes(1 << 20);
@@ -62,7 +61,7 @@ public final class RealCluster implements AutoCloseable {
                 new ClusterOptions(
                         index,
                         running.length,
-                        copies,
+                        replicas,
                         new InetSocketAddress(address[0], Integer.parseInt(address[1])),
                         addresses,
                         /* multicast= */ false,
@@ -88,7 +87,7 @@ public final class RealCluster implements AutoCloseable {
                                 settings.retention));
     }
 
-    /** Starts all, and waits until each partition has all of its copies. */
+    /** Starts all nodes, and waits until every partition has all its replicas. */
     public void startAll() throws IOException, InterruptedException {
         for (int i = 0; i < running.length; i++) {
             if (running[i] == null) {
@@ -109,7 +108,7 @@ public final class RealCluster implements AutoCloseable {
         return status != null
                 && status.partitions().stream()
                         .allMatch(partition ->
-                                partition.leader() >= 0 && partition.voters().size() == copies);
+                                partition.leader() >= 0 && partition.voters().size() == replicas);
     }
 
     private Running get(int index) {
@@ -120,7 +119,7 @@ public final class RealCluster implements AutoCloseable {
         return node;
     }
 
-    /** Address for clients of a node. */
+    /** Returns a node's client address. */
     public String address(int index) {
         return "127.0.0.1:" + get(index).server().localAddress().getPort();
     }
@@ -129,19 +128,19 @@ public final class RealCluster implements AutoCloseable {
         return new RespClient(get(index).server().localAddress());
     }
 
-    /** A node that runs. */
+    /** Returns a node, which must be running. */
     public LocalNode node(int index) {
         return get(index).node();
     }
 
-    /** Stops a node; its data stays. */
+    /** Stops a node and keeps its data. */
     public void stop(int index) {
         get(index).server().close();
         get(index).node().close();
         running[index] = null;
     }
 
-    /** Waits until a condition holds, and fails if it never does. */
+    /** Waits until a condition holds, and fails on timeout. */
     public static void await(String what, BooleanSupplier condition) throws InterruptedException {
         long end = System.nanoTime() + TimeUnit.SECONDS.toNanos(LIMIT_SECONDS);
         while (!condition.getAsBoolean()) {

@@ -25,7 +25,7 @@ import java.util.Comparator;
 import java.util.function.Consumer;
 import java.util.stream.Stream;
 
-/** A server on a free port over a real node, whose directory goes when it is closed. */
+/** A server on a free port with a real store. A temporary store is deleted on close. */
 public final class RealServer implements Served {
     private static final int SEGMENT_BYTES = 1 << 20;
     private static final int LONG_SEGMENT_BYTES = 64 << 20;
@@ -82,7 +82,7 @@ public final class RealServer implements Served {
                         settings.retention);
     }
 
-    /** Uses segments with room for long events. */
+    /** Uses segments that fit large events. */
     public static RealServer withLongSegments() throws IOException {
         return new RealServer(
                 Files.createTempDirectory("sierra-real-server"),
@@ -100,24 +100,24 @@ public final class RealServer implements Served {
                 s -> s.maxConnections = 1000);
     }
 
-    /** The same in a directory that stays when the server is closed. */
+    /** Uses the smallest segments, in a directory that is kept on close. */
     public static RealServer withSmallSegmentsIn(Path directory) throws IOException {
         return new RealServer(directory, true, StoreOptions.MIN_SEGMENT_BYTES, _ -> {});
     }
 
-    /** Uses a store with these options, in a directory that stays. */
+    /** Uses the given store options, in a directory that is kept on close. */
     public static RealServer with(StoreOptions store, Path directory) throws IOException {
         return new RealServer(directory, true, store, _ -> {});
     }
 
-    /** The same with settings that {@code change} has changed. */
+    /** Uses the given store options and directory, and settings modified by {@code change}. */
     public static RealServer with(
             StoreOptions store, Path directory, Consumer<TestServer.Settings> change)
             throws IOException {
         return new RealServer(directory, true, store, change);
     }
 
-    /** Appends an event that the server would refuse, as earlier releases did. */
+    /** Appends directly to the store, bypassing validation that earlier releases did not have. */
     public void appendUnchecked(String stream, PartitionKey key, String name, String payload) {
         NewEvent event =
                 new NewEvent(
@@ -140,7 +140,7 @@ public final class RealServer implements Served {
         return node;
     }
 
-    /** Closes the server and leaves the node as it is. */
+    /** Closes the server, but leaves the node running. */
     public void shutDown() {
         server.close();
     }

@@ -8,30 +8,30 @@ import java.util.Map;
 import java.util.Objects;
 
 /**
- * A reply, taken apart.
+ * A parsed RESP reply.
  *
- * @param type first byte of its frame
- * @param text value of a scalar, with a character for each byte
- * @param elements parts of an aggregate; keys and values in turn if it is a map
+ * @param type the RESP type byte
+ * @param text the value of a scalar, with one character per byte
+ * @param elements the elements of an aggregate; alternating keys and values for a map
  */
 public record Reply(char type, String text, List<Reply> elements) {
 
-    /** The next reply that {@code client} gets. */
+    /** Reads and parses the client's next reply. */
     public static Reply read(RespClient client) throws IOException {
         return parse(client.readFrame());
     }
 
-    /** The only frame in {@code frame}. */
+    /** Parses a string that holds exactly one frame. */
     public static Reply parse(String frame) {
         return new Parser(frame).next();
     }
 
-    /** The null of either protocol. */
+    /** Returns true for a RESP2 or RESP3 null. */
     public boolean isNull() {
         return type == '_' || (type == '$' && text.equals("-1"));
     }
 
-    /** Checks for an error, whose text begins with the code. */
+    /** Returns true for an error reply, whose text starts with the error code. */
     public boolean isError() {
         return type == '-';
     }
@@ -41,19 +41,19 @@ public record Reply(char type, String text, List<Reply> elements) {
         return Long.parseLong(text);
     }
 
-    /** A boolean, which RESP2 shows as 0 or 1. */
+    /** Returns the value of a boolean, which RESP2 encodes as 0 or 1. */
     public boolean bool() {
         check(type == '#' || type == ':', "a boolean");
         return text.equals("t") || text.equals("1");
     }
 
-    /** A simple or bulk string. */
+    /** Returns the value of a simple or bulk string. */
     public String string() {
         check((type == '+' || type == '$') && !isNull(), "a string");
         return text;
     }
 
-    /** A map, which RESP2 shows as an array of keys and values. */
+    /** Returns the entries of a map, which RESP2 encodes as an array of keys and values. */
     public Map<String, Reply> map() {
         check(type == '%' || type == '*', "a map");
         Map<String, Reply> map = new LinkedHashMap<>();

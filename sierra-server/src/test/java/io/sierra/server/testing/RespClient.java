@@ -9,7 +9,7 @@ import java.net.InetSocketAddress;
 import java.net.Socket;
 import java.nio.charset.StandardCharsets;
 
-/** A client that shows the bytes. Frames are strings with one character for each byte. */
+/** A RESP client that exposes raw frames, as strings with one character per byte. */
 public final class RespClient implements AutoCloseable {
     private static final int TIMEOUT_MILLIS = 20_000;
 
@@ -29,7 +29,7 @@ public final class RespClient implements AutoCloseable {
         in = new BufferedInputStream(socket.getInputStream());
     }
 
-    /** A request as libraries encode it. */
+    /** Encodes a request as a RESP array of bulk strings. */
     public static String request(String... arguments) {
         StringBuilder request = new StringBuilder("*" + arguments.length + "\r\n");
         for (String argument : arguments) {
@@ -47,7 +47,7 @@ public final class RespClient implements AutoCloseable {
         socket.getOutputStream().write(bytes.getBytes(StandardCharsets.ISO_8859_1));
     }
 
-    /** Says that nothing more will be sent. */
+    /** Half-closes the connection, so that the server sees EOF. */
     public void endOutput() throws IOException {
         socket.shutdownOutput();
     }
@@ -58,7 +58,7 @@ public final class RespClient implements AutoCloseable {
         return readFrame();
     }
 
-    /** The same with text; all else here has one character for each byte. */
+    /** Like {@link #call}, but encodes the arguments and decodes the reply as UTF-8. */
     public String callWithText(String... arguments) throws IOException {
         for (int i = 0; i < arguments.length; i++) {
             byte[] utf8 = arguments[i].getBytes(StandardCharsets.UTF_8);
@@ -67,26 +67,26 @@ public final class RespClient implements AutoCloseable {
         return textOf(call(arguments));
     }
 
-    /** The text in a reply. */
+    /** Decodes a raw reply as UTF-8. */
     public static String textOf(String reply) {
         return new String(reply.getBytes(StandardCharsets.ISO_8859_1), StandardCharsets.UTF_8);
     }
 
-    /** The next reply, whole and as it came. */
+    /** Reads the next complete frame, unparsed. */
     public String readFrame() throws IOException {
         ByteArrayOutputStream frame = new ByteArrayOutputStream();
         copyFrame(frame);
         return frame.toString(StandardCharsets.ISO_8859_1);
     }
 
-    /** Result of a single read of the socket; nothing may have been read ahead. */
+    /** Returns the bytes of a single socket read. No input may be buffered. */
     public String readOnce() throws IOException {
         byte[] bytes = new byte[1 << 16];
         int length = socket.getInputStream().read(bytes);
         return new String(bytes, 0, Math.max(0, length), StandardCharsets.ISO_8859_1);
     }
 
-    /** All that still comes until the server closes. */
+    /** Reads until the server closes the connection. */
     public String readToEnd() throws IOException {
         return new String(in.readAllBytes(), StandardCharsets.ISO_8859_1);
     }
@@ -124,7 +124,7 @@ public final class RespClient implements AutoCloseable {
         frame.write(body);
     }
 
-    /** Returns the line without its end. */
+    /** Copies one line to {@code frame}, and returns it without the CRLF. */
     private String copyLine(ByteArrayOutputStream frame) throws IOException {
         StringBuilder line = new StringBuilder();
         int previous = 0;

@@ -3,7 +3,7 @@ package io.sierra.server.testing;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 
-/** A server under test, over any node. */
+/** A server under test, backed by either a fake or a real node. */
 public interface Served extends AutoCloseable {
 
     InetSocketAddress address();

@@ -4,7 +4,7 @@ import java.io.IOException;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 
-/** Base of tests with one server and one client, both new for each test. */
+/** Base class that gives each test a new server and a connected client. */
 public abstract class ServedTest<S extends Served> {
     protected S server;
     protected RespClient client;

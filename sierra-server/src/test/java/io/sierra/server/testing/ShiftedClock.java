@@ -5,7 +5,7 @@ import java.time.Instant;
 import java.time.InstantSource;
 import java.util.concurrent.atomic.AtomicLong;
 
-/** The system's clock, set forward or back by a test. */
+/** The system clock plus an offset that tests can change. */
 public final class ShiftedClock implements InstantSource {
     private final AtomicLong shiftMillis = new AtomicLong();
 

@@ -8,7 +8,7 @@ import java.util.List;
 import java.util.Set;
 import java.util.stream.IntStream;
 
-/** Status of a cluster as one of its three nodes tells it; each leads two of six partitions. */
+/** Builds the cluster status that one of three nodes reports. Each leads two of six partitions. */
 public final class SomeCluster {
     /** 2026-01-02T03:04:05.678Z, when all nodes started. */
     public static final long START_MILLIS = 1_767_323_045_678L;
@@ -16,61 +16,61 @@ public final class SomeCluster {
     private static final int NODES = 3;
     private static final int PARTITIONS = 6;
 
-    /** Index of the asked node. */
+    /** Index of the reporting node. */
     public int nodeIndex;
 
-    /** Nodes that are not up. Their partitions have not noticed it yet. */
+    /** Nodes that are down, although the partitions do not reflect it yet. */
     public Set<Integer> down = Set.of();
 
-    /** Nodes that were never seen. */
+    /** Nodes that have never been seen. */
     public List<Integer> waitsFor = List.of();
 
-    /** Addresses for clients, by node. */
+    /** Client addresses, by node. */
     public List<String> clientAddresses = List.of("", "", "");
 
-    /** Addresses for clients by TLS, by node. */
+    /** TLS client addresses, by node. */
     public List<String> tlsAddresses = List.of("", "", "");
 
-    /** Last entry in the log of each partition of the node that is asked. */
+    /** Last log index of each partition on the reporting node. */
     public long lastIndex = 100;
 
     /** Nodes that vote in each partition. */
     public List<Integer> voters = List.of(0, 1, 2);
 
-    /** Nodes that are to have each partition. */
+    /** Nodes that should hold a replica of each partition. */
     public List<Integer> wanted = List.of(0, 1, 2);
 
-    /** Nodes that lead the partitions in turn. */
+    /** Leaders, assigned to the partitions round-robin. */
     public List<Integer> leaders = List.of(0, 1, 2);
 
-    /** Node count for the placement. */
+    /** Number of nodes that the current placement is based on. */
     public int nodeCount = NODES;
 
-    /** Intended number of nodes, as each of them knows it. */
+    /** Target cluster size, as known by each node. */
     public List<Integer> wantedNodes = List.of(NODES, NODES, NODES);
 
     /** Protocol version by node. */
     public List<Integer> protocols = List.of(2, 2, 2);
 
-    /** Lead of each node's clock over the asked node's, in milliseconds. */
+    /** Offset of each node's clock from the reporting node's clock, in milliseconds. */
     public List<Long> clocksAhead = List.of(0L, 2L, -1L);
 
-    /** Lag of each node in confirmed entries. */
+    /** Replication lag of each node, in committed entries. */
     public List<Long> lags = List.of(0L, 0L, 0L);
 
-    /** Reason by node for not taking part. */
+    /** Reason why each node is excluded from the cluster, or an empty string. */
     public List<String> refusals = List.of("", "", "");
 
-    /** Intended copies of each partition. */
+    /** Replication factor. */
     public int copies = NODES;
 
-    /** Changes per partition. */
+    /** Number of leader changes per partition. */
     public long leaderChanges = 1;
 
-    /** Events that only the node that is asked has. */
+    /** Divergent events that only the reporting node has. */
     public List<Conflict> conflicts = List.of();
 
-    /** The status that these values make. */
+    /** Builds the status from the current field values. */
     public ClusterStatus status() {
         return new ClusterStatus(
                 nodeIndex,

@@ -9,7 +9,7 @@ import java.nio.ByteBuffer;
 import java.util.Arrays;
 import java.util.UUID;
 
-/** An event with everything in memory, such as the {@link FakeNode} keeps. */
+/** An in-memory event of a {@link FakeNode}. */
 public record StoredEvent(
         EventId id,
         PartitionKey partitionKey,
@@ -24,7 +24,7 @@ public record StoredEvent(
         byte[] payload)
         implements EventView {
 
-    /** Tells whether a repeated append of this event would bring {@code event}. */
+    /** Returns true if {@code event} has the same content, and so is a retry of this event. */
     boolean hasContentOf(NewEvent event) {
         return streamId.equals(event.streamId())
                 && Arrays.equals(name, event.name())

@@ -17,12 +17,12 @@ import javax.net.ssl.SSLContext;
 import javax.net.ssl.TrustManagerFactory;
 
 /**
- * A key and a certificate of its own for 127.0.0.1, as files of all kinds that programs want.
+ * A key and self-signed certificate for 127.0.0.1, in the file formats that tests need.
  *
- * @param store both in PKCS#12
- * @param certificate in PEM
- * @param key in PEM
- * @param trusted the certificate alone in PKCS#12, for clients that are to trust it
+ * @param store PKCS#12 file with the key and the certificate
+ * @param certificate PEM file with the certificate
+ * @param key PEM file with the key
+ * @param trusted PKCS#12 trust store with only the certificate
  */
 public record TestIdentity(Path store, Path certificate, Path key, Path trusted) {
     /** Password of the files. */
@@ -83,7 +83,7 @@ public record TestIdentity(Path store, Path certificate, Path key, Path trusted)
         }
     }
 
-    /** Context of a JDK client that trusts this certificate and shows {@code own}. */
+    /** Returns a client context that trusts this certificate and presents {@code own}. */
     public SSLContext clientContext(List<TestIdentity> own)
             throws IOException, GeneralSecurityException {
         TrustManagerFactory trust =
@@ -99,13 +99,13 @@ public record TestIdentity(Path store, Path certificate, Path key, Path trusted)
         return context;
     }
 
-    /** Server settings with these files. */
+    /** Returns the server's TLS settings for these files. */
     public Map<String, String> settings() {
         return Map.of(
                 "SIERRA_TLS_CERTIFICATE", certificate.toString(), "SIERRA_TLS_KEY", key.toString());
     }
 
-    /** Bytes as text between two lines that say what they are. */
+    /** Encodes bytes as a PEM block of the given type. */
     public static String pem(String kind, byte[] bytes) {
         return "-----BEGIN %1$s-----\n%2$s\n-----END %1$s-----\n"
                 .formatted(

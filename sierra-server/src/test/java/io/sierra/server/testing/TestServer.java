@@ -12,7 +12,7 @@ import java.net.InetSocketAddress;
 import java.time.Duration;
 import java.util.function.Consumer;
 
-/** A server on a free port over a {@link FakeNode}. */
+/** A server on a free port, backed by a {@link FakeNode}. */
 public final class TestServer implements Served {
     public final FakeNode node = new FakeNode();
 
@@ -35,7 +35,7 @@ public final class TestServer implements Served {
         return server.localAddress();
     }
 
-    /** Closes the server and leaves the node as it is. */
+    /** Closes the server, but leaves the node running. */
     public void shutDown() {
         server.close();
     }
@@ -51,42 +51,42 @@ public final class TestServer implements Served {
         public InetSocketAddress address =
                 new InetSocketAddress(InetAddress.getLoopbackAddress(), 0);
 
-        /** Threads for sockets. */
+        /** Number of network threads. */
         public int eventLoops = 2;
 
         public DefaultProtocol protocol = DefaultProtocol.AUTO;
 
-        /** Requirement of EXPECTED_VERSION. */
+        /** Whether appends must have an EXPECTED_VERSION. */
         public boolean strict;
 
         public RespLimits limits = RespLimits.DEFAULT;
 
         public int maxConnections = 100;
 
-        /** Rules are carried out within milliseconds. */
+        /** Applies retention policies within milliseconds. */
         public RetentionOptions retention =
                 new RetentionOptions(/* isEnabled= */ false, Duration.ofMillis(20));
 
         /** Clock of a real node's store. */
         public ShiftedClock clock = new ShiftedClock();
 
-        /** Commands under way of one connection. */
+        /** Maximum number of in-flight commands per connection. */
         public int maxInFlight = 4096;
 
         public int readerQueueLength = 8192;
 
-        /** Largest page of several events. */
+        /** Maximum size of a page with more than one event. */
         public int pageBytes = 1 << 20;
 
-        /** Longest wait of a poll. */
+        /** Maximum time for which a poll blocks. */
         public int maxBlockMillis = 60_000;
 
         public long memoryBytes = 256L << 20;
 
-        /** Silence after which a member of a group loses its events. */
+        /** Inactivity after which a group member loses its partitions. */
         public int memberTimeoutMillis = 45_000;
 
-        /** Deliveries after which an entry is set aside. */
+        /** Number of deliveries after which an entry is parked. */
         public int maxDeliveries;
 
         public AccessOptions access = AccessOptions.OPEN;

@@ -1,4 +1,7 @@
-/** Shared parts of server tests: a node in memory and a client that sees bytes. */
+/**
+ * Fixtures for server tests. {@code RealServer} has a real store, {@code TestServer} has an
+ * in-memory node, and {@code RespClient} talks to either.
+ */
 @NullMarked
 package io.sierra.server.testing;
 

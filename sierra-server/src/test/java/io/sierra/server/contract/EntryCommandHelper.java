@@ -1,0 +1,51 @@
+package io.sierra.server.contract;
+
+import io.sierra.server.testing.Reply;
+import io.sierra.server.testing.RespClient;
+import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.util.List;
+import java.util.stream.Collectors;
+
+/** Sends stream entry commands written as one line, and formats the replies compactly. */
+final class EntryCommandHelper {
+    private EntryCommandHelper() {}
+
+    /**
+     * Sends a command and formats its reply: plain strings, {@code nil}, arrays in brackets, maps
+     * in braces.
+     */
+    static String call(RespClient client, String line) throws IOException {
+        return call(client, List.of(line.split(" ", -1)));
+    }
+
+    static String call(RespClient client, List<String> words) throws IOException {
+        String reply = client.callWithText(words.toArray(String[]::new));
+        byte[] utf8 = reply.getBytes(StandardCharsets.UTF_8);
+        return shortFormOf(new String(utf8, StandardCharsets.ISO_8859_1));
+    }
+
+    /** Reads the next reply and formats it as {@link #call} does. */
+    static String next(RespClient client) throws IOException {
+        return shortFormOf(client.readFrame());
+    }
+
+    private static String shortFormOf(String frame) {
+        return frame.equals("*-1\r\n") ? "nil" : RespClient.textOf(shortFormOf(Reply.parse(frame)));
+    }
+
+    private static String shortFormOf(Reply reply) {
+        if (reply.isNull()) {
+            return "nil";
+        }
+        String elements =
+                reply.elements().stream()
+                        .map(EntryCommandHelper::shortFormOf)
+                        .collect(Collectors.joining(" "));
+        return switch (reply.type()) {
+            case '*' -> "[" + elements + "]";
+            case '%' -> "{" + elements + "}";
+            default -> reply.text();
+        };
+    }
+}

@@ -1,0 +1,27 @@
+package io.sierra.server.contract;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.sierra.server.testing.RealServer;
+import io.sierra.server.testing.ServedTest;
+import java.io.IOException;
+import org.junit.jupiter.api.Test;
+
+/** Tests that INFO shows the backup which a client has reported with ECUT DONE. */
+class LastBackupInfoTest extends ServedTest<RealServer> {
+    @Override
+    protected RealServer newServer() throws IOException {
+        return new RealServer();
+    }
+
+    @Test
+    void completedBackup_appearsInInfo() throws IOException {
+        client.call("ECUT");
+        assertThat(client.call("INFO", "persistence")).contains("\r\nlast_backup_time:0\r\n");
+
+        assertThat(client.call("ECUT", "DONE")).isEqualTo("+OK\r\n");
+
+        assertThat(client.call("INFO", "persistence")).containsPattern("last_backup_time:[1-9]");
+        assertThat(client.call("ECUT", "NOW")).contains("expected ECUT [DONE]");
+    }
+}

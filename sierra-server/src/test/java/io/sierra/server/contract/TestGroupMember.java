@@ -1,0 +1,96 @@
+package io.sierra.server.contract;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.sierra.server.testing.Reply;
+import io.sierra.server.testing.RespClient;
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Set;
+import java.util.function.BooleanSupplier;
+
+/**
+ * A member of the consumer group {@code g} that receives events named {@code E} and records all
+ * pushes.
+ */
+final class TestGroupMember implements AutoCloseable {
+    private static final int PAUSE_MILLIS = 20;
+
+    final String id;
+    final Set<String> streams = new HashSet<>();
+    final Set<Integer> partitions = new HashSet<>();
+    final List<String> errors = new ArrayList<>();
+    long lastCursor = -1;
+
+    private final RespClient connection;
+
+    /** Joins the group, and takes ownership of the connection. */
+    TestGroupMember(RespClient connection, String name) throws IOException {
+        this.connection = connection;
+        connection.call("HELLO", "3", "SETNAME", name);
+        Reply reply = call("EPSUB * FROM 0 WITH GROUP g NAMES 1 E".split(" "));
+        assertThat(reply.isError()).as(reply.text()).isFalse();
+        id = reply.string();
+    }
+
+    /** Returns the group's entry in the reply to {@code ESUBS GROUPS}. */
+    static Reply groupAt(RespClient client) throws IOException {
+        client.call("HELLO", "3");
+        return Reply.parse(client.call("ESUBS", "GROUPS")).elements().getFirst();
+    }
+
+    /** Sends a command, and records any pushes that arrive before the reply. */
+    Reply call(String... command) throws IOException {
+        connection.send(command);
+        Reply reply = Reply.read(connection);
+        while (reply.type() == '>') {
+            note(reply.elements());
+            reply = Reply.read(connection);
+        }
+        return reply;
+    }
+
+    /** Reads pushes until the condition holds, without sending anything. */
+    void listenUntil(BooleanSupplier condition) throws IOException {
+        while (!condition.getAsBoolean()) {
+            note(Reply.read(connection).elements());
+        }
+    }
+
+    /** Sends a PING after a short pause. */
+    void ping() throws IOException, InterruptedException {
+        Thread.sleep(PAUSE_MILLIS);
+        assertThat(call("PING").string()).isEqualTo("PONG");
+    }
+
+    void acknowledge() throws IOException {
+        if (lastCursor >= 0) {
+            assertThat(call("EACK", id, Long.toString(lastCursor)).string()).isEqualTo("OK");
+        }
+    }
+
+    private void note(List<Reply> push) {
+        switch (push.getFirst().string()) {
+            case "assigned" -> {
+                partitions.clear();
+                List<Reply> positions = push.get(2).elements();
+                for (int i = 0; i < positions.size(); i += 2) {
+                    partitions.add((int) positions.get(i).number());
+                }
+            }
+            case "message" -> {
+                lastCursor = push.get(2).number();
+                streams.add(push.get(3).get("stream_id").string());
+            }
+            case "error" -> errors.add(push.get(2).string());
+            default -> {} // subscription confirmation
+        }
+    }
+
+    @Override
+    public void close() throws IOException {
+        connection.close();
+    }
+}
