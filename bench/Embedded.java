@@ -14,11 +14,11 @@ import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.atomic.LongAdder;
 
 /**
- * Appends to a store in this program, and prints how many events it acknowledges a second: to 64
- * threads, to one, and with {@code async} to one that has 1,000 appends under way.
+ * Prints the append throughput of an embedded store: with 64 threads, with one thread, and, given
+ * {@code async}, with one thread that keeps 1,000 appends in flight.
  *
- * <p>{@code java -cp LIBRARIES Embedded DIRECTORY SECONDS [async]}, seconds of each warm-up and
- * measurement
+ * <p>{@code java -cp LIBRARIES Embedded DIRECTORY SECONDS [async]}, where SECONDS is the length
+ * of each warm-up and measurement.
  */
 final class Embedded {
     private static final int STREAMS = 10_000;

@@ -9,8 +9,8 @@ import java.nio.file.Path;
 import java.util.Arrays;
 
 /**
- * Prints two medians in milliseconds of writing and syncing 4 KiB: within a file that has its length
- * already, and at the end of one that grows. The second also syncs the new length.
+ * Prints the median time in milliseconds to write and sync 4 KiB: in a preallocated file, and at the
+ * end of a growing file, which also syncs the new length.
  *
  * <p>{@code java Fdatasync.java DIRECTORY COUNT}
  */

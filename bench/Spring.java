@@ -27,7 +27,7 @@ import org.springframework.context.annotation.Profile;
 import org.springframework.jdbc.core.JdbcTemplate;
 import org.springframework.stereotype.Component;
 
-/** The application of bench/spring.sh: with start or project, and then Spring's arguments. */
+/** The application that bench/spring.sh runs. Arguments: start or project, then Spring's own. */
 @SpringBootApplication
 public class Spring {
     private static final int STREAMS = 50;
@@ -101,7 +101,7 @@ public class Spring {
         }
     }
 
-    /** Times a projection, which returns how to stop it. */
+    /** Measures a projection. The supplier starts it and returns an action that stops it. */
     private static double rate(JdbcTemplate sql, Supplier<Runnable> projection) {
         sql.execute("TRUNCATE customers, sierra_positions");
         sql.update("INSERT INTO customers (id, cents) SELECT id, 0 FROM generate_series(0, ? - 1) id", CUSTOMERS);
@@ -119,7 +119,7 @@ public class Spring {
     private static void add(Connection transaction, List<Recorded<Placed>> orders) throws SQLException {
         try (var read = transaction.prepareStatement("SELECT cents FROM customers WHERE id = ?");
                 var write = transaction.prepareStatement("UPDATE customers SET cents = ? WHERE id = ?")) {
-            for (Recorded<Placed> order : orders) { // no two of a batch have the same customer
+            for (Recorded<Placed> order : orders) { // customers are unique within a batch
                 read.setInt(1, order.event().customer());
                 try (var row = read.executeQuery()) {
                     row.next();

@@ -33,7 +33,7 @@ import java.util.concurrent.TimeUnit;
 final class CountEvents {
     private static final int BATCH_EVENTS = 500;
 
-    /** For each partition the sequence that has not been counted yet. */
+    /** The next sequence to count in each partition. */
     private final Map<Long, Long> positions = new TreeMap<>();
 
     private final Map<String, Long> counts = new TreeMap<>();
@@ -57,7 +57,7 @@ final class CountEvents {
         Path file = Path.of(arguments[0]);
         String port = arguments.length > 1 ? arguments[1] : "9090";
         try (RedisClient client = RedisClient.create("redis://127.0.0.1:" + port)) {
-            // A connection that Lettuce makes anew by itself has no subscriptions.
+            // Lettuce's automatic reconnect would not restore the subscription.
             client.setOptions(
                     ClientOptions.builder().protocolVersion(ProtocolVersion.RESP3).autoReconnect(false).build());
             while (true) {
@@ -113,7 +113,7 @@ final class CountEvents {
         return words;
     }
 
-    /** Takes an event, which Lettuce gives as a list of keys and values. */
+    /** Counts an event, which Lettuce returns as a list of keys and values. */
     private void count(List<?> keysAndValues) {
         Map<Object, Object> event = new TreeMap<>();
         for (int i = 0; i < keysAndValues.size(); i += 2) {
@@ -123,7 +123,7 @@ final class CountEvents {
         counts.merge((String) event.get("event_name"), 1L, Long::sum);
     }
 
-    /** Positions and counts together, or neither: that is what makes a restart exact. */
+    /** Saves the checkpoint and the counts atomically, so a restart counts each event once. */
     private void save() throws IOException {
         StringBuilder text = new StringBuilder();
         positions.forEach((partition, next) -> text.append("position %d %d\n".formatted(partition, next)));

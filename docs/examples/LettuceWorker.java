@@ -11,7 +11,7 @@ import io.lettuce.core.api.sync.RedisCommands;
 import java.util.List;
 
 /**
- * A worker on the stream jobs, as one writes it for Redis with Lettuce.
+ * A standard Redis Streams worker on the stream "jobs", using Lettuce.
  *
  * <pre>java -cp 'lib/*' LettuceWorker.java [port]</pre>
  */
@@ -29,7 +29,7 @@ final class LettuceWorker {
             redis.xgroupCreate(
                     StreamOffset.from(STREAM, "0"), GROUP, XGroupCreateArgs.Builder.mkstream());
         } catch (RedisBusyException exists) {
-            // Another worker was first.
+            // Another worker has already created the group.
         }
         while (true) {
             try {
@@ -46,7 +46,7 @@ final class LettuceWorker {
         }
     }
 
-    /** Entries that were given out and not acknowledged for five seconds, or else new ones. */
+    /** Claims entries that have been pending for five seconds, or else reads new entries. */
     @SuppressWarnings("unchecked") // xreadgroup takes an array of offsets
     private static List<StreamMessage<String, String>> nextEntries(
             RedisCommands<String, String> redis) {

@@ -25,7 +25,7 @@ import redis.clients.jedis.util.KeyValue;
  * <pre>java -cp 'lib/*' SpringEvents.java lettuce|jedis [port]</pre>
  */
 final class SpringEvents {
-    /** Spring Boot has one to inject. */
+    /** In Spring Boot, inject the auto-configured factory. */
     private final RedisConnectionFactory connections;
 
     private SpringEvents(RedisConnectionFactory connections) {
@@ -69,8 +69,8 @@ final class SpringEvents {
     /**
      * Sends any command. The reply is a number, text as bytes, null, or a list of these.
      *
-     * <p>Lettuce has to be told what replies look like: by itself Spring expects nothing but text, and fails with "Unknown
-     * redis exception" when the server has carried the command out.
+     * <p>Lettuce needs an output type. By default Spring expects a string reply, and fails with "Unknown redis
+     * exception" even though the server has executed the command.
      */
     private Object execute(String command, Object... arguments) {
         byte[][] words = new byte[arguments.length][];
@@ -85,7 +85,7 @@ final class SpringEvents {
         }
     }
 
-    /** The fields of a reply are a list of keys and values in turn, from newer versions of Jedis one of pairs. */
+    /** Converts a reply to a map. Fields arrive as alternating keys and values, or as pairs in newer Jedis. */
     private static Map<String, Object> fields(Object reply) {
         Map<String, Object> fields = new HashMap<>();
         Iterator<?> elements = ((List<?>) reply).iterator();
@@ -104,7 +104,7 @@ final class SpringEvents {
         return new String((byte[]) bytes, StandardCharsets.UTF_8);
     }
 
-    /** Tells Lettuce to take whatever comes; a map becomes a list of its keys and values. */
+    /** A Lettuce output that accepts any reply. A map becomes a list of its keys and values. */
     private static final class AnyOutput extends CommandOutput<byte[], byte[], Object> {
         private record Unfinished(int length, List<Object> elements) {}
 

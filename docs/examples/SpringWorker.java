@@ -15,7 +15,7 @@ import org.springframework.data.redis.stream.StreamMessageListenerContainer.Stre
 import org.springframework.data.redis.stream.StreamMessageListenerContainer.StreamReadRequest;
 
 /**
- * A worker on the stream jobs, as one writes it for Redis with Spring Data's listener container.
+ * A standard Redis Streams worker on the stream "jobs", using Spring Data's listener container.
  *
  * <pre>java -cp 'lib/*' SpringWorker.java [port]</pre>
  */
@@ -44,13 +44,13 @@ final class SpringWorker {
                 StreamReadRequest.builder(StreamOffset.create(STREAM, ReadOffset.lastConsumed()))
                         .consumer(Consumer.from(GROUP, CONSUMER))
                         .autoAcknowledge(false)
-                        .cancelOnError(error -> false) // by default the first error ends listening
+                        .cancelOnError(error -> false) // by default, the first error stops the listener
                         .errorHandler(SpringWorker::pauseAfter)
                         .build(),
                 worker::handle);
         container.start();
 
-        while (true) { // in an application, a method that is @Scheduled
+        while (true) { // in an application, use a @Scheduled method
             Thread.sleep(ABANDONED_AFTER.toMillis());
             try {
                 worker.handleAbandoned();
@@ -76,9 +76,7 @@ final class SpringWorker {
         System.out.println("acknowledged " + entry.getId());
     }
 
-    /**
-     * Takes entries that were given out and not acknowledged: the container reads new ones only.
-     */
+    /** Claims abandoned pending entries, because the container reads only new entries. */
     private void handleAbandoned() {
         for (PendingMessage pending : streams.pending(STREAM, GROUP, Range.unbounded(), 100)) {
             streams.claim(STREAM, GROUP, CONSUMER, ABANDONED_AFTER, pending.getId())

@@ -28,8 +28,8 @@ final class ApiCheck {
     private static final String STALE =
             "These lines of sierra-api-check/accepted-breaks.txt match no break. Delete them.";
 
-    private final ClassFiles classes = new ClassFiles();
-    private final List<Break> breaks = new ArrayList<>();
+    private final ClassFileLocator classes = new ClassFileLocator();
+    private final List<BreakingChange> breaks = new ArrayList<>();
     private final List<String> unlisted = new ArrayList<>();
     private final boolean isUpdate;
 
@@ -75,12 +75,15 @@ final class ApiCheck {
         Map<String, CompiledType> types = new TreeMap<>();
         for (ClassModel type : module) {
             if (classes.isApi(type)) {
-                types.put(ClassFiles.nameOf(type.thisClass()), new CompiledType(classes, type));
+                types.put(
+                        ClassFileLocator.nameOf(type.thisClass()), new CompiledType(classes, type));
             }
         }
         for (String name : file.typeNames()) {
             if (!types.containsKey(name)) {
-                breaks.add(new Break(name, "removed", "not a public type of its module any more"));
+                breaks.add(
+                        new BreakingChange(
+                                name, "removed", "not a public type of its module any more"));
             }
         }
         types.forEach((name, type) -> compare(file, name, type));
@@ -90,7 +93,8 @@ final class ApiCheck {
     }
 
     private void compare(SignatureFile file, String name, CompiledType type) {
-        Compatibility compatibility = new Compatibility(classes, name, file.linesOf(name), type);
+        CompatibilityChecker compatibility =
+                new CompatibilityChecker(classes, name, file.linesOf(name), type);
         breaks.addAll(compatibility.breaks());
         if (isUpdate) {
             file.add(name, compatibility.additions());
@@ -107,7 +111,7 @@ final class ApiCheck {
                         .filter(found -> !accepted.contains(found.id()))
                         .map(found -> found.id() + "\n      " + found.problem())
                         .toList();
-        List<String> ids = breaks.stream().map(Break::id).toList();
+        List<String> ids = breaks.stream().map(BreakingChange::id).toList();
         List<String> stale = accepted.stream().filter(id -> !ids.contains(id)).toList();
         return section(BREAKS, rejected) + section(UNLISTED, unlisted) + section(STALE, stale);
     }

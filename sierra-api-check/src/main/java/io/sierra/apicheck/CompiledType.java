@@ -42,14 +42,14 @@ final class CompiledType {
      */
     private record Ancestor(ClassModel model, TypePrinter printer, boolean isMerged) {}
 
-    private final ClassFiles classes;
+    private final ClassFileLocator classes;
     private final ClassModel model;
     private final Set<String> lines = new TreeSet<>();
     private final Set<String> impliedLines = new HashSet<>();
-    private final Map<String, Member> members = new HashMap<>();
+    private final Map<String, MemberSignature> members = new HashMap<>();
     private final Set<String> ownMembers = new HashSet<>();
 
-    CompiledType(ClassFiles classes, ClassModel model) {
+    CompiledType(ClassFileLocator classes, ClassModel model) {
         this.classes = classes;
         this.model = model;
         TypePrinter printer = TypePrinter.EMPTY.declare(signatureOf(model).typeParameters(), "T");
@@ -72,7 +72,7 @@ final class CompiledType {
         return lines.contains(line) || impliedLines.contains(line);
     }
 
-    Optional<Member> member(String erased) {
+    Optional<MemberSignature> member(String erased) {
         return Optional.ofNullable(members.get(erased));
     }
 
@@ -106,14 +106,14 @@ final class CompiledType {
     }
 
     private void addMembersOf(Ancestor ancestor) {
-        for (Member member :
+        for (MemberSignature member :
                 new MemberReader(classes, ancestor.model(), ancestor.printer()).read()) {
             boolean isStaticInterfaceMethod =
                     isInterface(ancestor.model()) && member.is("static") && !member.isField();
             if (ancestor.model() != model && (member.isConstructor() || isStaticInterfaceMethod)) {
                 continue;
             }
-            Member nearer = members.get(member.erased());
+            MemberSignature nearer = members.get(member.erased());
             // javac copies the public methods of a package-private superclass as bridge methods.
             if (nearer == null
                     || (nearer.is("synthetic") && ancestor.isMerged() && !member.is("abstract"))) {
@@ -126,7 +126,7 @@ final class CompiledType {
     }
 
     private void describeType(TypePrinter printer) {
-        int flags = ClassFiles.flagsOf(model);
+        int flags = ClassFileLocator.flagsOf(model);
         String declaration = kind() + printer.typeParameters(signatureOf(model).typeParameters());
         if (Modifier.isPublic(flags)) {
             lines.add("is " + declaration);
@@ -147,7 +147,7 @@ final class CompiledType {
         if (isInterface(model)) {
             return model.flags().has(AccessFlag.ANNOTATION) ? "annotation" : "interface";
         }
-        return Modifier.isStatic(ClassFiles.flagsOf(model)) ? "class" : "inner class";
+        return Modifier.isStatic(ClassFileLocator.flagsOf(model)) ? "class" : "inner class";
     }
 
     private void describeMembers() {
@@ -155,7 +155,7 @@ final class CompiledType {
         if (isExtensible) {
             lines.add(EXTENSIBLE);
         }
-        for (Member member : members.values()) {
+        for (MemberSignature member : members.values()) {
             if (isExtensible && member.is("abstract") && !member.isConstructor()) {
                 if (!OBJECT_METHODS.contains(member.erased()) || !isInterface(model)) {
                     lines.add(REQUIRES + member.erased());
@@ -165,7 +165,7 @@ final class CompiledType {
                     && (member.is("public") || (member.is("protected") && isExtensible))
                     && !member.is("synthetic")
                     && !OBJECT_METHODS.contains(member.erased())
-                    && !ClassFiles.mentionsInternalPackage(member.generic())) {
+                    && !ClassFileLocator.mentionsInternalPackage(member.generic())) {
                 lines.add(member.line());
             }
         }
@@ -179,7 +179,7 @@ final class CompiledType {
         }
         return isInterface(model)
                 || members.values().stream()
-                        .filter(Member::isConstructor)
+                        .filter(MemberSignature::isConstructor)
                         .anyMatch(member -> member.is("public") || member.is("protected"));
     }
 

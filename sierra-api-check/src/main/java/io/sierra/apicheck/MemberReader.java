@@ -13,29 +13,29 @@ import java.util.ArrayList;
 import java.util.List;
 
 /** Reads the members that one class file declares. */
-record MemberReader(ClassFiles classes, ClassModel owner, TypePrinter printer) {
-    List<Member> read() {
-        List<Member> members = new ArrayList<>();
+record MemberReader(ClassFileLocator classes, ClassModel owner, TypePrinter printer) {
+    List<MemberSignature> read() {
+        List<MemberSignature> members = new ArrayList<>();
         owner.fields().forEach(field -> members.add(field(field)));
         owner.methods().forEach(method -> members.add(method(method)));
         return members;
     }
 
-    private Member field(FieldModel field) {
+    private MemberSignature field(FieldModel field) {
         Signature erased = Signature.of(field.fieldTypeSymbol());
         Signature generic =
                 field.findAttribute(Attributes.signature())
                         .map(SignatureAttribute::asTypeSignature)
                         .orElse(erased);
         String name = " " + field.fieldName().stringValue();
-        return new Member(
+        return new MemberSignature(
                 modifiers(field.flags()),
                 printer.type(erased) + name,
                 printer.type(generic) + name,
                 List.of());
     }
 
-    private Member method(MethodModel method) {
+    private MemberSignature method(MethodModel method) {
         String name = method.methodName().stringValue();
         List<String> modifiers = modifiers(method.flags());
         // A constructor of an abstract class cannot be called with new, and an annotation element
@@ -56,7 +56,7 @@ record MemberReader(ClassFiles classes, ClassModel owner, TypePrinter printer) {
                 method.findAttribute(Attributes.signature())
                         .map(SignatureAttribute::asMethodSignature)
                         .orElse(erased);
-        return new Member(
+        return new MemberSignature(
                 modifiers, print(name, erased), print(name, generic), checkedExceptions(method));
     }
 
@@ -73,7 +73,7 @@ record MemberReader(ClassFiles classes, ClassModel owner, TypePrinter printer) {
     private List<String> checkedExceptions(MethodModel method) {
         return method.findAttribute(Attributes.exceptions()).stream()
                 .flatMap(attribute -> attribute.exceptions().stream())
-                .map(ClassFiles::nameOf)
+                .map(ClassFileLocator::nameOf)
                 .filter(name -> !classes.isSubclass(name, "java.lang.RuntimeException"))
                 .filter(name -> !classes.isSubclass(name, "java.lang.Error"))
                 .sorted()

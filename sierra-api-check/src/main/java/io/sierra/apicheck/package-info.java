@@ -1,6 +1,6 @@
 /**
  * Compares the compiled classes of the published modules with their signature files. Start with
- * {@code ApiCheck}; the rules are in {@code Compatibility}.
+ * {@code ApiCheck}; the rules are in {@code CompatibilityChecker}.
  */
 @NullMarked
 package io.sierra.apicheck;

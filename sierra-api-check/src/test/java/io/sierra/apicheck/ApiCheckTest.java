@@ -17,11 +17,11 @@ final class ApiCheckTest {
               p.Api: public abstract void m()
             """;
 
-    private Project project;
+    private SampleProject project;
 
     @BeforeEach
     void createProject(@TempDir Path root) throws IOException {
-        project = new Project(root);
+        project = new SampleProject(root);
     }
 
     @Test

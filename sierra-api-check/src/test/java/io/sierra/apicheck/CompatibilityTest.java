@@ -55,7 +55,7 @@ class O { static class H { public void m() {} } public static class A extends H 
 """)
     void incompatibleChange_failsEvenAfterAnUpdate(String before, String after, String message)
             throws IOException {
-        Project project = changed(before, after);
+        SampleProject project = changed(before, after);
 
         assertThat(project.update()).contains("break applications").contains(message);
         assertThat(project.check()).contains("break applications").contains(message);
@@ -86,14 +86,14 @@ sealed interface A {} record B(int x) implements A {} | sealed interface A { int
 interface S { Object m(); } record A() implements S { public Object m() { return 1; } } | interface S { Object m(); } record A() implements S { public Long m() { return 1L; } }
 """)
     void compatibleChange_passesAfterAnUpdate(String before, String after) throws IOException {
-        Project project = changed(before, after);
+        SampleProject project = changed(before, after);
 
         assertThat(project.update()).isEmpty();
         assertThat(project.check()).isEmpty();
     }
 
-    private Project changed(String before, String after) throws IOException {
-        Project project = new Project(root);
+    private SampleProject changed(String before, String after) throws IOException {
+        SampleProject project = new SampleProject(root);
         project.compile(before);
         assertThat(project.update()).isEmpty();
         project.compile(after);

@@ -17,8 +17,8 @@ import org.openjdk.jmh.annotations.TearDown;
 import org.openjdk.jmh.annotations.Warmup;
 
 /**
- * Time of one look-up in a bucket's indexes. It should not grow with the number of sealed segments.
- * The files are in the page cache.
+ * Measures one lookup in a bucket's indexes, with the files in the page cache. The time should not
+ * grow with the number of sealed segments.
  *
  * <p>{@code bench/jmh.sh BucketIndex}
  */
@@ -30,19 +30,17 @@ import org.openjdk.jmh.annotations.Warmup;
 @Fork(2)
 @SuppressWarnings("NullAway.Init") // JMH calls open() first
 public class BucketIndexBenchmark {
-    /** Sealed segments, each of ten thousand events. */
+    /** Number of sealed segments, each with 10,000 events. */
     @Param({"1", "10", "100", "1000"})
     public int segments;
 
     private FilledIndex index;
 
-    /** Fills the segments. */
     @Setup(Level.Trial)
     public void open() throws IOException {
         index = new FilledIndex(segments);
     }
 
-    /** Deletes the files. */
     @TearDown(Level.Trial)
     public void close() throws IOException {
         index.close();
@@ -59,7 +57,7 @@ public class BucketIndexBenchmark {
         return index.findMissingEvent();
     }
 
-    /** Finds the version of a stream, as every append that expects one does. */
+    /** Looks up a stream's version, as every append with an expected version does. */
     @Benchmark
     public long lastStreamVersion() throws IOException {
         return index.lastStreamVersion();

@@ -15,7 +15,7 @@ import org.openjdk.jmh.annotations.State;
 import org.openjdk.jmh.annotations.Warmup;
 
 /**
- * Cost of counting a single command: its bytes, its time and its reply.
+ * Measures the cost of recording one command's metrics: its bytes, latency and reply.
  *
  * <p>{@code bench/jmh.sh Counting}
  */

@@ -16,7 +16,7 @@ import java.util.SplittableRandom;
 import java.util.concurrent.locks.LockSupport;
 import java.util.stream.Stream;
 
-/** Indexes of a bucket with many events, in the directory for temporary files. */
+/** Benchmark fixture: the indexes of a bucket with many events, in a temporary directory. */
 final class FilledIndex implements AutoCloseable {
     private static final int EVENTS_PER_SEGMENT = 10_000;
     private static final int STREAMS = 1_000;

@@ -22,14 +22,11 @@ import java.util.SplittableRandom;
 import java.util.concurrent.locks.LockSupport;
 import java.util.stream.Stream;
 
-/**
- * A store of one bucket whose streams have some versions in every segment, in the directory for
- * temporary files.
- */
+/** Benchmark fixture: a temporary one-bucket store in which every stream spans all segments. */
 final class FilledStore implements AutoCloseable {
     private static final int SEGMENT_BYTES = 1 << 20;
 
-    /** Number of streams, low enough for more than a page of each in every segment. */
+    /** Few enough streams that each has more than a page of events in every segment. */
     private static final int STREAMS = 20;
 
     private static final int BATCH_EVENTS = 1_000;
@@ -45,7 +42,7 @@ final class FilledStore implements AutoCloseable {
     private final EventStore store;
     private final BucketStore bucket;
 
-    /** Creates the store; returns when so many segments are sealed and merged. */
+    /** Creates the store, and waits until {@code segments} segments are sealed and merged. */
     FilledStore(int segments) throws IOException {
         directory = Files.createTempDirectory("store-benchmark");
         store =
@@ -111,7 +108,7 @@ final class FilledStore implements AutoCloseable {
         bucket.endBatch();
     }
 
-    /** Appends an event, and repeats this while a roll-over waits for indexes. */
+    /** Appends an event, retrying while a segment rollover waits for the indexes. */
     private void append(StreamId stream) {
         NewEvent event =
                 new NewEvent(

@@ -35,7 +35,7 @@ import org.openjdk.jmh.annotations.Warmup;
 public class RequestDecoderBenchmark {
     private static final int PIPELINED = 100;
 
-    /** Command, and for an append the bytes of its payload. */
+    /** The command and, for an append, the payload size in bytes. */
     @Param({"PING", "EAPPEND 128", "EAPPEND 4096"})
     public String request = "";
 

@@ -17,8 +17,8 @@ import org.openjdk.jmh.annotations.TearDown;
 import org.openjdk.jmh.annotations.Warmup;
 
 /**
- * Time to read a stream with events in every segment of a bucket, from the index to the frames. It
- * should not grow with the number of segments. The files are in the page cache.
+ * Measures reads of a stream that spans all segments of a bucket, including index lookups, with the
+ * files in the page cache. The time should not grow with the number of segments.
  *
  * <p>{@code bench/jmh.sh StoreRead}
  */
@@ -30,19 +30,17 @@ import org.openjdk.jmh.annotations.Warmup;
 @Fork(2)
 @SuppressWarnings("NullAway.Init") // JMH calls open() first
 public class StoreReadBenchmark {
-    /** Sealed segments. */
+    /** Number of sealed segments. */
     @Param({"1", "10", "100", "1000"})
     public int segments;
 
     private FilledStore store;
 
-    /** Fills the segments. */
     @Setup(Level.Trial)
     public void open() throws IOException {
         store = new FilledStore(segments);
     }
 
-    /** Deletes the files. */
     @TearDown(Level.Trial)
     public void close() throws IOException {
         store.close();

@@ -1,4 +1,7 @@
-/** Benchmarks of the parts that every request passes; {@code bench/jmh.sh} runs them. */
+/**
+ * JMH microbenchmarks of the request path: decoding, metrics, index lookups and reads. {@code
+ * bench/jmh.sh} runs them; start with {@code RequestDecoderBenchmark}.
+ */
 @NullMarked
 package io.sierra.bench;
 

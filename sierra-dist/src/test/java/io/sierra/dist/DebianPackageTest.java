@@ -66,7 +66,7 @@ class DebianPackageTest {
     }
 
     @Test
-    void control_saysVersionAndConfigurationFiles() {
+    void control_declaresVersionAndConfigurationFiles() {
         assertThat(entry(CONTROL, "control").text())
                 .contains(
                         "Package: sierradb\n",
@@ -79,7 +79,7 @@ class DebianPackageTest {
     }
 
     @Test
-    void data_hasTheProgramOfTheArchive() throws IOException {
+    void data_containsTheSameProgramAsTheTarball() throws IOException {
         assertThat(entry(DATA, "usr/bin/sierradb").link())
                 .isEqualTo("/usr/share/sierradb/bin/sierradb");
         assertThat(isExecutable(entry(DATA, "usr/share/sierradb/bin/sierradb"))).isTrue();
@@ -95,7 +95,7 @@ class DebianPackageTest {
     }
 
     @Test
-    void data_hasTheSubfoldersOfTheManual() {
+    void data_containsTheManualsSubdirectories() {
         assertThat(DATA)
                 .containsKeys(
                         "./usr/share/doc/sierradb/docs/operate/security.md",
@@ -103,14 +103,14 @@ class DebianPackageTest {
     }
 
     @Test
-    void data_hasNothingInTheDirectoryOfTheEvents() {
+    void data_containsNothingInTheStoreDirectory() {
         assertThat(DATA.keySet()).noneMatch(name -> name.startsWith("./var"));
         assertThat(entry(DATA, "etc/sierradb/sierra.toml").text())
                 .contains("dir = \"/var/lib/sierradb\"");
     }
 
     @Test
-    void settings_areForTheServiceAndAdministratorsOnly() throws Exception {
+    void settings_areReadableOnlyByServiceAndAdministrators() throws Exception {
         assertThat(entry(DATA, "etc/sierradb/sierra.toml").mode() & 0777).isEqualTo(0640);
         Path settings = Files.createDirectories(system.resolve("etc/sierradb"));
         Path before = Files.writeString(settings.resolve("sierra.toml"), "");
@@ -131,7 +131,7 @@ class DebianPackageTest {
     }
 
     @Test
-    void removal_leavesNothingThatAStartHasMade() throws Exception {
+    void removal_deletesFilesGeneratedAtStartup() throws Exception {
         Path program = Files.createDirectories(system.resolve("usr/share/sierradb"));
         for (String name : List.of(".preparing", "sierra-server.jsa", "sierra-server.jsa.17")) {
             Files.createFile(program.resolve(name));
@@ -150,12 +150,12 @@ class DebianPackageTest {
         "prerm remove, postinst abort-remove",
         "prerm deconfigure, postinst abort-deconfigure"
     })
-    void changeThatFails_leavesTheServerRunning(String stop, String start) throws Exception {
+    void failedUpgradeOrRemoval_leavesTheServerRunning(String stop, String start) throws Exception {
         assertThat(run(stop.split(" ", -1))).contains("deb-systemd-invoke stop sierradb.service");
         assertThat(run(start.split(" ", -1))).contains("deb-systemd-invoke start sierradb.service");
     }
 
-    /** Runs a script of the package in a system of its own; returns the calls of programs. */
+    /** Runs a maintainer script against fake system commands, and returns the recorded calls. */
     private List<String> run(String... script) throws Exception {
         Files.createDirectories(system.resolve("run/systemd/system"));
         Path programs = Files.createDirectories(system.resolve("programs"));

@@ -8,7 +8,7 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 
-/** The archive from this build, unpacked in a folder. */
+/** The tarball from this build, unpacked in a directory. */
 record Installation(Path home) {
     static final String VERSION = property("sierra.version");
     static final Path ARCHIVE = Path.of(property("sierra.archive"));
@@ -29,7 +29,7 @@ record Installation(Path home) {
     }
 
     /**
-     * Prepares the program with these arguments, for a user who has only set the Java of the tests.
+     * Prepares a {@code sierradb} command for a user who has configured nothing but the test JDK.
      *
      * @param userHome the user's home and working directory
      */

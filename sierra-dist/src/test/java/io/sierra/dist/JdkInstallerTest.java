@@ -1,14 +1,14 @@
 package io.sierra.dist;
 
-import static io.sierra.dist.Scripts.script;
+import static io.sierra.dist.ScriptRunner.script;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import com.sun.net.httpserver.HttpExchange;
 import com.sun.net.httpserver.HttpServer;
-import io.sierra.dist.Scripts.Result;
-import io.sierra.dist.Scripts.Running;
+import io.sierra.dist.ScriptRunner.Result;
+import io.sierra.dist.ScriptRunner.Running;
 import io.sierra.testing.IntegrationTest;
 import java.io.IOException;
 import java.net.InetAddress;
@@ -61,16 +61,16 @@ class JdkInstallerTest {
         checkout = folder.resolve("my checkout");
         path = Files.createDirectory(folder.resolve("path"));
         cache = folder.resolve("my home/.cache/sierradb");
-        Scripts.copy(checkout, "mvnw", "bin/sierradb", "bin/install-jdk", "bin/find-jdk.sh");
-        Scripts.copy(checkout, "bin/build.sh", "bin/class-archive.sh", "bin/jvm.sh");
-        Scripts.copy(checkout, "bin/memory.sh", "bin/jvm.options", ".mvn/builder/use.sh");
+        ScriptRunner.copy(checkout, "mvnw", "bin/sierradb", "bin/install-jdk", "bin/find-jdk.sh");
+        ScriptRunner.copy(checkout, "bin/build.sh", "bin/class-archive.sh", "bin/jvm.sh");
+        ScriptRunner.copy(checkout, "bin/memory.sh", "bin/jvm.options", ".mvn/builder/use.sh");
         Path finder = checkout.resolve("bin/find-jdk.sh");
         Files.writeString(
                 finder,
                 Files.readString(finder).replaceFirst("(SIERRA_JDK_VERSION)=\\d+", "$1=99"));
         // A current build, whose empty CDS archive keeps the launcher from creating one.
-        Scripts.write(checkout.resolve("sierra-server/target/sierra-server.jar"), "");
-        Scripts.write(checkout.resolve("sierra-server/target/sierra-server.jsa"), "");
+        ScriptRunner.write(checkout.resolve("sierra-server/target/sierra-server.jar"), "");
+        ScriptRunner.write(checkout.resolve("sierra-server/target/sierra-server.jsa"), "");
 
         for (String tool : TOOLS.split(" ", -1)) {
             link(tool);
@@ -145,7 +145,7 @@ class JdkInstallerTest {
     @Test
     void packagedLauncher_printsTheHint() throws Exception {
         Path home = Installation.in(folder).home();
-        Scripts.write(
+        ScriptRunner.write(
                 home.resolve("bin/find-jdk.sh"),
                 Files.readString(checkout.resolve("bin/find-jdk.sh")));
 
@@ -196,7 +196,7 @@ class JdkInstallerTest {
     }
 
     @Test
-    void damagedInstallation_isReplaced() throws Exception {
+    void corruptInstallation_isReplaced() throws Exception {
         assertStarted(sierradb());
         Files.delete(cache.resolve("jdk-99/bin/java"));
 
@@ -310,7 +310,7 @@ class JdkInstallerTest {
         ProcessBuilder builder = new ProcessBuilder(command).directory(folder.toFile());
         builder.environment().clear();
         builder.environment().putAll(environment);
-        return Scripts.start(builder, folder);
+        return ScriptRunner.start(builder, folder);
     }
 
     private static Optional<Path> find(String tool) {
@@ -353,7 +353,7 @@ class JdkInstallerTest {
 
     /** Creates a JDK whose {@code java} also reports variables that the server would warn about. */
     private static Path jdk(Path home) throws IOException {
-        Scripts.write(home.resolve("release"), "JAVA_VERSION=\"99.0.1\"\n");
+        ScriptRunner.write(home.resolve("release"), "JAVA_VERSION=\"99.0.1\"\n");
         script(home.resolve("bin/java"), "echo java 99 $SIERRA_NO_DOWNLOAD $SIERRA_ADOPTIUM_URL");
         script(home.resolve("bin/javac"), "");
         return home;

@@ -1,11 +1,11 @@
 package io.sierra.dist;
 
-import static io.sierra.dist.Scripts.script;
-import static io.sierra.dist.Scripts.write;
+import static io.sierra.dist.ScriptRunner.script;
+import static io.sierra.dist.ScriptRunner.write;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
-import io.sierra.dist.Scripts.Result;
+import io.sierra.dist.ScriptRunner.Result;
 import io.sierra.testing.SystemTest;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -40,8 +40,8 @@ class PublishTest {
     void createProject() throws Exception {
         assumeTrue(shell("command -v git", "").exitCode() == 0, "needs git");
         checkout = folder.resolve("checkout");
-        Scripts.copy(checkout, "bin/release", "bin/find-jdk.sh", "sierra-dist/jreleaser.yml");
-        Scripts.copy(checkout, "sierra-dist/publisher.sh", "sierra-dist/central.sh");
+        ScriptRunner.copy(checkout, "bin/release", "bin/find-jdk.sh", "sierra-dist/jreleaser.yml");
+        ScriptRunner.copy(checkout, "sierra-dist/publisher.sh", "sierra-dist/central.sh");
         write(checkout.resolve(".gitignore"), "target/\n");
         write(checkout.resolve("CHANGELOG.md"), "## 1.0.0\nNotes.\n");
         write(
@@ -175,7 +175,7 @@ class PublishTest {
 
     @ParameterizedTest
     @ValueSource(strings = {"push-tag", "central-publish"})
-    void failedPublication_canBeRepeated(String step) throws Exception {
+    void failedPublication_canBeRetried(String step) throws Exception {
         assertThat(publish(step).exitCode()).isNotZero();
         assertThat(steps()).doesNotContain("central-publish").endsWith("central-drop");
 
@@ -230,6 +230,6 @@ class PublishTest {
         environment.put("JRELEASER_GITHUB_TOKEN", "token");
         environment.put("MAVENCENTRAL_USERNAME", "user");
         environment.put("MAVENCENTRAL_PASSWORD", "password");
-        return Scripts.start(builder, folder).await();
+        return ScriptRunner.start(builder, folder).await();
     }
 }

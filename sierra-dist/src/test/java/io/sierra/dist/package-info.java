@@ -1,4 +1,7 @@
-/** Tests of the packages, as they are installed. */
+/**
+ * Tests the tarball and the Debian package as installed, and the release and JDK scripts. Start
+ * with {@code TarballTest}.
+ */
 @NullMarked
 package io.sierra.dist;
 

@@ -15,13 +15,13 @@ import java.util.concurrent.atomic.AtomicLong;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 
-/** Appends by the Java client, from threads that each wait for their last appends. */
+/** Measures append throughput of the Java client. Each thread waits for its previous appends. */
 @Command(name = "append", description = "Appends by the Java client; prints appends/s.")
 final class AppendCommand implements Callable<Integer> {
     private static final int STREAMS = 10_000;
     private static final byte[] PAYLOAD = new byte[128];
     private static final int WARM_UP_THREADS = 50;
-    private static final int WARM_UP_UNDER_WAY = 16;
+    private static final int WARM_UP_IN_FLIGHT = 16;
 
     @Option(names = "--nodes", required = true, split = ",")
     String[] nodes = {};
@@ -30,7 +30,7 @@ final class AppendCommand implements Callable<Integer> {
     int threads;
 
     @Option(names = "--under-way", defaultValue = "1", description = "Appends of each thread.")
-    int underWay;
+    int inFlight;
 
     @Option(names = "--appends", required = true)
     long appends;
@@ -45,15 +45,15 @@ final class AppendCommand implements Callable<Integer> {
     public Integer call() throws Exception {
         try (SierraClient client = SierraClient.builder().nodes(nodes).connect()) {
             TypedEvents<RawEvent> events = client.store(EventTypes.raw());
-            append(events, warmUp, WARM_UP_THREADS, WARM_UP_UNDER_WAY);
+            append(events, warmUp, WARM_UP_THREADS, WARM_UP_IN_FLIGHT);
             long start = System.nanoTime();
-            append(events, appends, threads, underWay);
+            append(events, appends, threads, inFlight);
             System.out.printf("%.0f%n", appends / ((System.nanoTime() - start) / 1e9));
         }
         return 0;
     }
 
-    private static void append(TypedEvents<RawEvent> events, long count, int threads, int underWay)
+    private static void append(TypedEvents<RawEvent> events, long count, int threads, int inFlight)
             throws InterruptedException {
         AtomicLong left = new AtomicLong(count);
         List<Thread> started = new ArrayList<>();
@@ -63,8 +63,8 @@ final class AppendCommand implements Callable<Integer> {
                             .start(() -> {
                                 while (left.get() > 0) {
                                     List<CompletableFuture<Appended>> waiting =
-                                            new ArrayList<>(underWay);
-                                    while (waiting.size() < underWay
+                                            new ArrayList<>(inFlight);
+                                    while (waiting.size() < inFlight
                                             && left.getAndDecrement() > 0) {
                                         waiting.add(appendOne(events));
                                     }

@@ -6,7 +6,7 @@ import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 
-/** Appends events in large transactions, many of them under way. */
+/** Fills a server with large, pipelined transactions. */
 @Command(name = "fill", description = "Appends events; prints events/s.")
 final class FillCommand implements Callable<Integer> {
     private static final int BATCH = 100;

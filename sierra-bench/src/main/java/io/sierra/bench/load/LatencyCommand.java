@@ -14,8 +14,8 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 
 /**
- * Appends at a fixed rate, with the time of sending in each payload, and measures the time until
- * the reply and until the push.
+ * Appends at a fixed rate with the send time in each payload, and measures the latency of both the
+ * reply and the subscription push.
  */
 @Command(
         name = "latency",
@@ -97,7 +97,7 @@ final class LatencyCommand implements Callable<Integer> {
         report(replies, listeners.stream().map(Listener::times).toList());
     }
 
-    /** Receives for all subscribers on one thread, as a program with many subscriptions would. */
+    /** Receives for all subscribers on one thread, like an application with many subscriptions. */
     private static int receive(Selector selector, int listeners) throws IOException {
         int unfinished = listeners;
         while (unfinished > 0) {
@@ -132,7 +132,7 @@ final class LatencyCommand implements Callable<Integer> {
             assert confirmation == '>';
         }
 
-        /** Receives the available events; returns whether they were the last ones. */
+        /** Receives the available events, and returns true once the last event has arrived. */
         boolean receive() throws IOException {
             do {
                 byte push = socket.next();
@@ -186,7 +186,7 @@ final class LatencyCommand implements Callable<Integer> {
         return replies;
     }
 
-    /** Prints one line for a stall, not for each append that waited in it. */
+    /** Prints one line per stall, rather than one per delayed append. */
     private void printSlow(long[] sent, long[] replies) {
         long epochMillis = System.currentTimeMillis() - System.nanoTime() / 1_000_000;
         long stallEnd = Long.MIN_VALUE;

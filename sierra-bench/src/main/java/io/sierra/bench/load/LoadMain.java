@@ -3,27 +3,26 @@ package io.sierra.bench.load;
 import picocli.CommandLine;
 import picocli.CommandLine.Command;
 
-/** Programs that put load on a server: each is a subcommand that prints one line. */
+/** Entry point of the load generators. Each is a subcommand that prints one line of results. */
 @Command(
         name = "load",
         subcommands = {
             AppendCommand.class,
             FillCommand.class,
-            FollowCommand.class,
+            SubscribeCommand.class,
             RedisFillCommand.class,
             RedisScanCommand.class,
             LatencyCommand.class,
-            SizeFillCommand.class,
-            SizeCommand.class,
-            YearCommand.class,
-            ClientCommand.class,
-            ProjectCommand.class,
-            WorkersCommand.class
+            StoreSizeFillCommand.class,
+            StoreSizeCommand.class,
+            YearlyDiskUsageCommand.class,
+            ClientOverheadCommand.class,
+            ProjectionCommand.class,
+            ConsumerGroupCommand.class
         })
 final class LoadMain {
     private LoadMain() {}
 
-    /** Runs the program. */
     public static void main(String[] arguments) {
         System.exit(new CommandLine(new LoadMain()).execute(arguments));
     }

@@ -7,8 +7,8 @@ import java.nio.channels.ReadableByteChannel;
 import java.nio.charset.StandardCharsets;
 
 /**
- * Counts occurrences of a text in the input of a connection, eight bytes at a time. The client only
- * counts, so that the server is measured.
+ * Counts occurrences of a string in a connection's input, eight bytes at a time. Counting is
+ * cheaper than parsing, so the client does not limit the benchmark.
  */
 final class OccurrenceCounter {
     private static final int BUFFER_BYTES = 256 << 10;
@@ -27,7 +27,9 @@ final class OccurrenceCounter {
         this.first = this.wanted[0] * ONES;
     }
 
-    /** Reads until the text has occurred so often, and no further than needed. */
+    /**
+     * Reads until the string has occurred {@code occurrences} times, and no further than needed.
+     */
     void await(long occurrences) throws IOException {
         long found = 0;
         while (found < occurrences) {
@@ -46,7 +48,7 @@ final class OccurrenceCounter {
         return receivedBytes;
     }
 
-    /** Counts occurrences in the buffer, and leaves a possible beginning of the next one there. */
+    /** Counts the matches in the buffer, and keeps a possible partial match for the next read. */
     private int count() {
         int found = 0;
         int at = input.position();
@@ -65,7 +67,9 @@ final class OccurrenceCounter {
         return found;
     }
 
-    /** Whether one of the eight bytes is the text's first. Hacker's Delight, 6-1. */
+    /**
+     * Returns true if any of the eight bytes equals the first byte sought (Hacker's Delight 6-1).
+     */
     private boolean mayHaveFirst(long bytes) {
         long zeroWhereEqual = bytes ^ first;
         return ((zeroWhereEqual - ONES) & ~zeroWhereEqual & HIGH_BITS) != 0;

@@ -5,7 +5,7 @@ import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 
-/** Adds entries 1-0, 2-0, … to one stream of Redis. */
+/** Adds the entries 1-0, 2-0, … to one stream on a Redis server. */
 @Command(name = "redis-fill", description = "XADDs entries; prints entries/s.")
 final class RedisFillCommand implements Callable<Integer> {
     private static final int PIPELINE = 1000;

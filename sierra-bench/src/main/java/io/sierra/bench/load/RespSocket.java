@@ -32,7 +32,7 @@ final class RespSocket implements AutoCloseable {
         channel.setOption(StandardSocketOptions.TCP_NODELAY, true);
     }
 
-    /** Adds a command to the output, which {@link #flush} sends. */
+    /** Buffers a command, which {@link #flush} sends. */
     void put(byte[]... arguments) {
         int needed = 16;
         for (byte[] argument : arguments) {
@@ -108,7 +108,7 @@ final class RespSocket implements AutoCloseable {
         return kind;
     }
 
-    /** Reads the reply in RESP2 to a read of one stream, and returns the ids of its entries. */
+    /** Reads the RESP2 reply to a single-stream read, and returns the entry ids. */
     List<String> nextEntryIds() throws IOException {
         List<String> ids = new ArrayList<>();
         if (takeHeader() <= 0) {
@@ -157,7 +157,7 @@ final class RespSocket implements AutoCloseable {
         channel.register(selector, SelectionKey.OP_READ, attachment);
     }
 
-    /** Returns a counter for a text in all further input; frames can no longer be read. */
+    /** Returns a counter that consumes all further input. Frames cannot be read afterwards. */
     OccurrenceCounter counter(String wanted) {
         return new OccurrenceCounter(channel, wanted);
     }
@@ -206,7 +206,7 @@ final class RespSocket implements AutoCloseable {
     private void fill() throws IOException {
         input.clear();
         int read = channel.read(input);
-        while (read == 0) { // the rest of a frame is on its way
+        while (read == 0) { // the rest of the frame has not arrived yet
             Thread.onSpinWait();
             read = channel.read(input);
         }

@@ -1,4 +1,4 @@
-/** Clients that put load on a server and measure the results; {@code bench/*.sh} start them. */
+/** Load generators, which {@code bench/*.sh} run against a server. Start with {@code LoadMain}. */
 @NullMarked
 package io.sierra.bench.load;
 

@@ -7,7 +7,7 @@ package io.sierra.apicheck;
  * @param subject the signature line concerned, or {@code removed} if the whole type is missing
  * @param problem what changed
  */
-record Break(String type, String subject, String problem) {
+record BreakingChange(String type, String subject, String problem) {
     /** Returns the line that accepts this break in {@code accepted-breaks.txt}. */
     String id() {
         return type + ": " + subject;

@@ -19,16 +19,17 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 
 /**
- * Requests random data from servers whose stores {@link SizeFillCommand} has filled. Many requests
- * are under way, so that the servers are measured and not the way to them. The servers take turns,
- * in alternating order: a temporary slowdown of the machine affects all of them.
+ * Measures how throughput depends on store size, with random requests to servers that {@link
+ * StoreSizeFillCommand} has filled. Requests are pipelined, so that network latency does not
+ * dominate. The servers are measured in alternating order, so that a temporary slowdown of the
+ * machine affects all of them.
  */
 @Command(
         name = "size",
         description =
                 "Requests/s of each kind of request, one line each: name, median for each store,"
                         + " and the median quotient of the last store and the first in one round.")
-final class SizeCommand implements Callable<Integer> {
+final class StoreSizeCommand implements Callable<Integer> {
     @Option(
             names = "--store",
             required = true,
@@ -103,19 +104,19 @@ final class SizeCommand implements Callable<Integer> {
 
     private final SplittableRandom random = new SplittableRandom(42);
 
-    /** Source of new ids, different in each run: ids of an earlier run would be found. */
+    /** Generates event ids. Unseeded, because ids from an earlier run would be deduplicated. */
     private final SplittableRandom newIds = new SplittableRandom();
 
     private final String payload = "x".repeat(100);
     private final String run = Long.toString(System.nanoTime(), 36);
     private long appended;
 
-    /** Bucket of the streams for appends. */
+    /** The bucket that appends currently go to. */
     private int appendBucket;
 
-    private long refusals;
+    private long rejections;
 
-    /** Creates one request for a store with this number of events. */
+    /** Creates one request for a store with the given number of events. */
     private interface Request {
         String[] next(long events);
     }
@@ -123,11 +124,11 @@ final class SizeCommand implements Callable<Integer> {
     private record Store(RespSocket server, long events) {}
 
     /**
-     * Requests/s of one kind.
+     * The measured requests per second for one kind of request.
      *
-     * @param medians for each store
-     * @param lastToFirst median quotient of the last and the first store in one round, during which
-     *     the machine is equally fast for both
+     * @param medians the median for each store
+     * @param lastToFirst median ratio of the last store's rate to the first store's within a round,
+     *     which cancels out changes in machine speed
      */
     private record Rates(List<Double> medians, double lastToFirst) {
         static Rates of(List<double[]> rounds) {
@@ -151,7 +152,7 @@ final class SizeCommand implements Callable<Integer> {
     @Override
     public Integer call() throws IOException {
         List<Store> connected = new ArrayList<>();
-        try (HeldFiles _ = HeldFiles.of(held)) {
+        try (PageCachePin _ = PageCachePin.of(held)) {
             for (String store : stores) {
                 String[] parts = store.split(":", 2);
                 RespSocket server = new RespSocket(Integer.parseInt(parts[0]));
@@ -164,8 +165,8 @@ final class SizeCommand implements Callable<Integer> {
                 store.server().close();
             }
         }
-        if (refusals > 0) {
-            System.err.println(refusals + " requests were refused");
+        if (rejections > 0) {
+            System.err.println(rejections + " requests were refused");
         }
         return 0;
     }
@@ -199,9 +200,9 @@ final class SizeCommand implements Callable<Integer> {
     }
 
     private void warmUpWithoutEvents(List<Store> connected) throws IOException {
-        long refused = refusals;
+        long rejected = rejections;
         rates(connected, Map.of("refused", this::appendRefused), refusedAppends, 1);
-        refusals = refused;
+        rejections = rejected;
     }
 
     private String[] appendRefused(long events) {
@@ -244,7 +245,7 @@ final class SizeCommand implements Callable<Integer> {
         });
     }
 
-    /** Sends this number of requests and returns the replies per second. */
+    /** Sends {@code count} requests, and returns the replies per second. */
     private double run(Store store, Request request, int count) throws IOException {
         RespSocket server = store.server();
         long start = System.nanoTime();
@@ -256,11 +257,11 @@ final class SizeCommand implements Callable<Integer> {
                 sent++;
             }
             server.flush();
-            // Half of the replies are read, so that the server always has requests left.
+            // Read only half of the replies, so that the server never runs out of requests.
             int wanted = Math.min(Math.ceilDiv(inFlight, 2), sent - answered);
             for (int i = wanted; i > 0; i--, answered++) {
                 if (server.next() == '-') {
-                    refusals++;
+                    rejections++;
                 }
             }
         }
@@ -293,12 +294,12 @@ final class SizeCommand implements Callable<Integer> {
     }
 
     private String[] get(long events) {
-        return new String[] {"EGET", Population.eventId(random.nextLong(events)).toString()};
+        return new String[] {"EGET", BenchmarkDataset.eventId(random.nextLong(events)).toString()};
     }
 
     private String[] getUnknown(long events) {
         return new String[] {
-            "EGET", Population.eventId(events + random.nextLong(1L << 40)).toString()
+            "EGET", BenchmarkDataset.eventId(events + random.nextLong(1L << 40)).toString()
         };
     }
 
@@ -320,7 +321,7 @@ final class SizeCommand implements Callable<Integer> {
     }
 
     private String anyStream(long events) {
-        return Population.streamName(random.nextLong(new Population(events).streams()));
+        return BenchmarkDataset.streamName(random.nextLong(new BenchmarkDataset(events).streams()));
     }
 
     /** Name of a random stream in {@link #appendBucket}. */

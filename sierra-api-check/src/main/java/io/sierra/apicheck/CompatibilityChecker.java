@@ -13,16 +13,18 @@ import java.util.Set;
  *
  * @param listed the lines of the type in its signature file; empty for a new type
  */
-record Compatibility(ClassFiles classes, String name, Set<String> listed, CompiledType compiled) {
-    List<Break> breaks() {
-        List<Break> breaks = new ArrayList<>();
+record CompatibilityChecker(
+        ClassFileLocator classes, String name, Set<String> listed, CompiledType compiled) {
+    List<BreakingChange> breaks() {
+        List<BreakingChange> breaks = new ArrayList<>();
         for (String line : listed) {
-            problemWith(line).ifPresent(problem -> breaks.add(new Break(name, line, problem)));
+            problemWith(line)
+                    .ifPresent(problem -> breaks.add(new BreakingChange(name, line, problem)));
         }
         for (String line : compiled.lines()) {
             if (isNewRequirement(line)) {
                 breaks.add(
-                        new Break(
+                        new BreakingChange(
                                 name,
                                 line,
                                 "existing implementations lack this abstract method; give it a"
@@ -48,8 +50,8 @@ record Compatibility(ClassFiles classes, String name, Set<String> listed, Compil
     }
 
     private Optional<String> problemWith(String line) {
-        if (Member.isMember(line)) {
-            Member before = Member.parse(line);
+        if (MemberSignature.isMember(line)) {
+            MemberSignature before = MemberSignature.parse(line);
             return compiled.member(before.erased())
                     .map(now -> problemWith(before, now))
                     .orElse(Optional.of("removed, or its parameter or result types changed"));
@@ -67,7 +69,7 @@ record Compatibility(ClassFiles classes, String name, Set<String> listed, Compil
                 });
     }
 
-    private Optional<String> problemWith(Member before, Member now) {
+    private Optional<String> problemWith(MemberSignature before, MemberSignature now) {
         if (!now.is("public") && (before.is("public") || !now.is("protected"))) {
             return Optional.of("less visible than before");
         }

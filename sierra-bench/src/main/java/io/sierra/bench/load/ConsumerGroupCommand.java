@@ -11,9 +11,9 @@ import java.util.concurrent.Future;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 
-/** Fills a new stream, and has a group read and acknowledge all of it. Works with Redis, too. */
+/** Measures how fast a consumer group reads and acknowledges a new stream. Works with Redis too. */
 @Command(name = "workers", description = "XREADGROUP and XACK; prints entries/s.")
-final class WorkersCommand implements Callable<Integer> {
+final class ConsumerGroupCommand implements Callable<Integer> {
     private static final int PIPELINE = 1000;
     private static final String GROUP = "workers";
     private static final String PAYLOAD = "x".repeat(128);
@@ -68,7 +68,7 @@ final class WorkersCommand implements Callable<Integer> {
         }
     }
 
-    /** Works until nothing is left; returns the number of its entries. */
+    /** Consumes entries until none is left, and returns how many this worker processed. */
     private long work() throws IOException {
         String name = "worker-" + Thread.currentThread().threadId();
         long done = 0;

@@ -12,11 +12,11 @@ import java.nio.file.SimpleFileVisitor;
 import java.nio.file.attribute.BasicFileAttributes;
 import java.util.List;
 
-/** Files that are mapped, and so stay in memory until this is closed. */
-record HeldFiles(Arena arena) implements AutoCloseable {
-    /** Holds all present files of these directories, except those that merges delete. */
-    static HeldFiles of(List<Path> directories) throws IOException {
-        HeldFiles held = new HeldFiles(Arena.ofConfined());
+/** Keeps files memory-mapped until closed, so that they stay in the page cache. */
+record PageCachePin(Arena arena) implements AutoCloseable {
+    /** Maps all current files under the directories, except those that index merges delete. */
+    static PageCachePin of(List<Path> directories) throws IOException {
+        PageCachePin held = new PageCachePin(Arena.ofConfined());
         for (Path directory : directories) {
             Files.walkFileTree(directory, held.new Visitor());
         }
@@ -30,7 +30,7 @@ record HeldFiles(Arena arena) implements AutoCloseable {
             try (FileChannel file = FileChannel.open(path)) {
                 file.map(MapMode.READ_ONLY, 0, file.size(), arena).load();
             } catch (NoSuchFileException | InternalError _) {
-                // The file is deleted, or was truncated for that: no reader needs it.
+                // The file is being deleted, so no reader needs it.
             }
             return FileVisitResult.CONTINUE;
         }

@@ -20,9 +20,9 @@ import java.util.concurrent.atomic.AtomicLong;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 
-/** Compares the Java client with a loop that writes prepared bytes to the same server, in turns. */
+/** Compares the Java client with a loop that writes pre-encoded requests, in alternating rounds. */
 @Command(name = "client", description = "Prints medians of the Java client and of a bare loop.")
-final class ClientCommand implements Callable<Integer> {
+final class ClientOverheadCommand implements Callable<Integer> {
     private static final int THREADS = 50;
     private static final int CATCH_UP_EVENTS = 1_000_000;
 

@@ -12,7 +12,8 @@ import java.util.regex.Pattern;
  * @param generic the generic signature; equal to {@code erased} if there is none
  * @param exceptions the checked exceptions
  */
-record Member(List<String> modifiers, String erased, String generic, List<String> exceptions) {
+record MemberSignature(
+        List<String> modifiers, String erased, String generic, List<String> exceptions) {
     private static final Pattern LINE =
             Pattern.compile(
                     "((?:public|protected)(?: (?:static|final|abstract|varargs))*) (.+?)"
@@ -22,12 +23,12 @@ record Member(List<String> modifiers, String erased, String generic, List<String
         return LINE.matcher(line).matches();
     }
 
-    static Member parse(String line) {
+    static MemberSignature parse(String line) {
         Matcher parts = LINE.matcher(line);
         if (!parts.matches()) {
             throw new IllegalArgumentException("not a member: " + line);
         }
-        return new Member(
+        return new MemberSignature(
                 List.of(parts.group(1).split(" ")),
                 parts.group(2),
                 parts.group(3) == null ? parts.group(2) : parts.group(3),

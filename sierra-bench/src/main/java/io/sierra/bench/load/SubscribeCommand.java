@@ -7,9 +7,9 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
-/** Subscribes and counts events. */
+/** Measures subscription throughput by counting pushed events. */
 @Command(name = "follow", description = "Counts pushed events; prints events/s and MB/s.")
-final class FollowCommand implements Callable<Integer> {
+final class SubscribeCommand implements Callable<Integer> {
     @Option(names = "--port", required = true)
     int port;
 

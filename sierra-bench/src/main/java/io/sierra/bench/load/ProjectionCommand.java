@@ -1,7 +1,7 @@
 package io.sierra.bench.load;
 
 import com.zaxxer.hikari.HikariDataSource;
-import io.sierra.bench.load.ClientCommand.OrderPlaced;
+import io.sierra.bench.load.ClientOverheadCommand.OrderPlaced;
 import io.sierra.client.Appended;
 import io.sierra.client.Processor.SqlHandler;
 import io.sierra.client.Recorded;
@@ -24,16 +24,16 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 
 /**
- * Measures how fast a new projection of the Java client fills a table with stored events, and how
- * fast one that has a row for each customer.
+ * Measures how fast a new Java client projection catches up: one that inserts a row per event, and
+ * one that maintains a row per customer.
  */
 @Command(name = "project", description = "Prints the rate of a projection into a database.")
-final class ProjectCommand implements Callable<Integer> {
+final class ProjectionCommand implements Callable<Integer> {
     private static final int STREAMS = 100;
     private static final int EVENTS_PER_STREAM = 5_000;
     private static final int EVENTS_PER_APPEND = 1_000;
     private static final int CUSTOMERS = 1_000;
-    private static final Duration PATIENCE = Duration.ofMinutes(10);
+    private static final Duration TIMEOUT = Duration.ofMinutes(10);
 
     @Option(names = "--port", required = true)
     int port;
@@ -49,10 +49,10 @@ final class ProjectCommand implements Callable<Integer> {
         try (SierraClient client = SierraClient.builder().nodes("127.0.0.1:" + port).connect();
                 HikariDataSource pool = new HikariDataSource()) {
             pool.setJdbcUrl(database);
-            TypedEvents<OrderPlaced> orders = client.store(ClientCommand.TYPES);
+            TypedEvents<OrderPlaced> orders = client.store(ClientOverheadCommand.TYPES);
             List<Appended> last = fill(orders);
-            measure("one row for each event", orders, last, pool, ProjectCommand::insert);
-            measure("one row for each customer", orders, last, pool, ProjectCommand::count);
+            measure("one row for each event", orders, last, pool, ProjectionCommand::insert);
+            measure("one row for each customer", orders, last, pool, ProjectionCommand::count);
         }
         return 0;
     }
@@ -73,7 +73,7 @@ final class ProjectCommand implements Callable<Integer> {
             try (Subscription projection =
                     orders.processor(what, round + 1).intoSql(pool, handler)) {
                 for (Appended appended : last) {
-                    if (!projection.awaitPast(appended, PATIENCE)) {
+                    if (!projection.awaitPast(appended, TIMEOUT)) {
                         throw new IllegalStateException("the projection takes too long");
                     }
                 }
@@ -86,9 +86,10 @@ final class ProjectCommand implements Callable<Integer> {
                 what, rates[rounds / 2], rates[0], rates[rounds - 1]);
     }
 
-    /** Returns the positions of each stream's last events. */
+    /** Appends the test events, and returns the result of each stream's last append. */
     private static List<Appended> fill(TypedEvents<OrderPlaced> orders) {
-        List<OrderPlaced> events = Collections.nCopies(EVENTS_PER_APPEND, ClientCommand.EVENT);
+        List<OrderPlaced> events =
+                Collections.nCopies(EVENTS_PER_APPEND, ClientOverheadCommand.EVENT);
         List<Appended> last = new ArrayList<>();
         for (int stream = 0; stream < STREAMS; stream++) {
             for (int left = EVENTS_PER_STREAM;

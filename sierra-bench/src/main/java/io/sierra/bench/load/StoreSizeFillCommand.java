@@ -25,18 +25,18 @@ import java.util.stream.Stream;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 
-/** Fills a store without a server, with one event per transaction, up to a given size. */
+/** Fills an embedded store up to a given size, with one event per transaction. */
 @Command(
         name = "size-fill",
         description = "Fills a directory with a population of events; prints how many.")
-final class SizeFillCommand implements Callable<Integer> {
+final class StoreSizeFillCommand implements Callable<Integer> {
     private static final int BATCH_EVENTS = 10_000;
     private static final byte[] NAME = "OrderPlaced".getBytes(StandardCharsets.UTF_8);
     private static final long POLL_NANOS = 1_000_000;
 
     /**
-     * Longer than a store's delay before optional merges: every ten seconds it looks for a new
-     * segment.
+     * Longer than the delay before optional index merges, for which a store checks for new segments
+     * every ten seconds.
      */
     private static final long QUIET_NANOS = TimeUnit.SECONDS.toNanos(25);
 
@@ -85,12 +85,13 @@ final class SizeFillCommand implements Callable<Integer> {
     }
 
     private void append(EventStore store, long event, byte[] payload) {
-        StreamId stream = StreamId.of(Population.streamName(Population.streamOf(event)));
+        StreamId stream =
+                StreamId.of(BenchmarkDataset.streamName(BenchmarkDataset.streamOf(event)));
         NewEvent appended =
                 new NewEvent(
                         stream,
                         NAME,
-                        Population.eventId(event),
+                        BenchmarkDataset.eventId(event),
                         new ExpectedVersion.Any(),
                         NewEvent.NOW,
                         payload,
@@ -133,7 +134,7 @@ final class SizeFillCommand implements Callable<Integer> {
         }
     }
 
-    /** Whether an index file is incomplete. */
+    /** Returns true if an index file is still being written. */
     private boolean isWriting() throws IOException {
         try (Stream<Path> files = Files.walk(directory)) {
             return files.anyMatch(file -> file.toString().endsWith(".tmp"));

@@ -5,16 +5,17 @@ import io.sierra.protocol.id.StreamId;
 import java.util.SplittableRandom;
 
 /**
- * Events and streams by number, so that readers of a store know its content.
+ * A deterministic data set that maps event numbers to streams and ids, so that a benchmark knows a
+ * store's content.
  *
- * <p>Streams have {@value #EVENTS_PER_STREAM} events each. They are written in turns, {@value
- * #WINDOW} streams at a time. The events of one stream are therefore apart, but not across the
- * whole store. A store with a multiple of {@value #WINDOW_EVENTS} events has whole streams only,
- * and so the same work for each request, however large it is.
+ * <p>Each stream has {@value #EVENTS_PER_STREAM} events. Streams are written round-robin, {@value
+ * #WINDOW} at a time, so a stream's events are scattered, but not across the whole store. A store
+ * with a multiple of {@value #WINDOW_EVENTS} events has only complete streams, so each request does
+ * the same work at any store size.
  *
- * @param events in the store, from number 0
+ * @param events number of events in the store, numbered from 0
  */
-record Population(long events) {
+record BenchmarkDataset(long events) {
     static final int EVENTS_PER_STREAM = 4;
     private static final int WINDOW = 2_500;
     private static final int WINDOW_EVENTS = WINDOW * EVENTS_PER_STREAM;
@@ -34,7 +35,7 @@ record Population(long events) {
         return "order-" + stream;
     }
 
-    /** Id of an event, in the form of the server's own ids. */
+    /** Returns an event's id, in the format of server-generated ids. */
     static EventId eventId(long event) {
         int hash = StreamId.of(streamName(streamOf(event))).defaultPartitionKey().hash();
         return EventId.generate(TIME_MILLIS, hash, new SplittableRandom(event));

@@ -9,10 +9,10 @@ import java.nio.file.StandardCopyOption;
 import java.util.concurrent.TimeUnit;
 
 /** Runs the project's shell scripts in a temporary copy of the project. */
-final class Scripts {
+final class ScriptRunner {
     private static final Path PROJECT = Path.of("..").toAbsolutePath().normalize();
 
-    private Scripts() {}
+    private ScriptRunner() {}
 
     record Result(int exitCode, String out, String err) {}
 

@@ -19,7 +19,7 @@ import java.util.Optional;
 import java.util.stream.Stream;
 
 /** Finds class files by binary name: first in the added directories, then on the class path. */
-final class ClassFiles {
+final class ClassFileLocator {
     private final Map<String, Optional<ClassModel>> classes = new HashMap<>();
 
     /** Adds the class files below a directory and returns them. */
@@ -37,7 +37,7 @@ final class ClassFiles {
 
     /** Returns empty for a class of an optional dependency that is not on the class path. */
     Optional<ClassModel> find(String name) {
-        return classes.computeIfAbsent(name, ClassFiles::load);
+        return classes.computeIfAbsent(name, ClassFileLocator::load);
     }
 
     /** Whether applications can name the type, and it is outside the internal packages. */

@@ -26,11 +26,11 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 
 /**
- * A year of events without a server, once kept for ever and once with the orders that a rule of 30
- * days for nine tenths of them gives.
+ * Measures an embedded store's size after a simulated year of events: once without retention, and
+ * once with a 30-day retention policy on 90% of the events.
  */
 @Command(name = "year", description = "Bytes of a store after a year, without and with a rule.")
-final class YearCommand implements Callable<Integer> {
+final class YearlyDiskUsageCommand implements Callable<Integer> {
     private static final int DAYS = 365;
     private static final int KEPT_DAYS = 30;
     private static final String EXPIRING = "telemetry-";
@@ -102,7 +102,7 @@ final class YearCommand implements Callable<Integer> {
         return bytesOf(store);
     }
 
-    /** Waits until indexes are merged, and those of expired events are written again. */
+    /** Waits until the indexes are merged, and the indexes of expired events are rebuilt. */
     private static void awaitIndexes(Path store) {
         long before;
         do {
@@ -111,7 +111,7 @@ final class YearCommand implements Callable<Integer> {
         } while (bytesOf(store) != before);
     }
 
-    /** Bears files that go meanwhile. */
+    /** Returns the total size of a directory, tolerating concurrently deleted files. */
     private static long bytesOf(Path path) {
         File[] children = path.toFile().listFiles();
         return children == null
@@ -119,7 +119,7 @@ final class YearCommand implements Callable<Integer> {
                 : Stream.of(children).mapToLong(child -> bytesOf(child.toPath())).sum();
     }
 
-    /** Lets the telemetry of one day expire. */
+    /** Expires one day of telemetry events. */
     private static void expire(EventStore events, long[] firsts, long[] ends) {
         IntStream.range(0, ends.length)
                 .mapToObj(id ->

@@ -8,12 +8,12 @@ import java.nio.file.Path;
 import javax.tools.ToolProvider;
 
 /** A project with one module, whose only source file can be replaced. */
-final class Project {
+final class SampleProject {
     private final Path root;
     private final Path home;
     private int builds;
 
-    Project(Path root) throws IOException {
+    SampleProject(Path root) throws IOException {
         this.root = root;
         this.home = root.resolve("sierra-api-check");
         Files.createDirectories(home.resolve("api"));

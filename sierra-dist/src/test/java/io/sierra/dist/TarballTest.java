@@ -19,9 +19,9 @@ import org.junit.jupiter.api.condition.EnabledOnOs;
 import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Tests the archive, installed under a path with a space. */
+/** Tests the distribution tarball, installed under a path that contains a space. */
 @IntegrationTest
-class ArchiveTest {
+class TarballTest {
     private static final Pattern PROMPT =
             Pattern.compile("^127\\.0\\.0\\.1:9090(?:\\(TX\\))?> (.+)$", Pattern.MULTILINE);
     private static final Pattern READY =
@@ -36,7 +36,7 @@ class ArchiveTest {
     }
 
     @Test
-    void sessionOfTheQuickstart_works() throws Exception {
+    void quickstartSession_works() throws Exception {
         List<String> commands = firstSession();
         assertThat(commands).hasSizeGreaterThan(3);
 
@@ -48,11 +48,11 @@ class ArchiveTest {
             assertThat(server.stop()).isZero();
         }
         assertThat(folder.resolve("user/.local/share/sierradb/db/meta.json")).exists();
-        awaitFastStarts();
+        awaitCdsArchive();
     }
 
-    /** Waits for the class archive, which the first start creates while it serves. */
-    private static void awaitFastStarts() throws InterruptedException {
+    /** Waits for the CDS archive, which the first startup creates in the background. */
+    private static void awaitCdsArchive() throws InterruptedException {
         Path archive = installation.home().resolve("sierra-server.jsa");
         for (int i = 0; i < 6_000 && !Files.exists(archive); i++) {
             Thread.sleep(10);
@@ -65,7 +65,7 @@ class ArchiveTest {
     @EnabledOnOs(
             value = OS.LINUX,
             architectures = {"amd64", "aarch64", "riscv64"})
-    void nothingCanBeUnpacked_epollServesAllTheSame() throws Exception {
+    void epoll_worksWithoutUnpackingNativeLibraries() throws Exception {
         ProcessBuilder builder = installation.sierradb(folder.resolve("noexec"));
         builder.environment().put("SIERRA_JAVA_OPTS", "-Dio.netty.native.workdir=/proc/self");
 
@@ -92,13 +92,13 @@ class ArchiveTest {
     }
 
     @Test
-    void serviceOfSystemd_readsTheInstallationsSettingsAndTellsThatItIsReady() throws Exception {
+    void systemdService_readsTheInstalledConfig_andSignalsReadiness() throws Exception {
         Files.writeString(
                 installation.home().resolve("config/sierra.toml"), "partition.count = 4\n");
-        Path told = folder.resolve("told");
+        Path notification = folder.resolve("told");
         Path programs = Files.createDirectory(folder.resolve("programs"));
         Path notify = programs.resolve("systemd-notify");
-        Files.writeString(notify, "#!/bin/sh\necho \"$@\" >'" + told + "'\n");
+        Files.writeString(notify, "#!/bin/sh\necho \"$@\" >'" + notification + "'\n");
         assertThat(notify.toFile().setExecutable(true)).isTrue();
         ProcessBuilder service = installation.sierradb(folder.resolve("service"));
         service.environment()
@@ -107,10 +107,10 @@ class ArchiveTest {
 
         try (Server server = Server.start(service)) {
             assertThat(server.readyLine).contains(" 4 partitions,");
-            while (Files.notExists(told) || Files.size(told) == 0) {
+            while (Files.notExists(notification) || Files.size(notification) == 0) {
                 Thread.sleep(10);
             }
-            assertThat(told).hasContent("--ready");
+            assertThat(notification).hasContent("--ready");
         }
     }
 
@@ -127,7 +127,7 @@ class ArchiveTest {
 
     private record Server(Process process, String readyLine, int port) implements AutoCloseable {
 
-        /** Starts it on any free port, as the usual one may be in use. */
+        /** Starts the server on a free port, because the default port may be in use. */
         static Server start(ProcessBuilder builder) throws IOException {
             builder.environment().put("SIERRA_NETWORK_CLIENT_ADDRESS", "127.0.0.1:0");
             Process process = builder.start();
@@ -144,7 +144,7 @@ class ArchiveTest {
             throw new AssertionError("it did not start: " + lines);
         }
 
-        /** Answers to lines typed as into a terminal, until the connection is closed. */
+        /** Sends inline commands, and returns all output until the connection closes. */
         String answers(List<String> lines) throws IOException {
             try (Socket socket = new Socket(InetAddress.getLoopbackAddress(), port)) {
                 String typed = String.join("\r\n", lines) + "\r\nQUIT\r\n";
