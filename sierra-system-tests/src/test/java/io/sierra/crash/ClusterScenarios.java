@@ -91,7 +91,7 @@ final class ClusterScenarios {
                             cluster.awaitCaughtUp(); // so that only the election delays appends
                             ClusterNode leader = cluster.busiestLeader();
                             if (leader == null) {
-                                return "nobody leads";
+                                return "no leader";
                             }
                             long gap = cluster.longestGapMillis(leader::kill);
                             gaps.add(gap);
@@ -129,7 +129,7 @@ final class ClusterScenarios {
         if (size > 0) {
             run.log(
                     "longest time without an acknowledgement in any partition %s, %d times:"
-                            + " median %d ms, all but one in fifty %d ms, longest %d ms",
+                            + " median %d ms, p98 %d ms, longest %d ms",
                     when,
                     size,
                     sorted.get(size / 2),
@@ -157,7 +157,7 @@ final class ClusterScenarios {
                             TimeUnit.MILLISECONDS.sleep(millis);
                             node.server().signal("CONT");
                             run.count("pauses", 1);
-                            return "%s stood still for %d ms".formatted(node, millis);
+                            return "%s was suspended for %d ms".formatted(node, millis);
                         });
     }
 

@@ -352,7 +352,7 @@ final class ClusterUnderTest implements AutoCloseable {
     /** Adds the clients' results to the summary. */
     void report() {
         run.count("acknowledged", ledger.events(Outcome.STORED));
-        run.count("refused", ledger.events(Outcome.REJECTED));
+        run.count("rejected", ledger.events(Outcome.REJECTED));
     }
 
     @Override

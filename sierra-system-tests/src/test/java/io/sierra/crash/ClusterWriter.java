@@ -228,7 +228,7 @@ final class ClusterWriter {
 
     private static long currentVersion(String message) {
         Matcher matcher = CURRENT_VERSION.matcher(message);
-        InvariantViolation.unless(matcher.find(), "this tells no version: %s", message);
+        InvariantViolation.unless(matcher.find(), "no version in the error: %s", message);
         return matcher.group(1).equals("empty") ? -1 : Long.parseLong(matcher.group(1));
     }
 

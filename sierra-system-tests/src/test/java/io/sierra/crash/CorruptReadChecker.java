@@ -33,8 +33,8 @@ final class CorruptReadChecker {
             }
         }
         InvariantViolation.unless(reads.answered > 0, "nothing can be read");
-        InvariantViolation.unless(reads.rejected > 0, "nothing says that there is damage");
-        return "%d events are given, %d reads are refused: %s"
+        InvariantViolation.unless(reads.rejected > 0, "no read reported the corruption");
+        return "%d events returned, %d reads rejected: %s"
                 .formatted(reads.answered, reads.rejected, reads.rejection);
     }
 
@@ -58,7 +58,7 @@ final class CorruptReadChecker {
             answered++;
             InvariantViolation.unless(
                     StoredEvent.of(reply).position().equals(position),
-                    "%s is given for what was at %s",
+                    "%s was returned for the event at %s",
                     reply,
                     position);
         } else {
@@ -70,11 +70,11 @@ final class CorruptReadChecker {
         InvariantViolation.unless(
                 reply instanceof Failed failed
                         && (failed.code().equals("READERR") || failed.code().equals("CLUSTERDOWN")),
-                "an event of partition %d is lost in silence: %s",
+                "an event of partition %d is lost without an error: %s",
                 partitionId,
                 reply);
         InvariantViolation.unless(
-                partitionId % buckets == 0, "partition %d is not damaged: %s", partitionId, reply);
+                partitionId % buckets == 0, "read failed in intact partition %d: %s", partitionId, reply);
         rejected++;
         rejection = ((Failed) reply).message();
     }

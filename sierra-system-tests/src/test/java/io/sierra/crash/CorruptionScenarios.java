@@ -73,10 +73,10 @@ final class CorruptionScenarios {
                 files -> files.overwriteSome(files.openSegment()));
         expectOffline("a truncated open segment", files -> files.truncate(files.openSegment()));
         expectTornTail(
-                "bytes behind the end of the open segment",
+                "garbage after the end of the open segment",
                 files -> files.writePastEnd(files.openSegment()));
         expectNoLoss(
-                "an open segment without the room behind its end",
+                "an open segment without preallocated space",
                 files ->
                         files.truncateTo(
                                 files.openSegment(),
@@ -126,14 +126,14 @@ final class CorruptionScenarios {
                 "an unfinished meta.json beside the right one",
                 files -> Files.writeString(files.file("meta.json.tmp"), "{\"format"));
         expectNoLoss(
-                "a spare file of rubbish",
+                "a spare file with random bytes",
                 files ->
                         Files.write(
                                 files.file("buckets/00000/spare.evts"), files.garbage(100_000)));
         expectNoLoss(
-                "a LOCK of rubbish", files -> Files.write(files.file("LOCK"), files.garbage(50)));
+                "a LOCK with random bytes", files -> Files.write(files.file("LOCK"), files.garbage(50)));
         expectOffline(
-                "a damage.json of rubbish",
+                "a damage.json with random bytes",
                 files -> Files.write(files.file("buckets/00000/damage.json"), files.garbage(50)));
         expectOffline(
                 "an empty damage.json",
@@ -182,11 +182,11 @@ final class CorruptionScenarios {
 
     private Set<Integer> requireFailedPartitions(String description) throws IOException {
         Set<Integer> failed = store.offlinePartitions(SHAPE.partitions());
-        InvariantViolation.unless(!failed.isEmpty(), "%s: nothing is out of service", description);
+        InvariantViolation.unless(!failed.isEmpty(), "%s: no partition is offline", description);
         for (int partition : failed) {
             InvariantViolation.unless(
                     partition % SHAPE.buckets() == 0,
-                    "%s took partition %d of another bucket out of service",
+                    "%s took partition %d of another bucket offline",
                     description,
                     partition);
         }
@@ -262,7 +262,7 @@ final class CorruptionScenarios {
             int exitCode = store.server().terminate();
             InvariantViolation.unless(exitCode == 0, "%s: exit code %d", description, exitCode);
         }
-        run.count("damages", 1);
+        run.count("corruptions", 1);
         run.log("passed: %s", description);
         DirectoryTrees.delete(store.data());
     }

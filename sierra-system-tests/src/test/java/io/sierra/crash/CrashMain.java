@@ -16,19 +16,19 @@ import picocli.CommandLine.Parameters;
 /** The command {@code bin/crash-test}: runs scenarios and prints a table of their results. */
 @Command(
         name = "crash-test",
-        description = "Kills, stops, starves and damages a real server and checks what it keeps.",
+        description = "Injects faults into a real server and checks that it loses no data.",
         mixinStandardHelpOptions = true,
         footer = {
             "",
             "Exit codes: 0 all scenarios passed or were skipped, 1 one failed, 2 wrong usage.",
-            "What a scenario chooses at random follows from the seed; when things happen in the",
-            "server does not, so that a seed may have to be run a few times."
+            "The seed determines a scenario's random choices, but not the server's timing, so a",
+            "failure may take several runs with the same seed to reproduce."
         })
 final class CrashMain implements Callable<Integer> {
     @Parameters(
             paramLabel = "SCENARIO",
             arity = "0..*",
-            description = "Which to run; all of them if none is named.")
+            description = "Scenarios to run; all by default.")
     List<String> names = new ArrayList<>();
 
     @Option(names = "--list", description = "List the scenarios and what they need; run nothing.")
@@ -37,13 +37,13 @@ final class CrashMain implements Callable<Integer> {
     @Option(
             names = "--rounds",
             defaultValue = "25",
-            description = "Kills under load, and repeats of what is repeated; ${DEFAULT-VALUE}.")
+            description = "Number of faults in scenarios that repeat; default ${DEFAULT-VALUE}.")
     int rounds;
 
     @Option(
             names = "--nodes",
             defaultValue = "3",
-            description = "Of each cluster, all of which have a copy; ${DEFAULT-VALUE}.")
+            description = "Nodes per cluster, all with a replica; default ${DEFAULT-VALUE}.")
     int nodes;
 
     @Option(
@@ -51,7 +51,7 @@ final class CrashMain implements Callable<Integer> {
             paramLabel = "COMMIT",
             split = ",",
             defaultValue = ReleaseBuilder.WITH_CLUSTERS,
-            description = "The versions that upgrade begins with, in turn; ${DEFAULT-VALUE}.")
+            description = "Releases to upgrade from, in rotation; default ${DEFAULT-VALUE}.")
     List<String> releases = new ArrayList<>();
 
     @Option(
@@ -59,18 +59,18 @@ final class CrashMain implements Callable<Integer> {
             description = "First of the 200 ports that a cluster may use; free ones by default.")
     @Nullable Integer firstPort;
 
-    @Option(names = "--seed", description = "Of what is chosen at random; random by default.")
+    @Option(names = "--seed", description = "Seed for random choices; random by default.")
     @Nullable Long seed;
 
     @Option(
             names = "--dir",
-            description = "Where data and logs go; a temporary directory by default.")
+            description = "Directory for data and logs; a temporary one by default.")
     @Nullable Path directory;
 
     @Option(names = "--home", hidden = true, defaultValue = ".")
     Path home = Path.of(".");
 
-    @Option(names = "--keep", description = "Keep data and logs also if all went well.")
+    @Option(names = "--keep", description = "Keep data and logs even if all scenarios pass.")
     boolean keep;
 
     private CrashMain() {}
@@ -125,6 +125,6 @@ final class CrashMain implements Callable<Integer> {
                 "%-18s %s%s%n",
                 scenario.name(),
                 scenario.description(),
-                missing.isEmpty() ? "" : " (not here: needs " + String.join(", ", missing) + ")");
+                missing.isEmpty() ? "" : " (unavailable: needs " + String.join(", ", missing) + ")");
     }
 }

@@ -99,7 +99,7 @@ final class DeliveryChecker {
         if (step == LineType.ACKNOWLEDGED_FIRST) {
             InvariantViolation.unless(
                     history.acknowledgedFirstLine == 0,
-                    "%s has left the list in line %d, too",
+                    "%s has left the list of pending entries in line %d, too",
                     where,
                     history.acknowledgedFirstLine);
             history.acknowledgedFirstLine = line;

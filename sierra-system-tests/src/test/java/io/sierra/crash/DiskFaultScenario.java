@@ -110,7 +110,7 @@ final class DiskFaultScenario {
                 "the other bucket does not serve");
         InvariantViolation.unless(
                 store.info("persistence", "aof_last_write_status").equals("err"),
-                "INFO says that all is well");
+                "INFO reports no write error");
         InvariantViolation.unless(
                 store.server().logLine("bucket 0 rejects writes until the server is restarted")
                         != null,

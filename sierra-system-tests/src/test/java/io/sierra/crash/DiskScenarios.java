@@ -95,7 +95,7 @@ final class DiskScenarios {
                 "the log does not say that the disk is full");
         InvariantViolation.unless(
                 store.info("persistence", "aof_last_write_status").equals("err"),
-                "INFO does not say that something is wrong");
+                "INFO reports no write error");
         String buckets =
                 store.info("persistence", "bucket_0") + " " + store.info("persistence", "bucket_1");
         InvariantViolation.unless(
@@ -108,7 +108,7 @@ final class DiskScenarios {
 
     private static void requireWritable(StoreUnderTest store) throws IOException {
         String status = store.info("persistence", "aof_last_write_status");
-        InvariantViolation.unless(status.equals("ok"), "INFO says %s though there is room", status);
+        InvariantViolation.unless(status.equals("ok"), "INFO reports %s although there is disk space", status);
         InvariantViolation.unless(
                 store.server().logLine("disk space is available again") != null,
                 "the log does not say that appends resume");
@@ -150,7 +150,7 @@ final class DiskScenarios {
             store.checkReads();
             InvariantViolation.unless(
                     store.info("persistence", "aof_last_write_status").equals("err"),
-                    "INFO does not say that something is wrong");
+                    "INFO reports no write error");
             int exitCode = store.server().terminate();
             run.log("exit code on the read-only disk: %d", exitCode);
 

@@ -213,7 +213,7 @@ final class EmbeddedClient implements Runnable {
         String name = new String(event.storedName(), StandardCharsets.UTF_8);
         InvariantViolation.unless(
                 EventContent.matches(id, name, metadata, payload),
-                "%s has other content than was appended",
+                "%s has different content from what was appended",
                 id);
         return id;
     }

@@ -98,7 +98,7 @@ final class ErasureTracker {
                 () ->
                         report(server) instanceof RespValue.Array(List<RespValue> nodes)
                                 && nodes.stream().allMatch(ErasureTracker::isDone),
-                () -> "erasures are not carried out: " + report(server));
+                () -> "erasures are not compacted: " + report(server));
     }
 
     private static boolean isDone(RespValue node) {
@@ -142,7 +142,7 @@ final class ErasureTracker {
             }
         }
         InvariantViolation.unless(
-                found.isEmpty(), "%d erased events are still there: %s", found.size(), found);
+                found.isEmpty(), "%d erased events are still on disk: %s", found.size(), found);
     }
 
     private static ByteBuffer longsOf(byte[] bytes) {

@@ -125,7 +125,7 @@ final class FeatureActivationScenario implements AutoCloseable {
         first.launch();
         first.awaitReady();
         erase(first, 1);
-        run.log("%s: confirms, and erases on while a node is down", WITHOUT_PROPOSALS);
+        run.log("%s: confirms the features, and erasure works with a node down", WITHOUT_PROPOSALS);
     }
 
     private void withReleaseWithoutExpiry(Path release, Path previous)
@@ -186,7 +186,7 @@ final class FeatureActivationScenario implements AutoCloseable {
         }
         requireText(awaitSuccess(current, "ERETAIN"), "events-*");
         requireText(awaitSuccess(previous, "ERETAIN"), "days-*");
-        run.log("%s: trims and erases beside this version", WITHOUT_TRIM_TIMES);
+        run.log("%s: trims and erases together with this version", WITHOUT_TRIM_TIMES);
     }
 
     /**

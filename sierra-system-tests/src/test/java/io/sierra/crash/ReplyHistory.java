@@ -129,7 +129,7 @@ final class ReplyHistory {
             List<StoredEvent> events = partitions.get(event.partitionId());
             if (event.partitionSequence() >= events.size()
                     || !events.get((int) event.partitionSequence()).isSameAs(event)) {
-                problems.add("was shown, and is not there: " + event);
+                problems.add("was read earlier, but is missing: " + event);
             }
         }
         histories.values().forEach(history -> history.check(problems));

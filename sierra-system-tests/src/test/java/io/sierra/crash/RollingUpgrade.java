@@ -215,7 +215,7 @@ final class RollingUpgrade {
     }
 
     private static void requireUp(ClusterNode node) {
-        InvariantViolation.unless(node.isUp(), "%s has ended by itself", node);
+        InvariantViolation.unless(node.isUp(), "%s has exited unexpectedly", node);
     }
 
     /** Waits until the cluster has accepted one more write of each feature that is new. */

@@ -23,7 +23,7 @@ final class ScenarioCatalog {
                             StopScenarios::second),
                     Scenario.of(
                             "embedded",
-                            "a store in a program that is interrupted, copied, short of memory"
+                            "an embedded store that is interrupted, copied, out of memory"
                                     + " and killed",
                             EmbeddedScenario::run),
                     Scenario.of(
@@ -66,11 +66,11 @@ final class ScenarioCatalog {
                             ClusterScenarios::kill),
                     Scenario.of(
                             "cluster-leader",
-                            "SIGKILL of the node that leads most, with times",
+                            "SIGKILL of the busiest leader; measures failover time",
                             ClusterScenarios::killLeader),
                     Scenario.of(
                             "cluster-restart",
-                            "SIGTERM of one node after the other, with times",
+                            "rolling restart with SIGTERM; measures failover time",
                             ClusterScenarios::restart),
                     Scenario.of(
                             "cluster-pause",
@@ -88,27 +88,27 @@ final class ScenarioCatalog {
                             Requirement.ROOT_AND_MOUNT),
                     Scenario.of(
                             "cluster-network",
-                            "nodes of a cluster that do not hear each other, or one way only",
+                            "full and one-way network partitions between nodes",
                             ClusterScenarios::cutNetwork,
                             Requirement.NETWORK_NAMESPACES),
                     Scenario.of(
                             "trim",
                             "streams are trimmed under load, among kills, backups and restores",
                             TrimScenario::standalone),
-                    Scenario.of("cluster-trim", "the same in a cluster", TrimScenario::inCluster),
+                    Scenario.of("cluster-trim", "like trim, in a cluster", TrimScenario::inCluster),
                     Scenario.of(
                             "client",
                             "SIGKILL of nodes and of a consumer under the Java client",
                             ClientScenario::run),
                     Scenario.of(
                             "projection",
-                            "the same with a projection and a reaction, and a database that"
-                                    + " hangs up",
+                            "like client, with a projection, a reaction and a database that"
+                                    + " drops connections",
                             ClientScenario::runWithProjections,
                             Requirement.POSTGRESQL),
                     Scenario.of(
                             "application",
-                            "two releases of an application, rolled back and forth among kills,"
+                            "two releases of an application, upgraded and downgraded amid kills,"
                                     + " locks and silent connections",
                             ApplicationScenario::run,
                             Requirement.LINUX,
@@ -119,11 +119,11 @@ final class ScenarioCatalog {
                             WorkersScenario::run),
                     Scenario.of(
                             "first-record",
-                            "the first erasure and long stream id beside nodes of earlier releases",
+                            "the first erasure and long stream id in a mixed-version cluster",
                             FeatureActivationScenario::run),
                     Scenario.of(
                             "upgrade",
-                            "nodes go from an earlier release to this version and back, under load"
+                            "rolling upgrades and downgrades, under load"
                                     + " and kills",
                             UpgradeScenario::run));
 

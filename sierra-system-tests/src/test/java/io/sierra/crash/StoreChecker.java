@@ -122,8 +122,8 @@ final class StoreChecker {
             for (int i = 0; i < events.size(); i++) {
                 StoredEvent event = events.get(i);
                 expect(event.partitionId() == partition, "%s is in %d", event, partition);
-                expect(event.partitionSequence() == i, "%s is number %d", event, i);
-                expect(byId.put(event.id(), event) == null, "%s is there twice", event);
+                expect(event.partitionSequence() == i, "%s should have sequence %d", event, i);
+                expect(byId.put(event.id(), event) == null, "%s is stored twice", event);
                 expect(
                         event.isSystemEvent() || ledger.of(event.id()) != null,
                         "%s was never sent",
@@ -138,7 +138,7 @@ final class StoreChecker {
                 reply instanceof RespValue.Failed failed
                         && failed.code().equals("CLUSTERDOWN")
                         && failed.message().contains("is offline"),
-                "partition %d is damaged, but EPSCAN answers %s",
+                "partition %d is corrupt, but EPSCAN answers %s",
                 partition,
                 reply);
     }
@@ -171,7 +171,7 @@ final class StoreChecker {
             }
             more = page.get("has_more") instanceof RespValue.Bool(boolean value) && value;
             if (more && events.size() == before) {
-                expect(false, "%s %s has more behind %d and gives none", command, name, before);
+                expect(false, "%s %s reports more events after %d but returns none", command, name, before);
                 return events;
             }
         }
@@ -202,7 +202,7 @@ final class StoreChecker {
                 if (!resolvesUnknown) {
                     return;
                 }
-                expect(whole || found.isEmpty(), "half of %s is there: %s", attempt, found);
+                expect(whole || found.isEmpty(), "%s is partially stored: %s", attempt, found);
                 if (whole) {
                     requireContiguous(attempt, found);
                     attempt.stored(found.stream().map(StoredEvent::position).toList());
@@ -221,7 +221,7 @@ final class StoreChecker {
                             && found.get(i)
                                     .transactionId()
                                     .equals(found.getFirst().transactionId()),
-                    "%s is not together: %s",
+                    "%s is not contiguous: %s",
                     attempt,
                     found);
         }

@@ -323,7 +323,7 @@ final class StoreUnderTest implements AutoCloseable {
                 timeoutSeconds,
                 () -> Stream.of(prefixes).anyMatch(this::wasRejected),
                 () ->
-                        "no append was refused with %s, but with %s"
+                        "no append was rejected with %s; the errors were %s"
                                 .formatted(List.of(prefixes), rejections()));
     }
 

@@ -36,7 +36,7 @@ record StoredEvent(
                                 event.text("event_name"),
                                 event.bytes("metadata"),
                                 event.bytes("payload")),
-                "%s has other content than was sent",
+                "%s has different content from what was sent",
                 stored);
         return stored;
     }

@@ -167,7 +167,7 @@ final class TrimScenario implements AutoCloseable {
                             return false;
                         }
                     },
-                    () -> problem[0] + ", and no better");
+                    () -> problem[0] + "; not resolved");
         }
     }
 

@@ -171,7 +171,7 @@ final class TrimmingWriter {
             // A tombstone that deletes a later generation also ends the restored generation.
             InvariantViolation.unless(
                     generation.number("begins") == Math.min(stream.generationStart, count),
-                    "the life of %s begins at %d: %s",
+                    "the generation of %s should begin at %d: %s",
                     stream.name,
                     stream.generationStart,
                     generation);

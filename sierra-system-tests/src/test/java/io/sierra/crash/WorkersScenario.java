@@ -366,7 +366,7 @@ final class WorkersScenario {
                 return reply;
             }
             InvariantViolation.unless(
-                    !deadline.isExpired(), "%s is not carried out: %s", List.of(words), reply);
+                    !deadline.isExpired(), "%s did not succeed: %s", List.of(words), reply);
             TimeUnit.MILLISECONDS.sleep(MAX_DELAY_MILLIS);
         }
     }

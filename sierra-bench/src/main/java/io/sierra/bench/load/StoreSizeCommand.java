@@ -43,7 +43,7 @@ final class StoreSizeCommand implements Callable<Integer> {
             names = "--buckets",
             defaultValue = "1",
             description =
-                    "As many as size-fill was told. Appends are measured in the first, and the"
+                    "The value given to size-fill. Appends are measured in the first, and the"
                             + " server is warmed up in the last, so that the first stays as it is.")
     int buckets;
 
