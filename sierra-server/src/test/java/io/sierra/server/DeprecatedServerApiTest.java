@@ -46,7 +46,7 @@ import io.sierra.server.push.PushFormat;
 import io.sierra.server.resp.EventReplies;
 import io.sierra.server.resp.RespVersion;
 import io.sierra.server.resp.RespWriter;
-import io.sierra.server.testing.SomeCluster;
+import io.sierra.server.testing.ClusterStatusFixture;
 import io.sierra.server.text.TimeText;
 import io.sierra.storage.EventStore;
 import io.sierra.storage.StoreOptions;
@@ -117,7 +117,7 @@ final class DeprecatedServerApiTest {
 
     @Test
     void nextRestart_defaultsToPlaintextContacts() {
-        List<ClusterStatus> reports = List.of(new SomeCluster().status());
+        List<ClusterStatus> reports = List.of(new ClusterStatusFixture().status());
 
         assertThat(NextRestart.of(reports, reports, Set.of()))
                 .isEqualTo(NextRestart.of(reports, reports, Set.of(), Contact::plain));

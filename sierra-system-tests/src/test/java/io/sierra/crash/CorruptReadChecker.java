@@ -74,7 +74,10 @@ final class CorruptReadChecker {
                 partitionId,
                 reply);
         InvariantViolation.unless(
-                partitionId % buckets == 0, "read failed in intact partition %d: %s", partitionId, reply);
+                partitionId % buckets == 0,
+                "read failed in intact partition %d: %s",
+                partitionId,
+                reply);
         rejected++;
         rejection = ((Failed) reply).message();
     }

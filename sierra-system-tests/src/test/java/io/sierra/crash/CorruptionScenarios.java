@@ -131,7 +131,8 @@ final class CorruptionScenarios {
                         Files.write(
                                 files.file("buckets/00000/spare.evts"), files.garbage(100_000)));
         expectNoLoss(
-                "a LOCK with random bytes", files -> Files.write(files.file("LOCK"), files.garbage(50)));
+                "a LOCK with random bytes",
+                files -> Files.write(files.file("LOCK"), files.garbage(50)));
         expectOffline(
                 "a damage.json with random bytes",
                 files -> Files.write(files.file("buckets/00000/damage.json"), files.garbage(50)));

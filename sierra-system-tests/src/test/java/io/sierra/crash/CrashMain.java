@@ -125,6 +125,8 @@ final class CrashMain implements Callable<Integer> {
                 "%-18s %s%s%n",
                 scenario.name(),
                 scenario.description(),
-                missing.isEmpty() ? "" : " (unavailable: needs " + String.join(", ", missing) + ")");
+                missing.isEmpty()
+                        ? ""
+                        : " (unavailable: needs " + String.join(", ", missing) + ")");
     }
 }

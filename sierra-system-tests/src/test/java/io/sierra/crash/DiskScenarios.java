@@ -108,7 +108,8 @@ final class DiskScenarios {
 
     private static void requireWritable(StoreUnderTest store) throws IOException {
         String status = store.info("persistence", "aof_last_write_status");
-        InvariantViolation.unless(status.equals("ok"), "INFO reports %s although there is disk space", status);
+        InvariantViolation.unless(
+                status.equals("ok"), "INFO reports %s although there is disk space", status);
         InvariantViolation.unless(
                 store.server().logLine("disk space is available again") != null,
                 "the log does not say that appends resume");

@@ -105,7 +105,8 @@ final class FileLimitScenarios {
         TimeUnit.SECONDS.sleep(WATCH_SECONDS);
         double load = cpuTime(store).minus(before).toMillis() / 1e3 / WATCH_SECONDS;
         run.log("idle at the connection limit: %.0f %% of a processor", 100 * load);
-        InvariantViolation.unless(load < MAX_IDLE_LOAD, "the idle server uses %.2f processors", load);
+        InvariantViolation.unless(
+                load < MAX_IDLE_LOAD, "the idle server uses %.2f processors", load);
     }
 
     private static Duration cpuTime(StoreUnderTest store) {

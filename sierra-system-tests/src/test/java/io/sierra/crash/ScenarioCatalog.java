@@ -123,8 +123,7 @@ final class ScenarioCatalog {
                             FeatureActivationScenario::run),
                     Scenario.of(
                             "upgrade",
-                            "rolling upgrades and downgrades, under load"
-                                    + " and kills",
+                            "rolling upgrades and downgrades, under load" + " and kills",
                             UpgradeScenario::run));
 
     private ScenarioCatalog() {}

@@ -101,7 +101,8 @@ final class StopScenarios {
     /** Fails unless the server exits at startup with a message that contains {@code reason}. */
     static void requireStartupFailure(ServerProcess server, String reason)
             throws IOException, InterruptedException {
-        InvariantViolation.unless(!server.awaitReady(), "the server started instead of failing with: %s", reason);
+        InvariantViolation.unless(
+                !server.awaitReady(), "the server started instead of failing with: %s", reason);
         int exitCode = server.awaitExit(EXIT_SECONDS);
         String log = String.join("\n  ", server.log());
         InvariantViolation.unless(
@@ -109,6 +110,8 @@ final class StopScenarios {
         InvariantViolation.unless(
                 server.logLine(reason) != null, "it did not say '%s' but\n  %s", reason, log);
         InvariantViolation.unless(
-                server.logLine("\tat ") == null, "the error message includes a stack trace:\n  %s", log);
+                server.logLine("\tat ") == null,
+                "the error message includes a stack trace:\n  %s",
+                log);
     }
 }

@@ -171,7 +171,12 @@ final class StoreChecker {
             }
             more = page.get("has_more") instanceof RespValue.Bool(boolean value) && value;
             if (more && events.size() == before) {
-                expect(false, "%s %s reports more events after %d but returns none", command, name, before);
+                expect(
+                        false,
+                        "%s %s reports more events after %d but returns none",
+                        command,
+                        name,
+                        before);
                 return events;
             }
         }

@@ -4,10 +4,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
 
 import io.sierra.server.SierraServer;
+import io.sierra.server.testing.ClusterStatusFixture;
 import io.sierra.server.testing.FakeNode;
 import io.sierra.server.testing.RealCluster;
 import io.sierra.server.testing.RespClient;
-import io.sierra.server.testing.SomeCluster;
 import io.sierra.server.testing.TestServer;
 import io.sierra.storage.internal.BackPressureCounts;
 import io.sierra.testing.IntegrationTest;
@@ -99,7 +99,7 @@ final class AdminListenerTest {
 
     @Test
     void unreadyNode_returns503WithTheReason() throws IOException {
-        SomeCluster cluster = new SomeCluster();
+        ClusterStatusFixture cluster = new ClusterStatusFixture();
         node.join(cluster.status());
         assertThat(get("/health/ready")).startsWith("HTTP/1.1 200 ");
 
@@ -130,7 +130,7 @@ final class AdminListenerTest {
 
     @Test
     void metrics_countClientActivity() throws IOException {
-        SomeCluster cluster = new SomeCluster();
+        ClusterStatusFixture cluster = new ClusterStatusFixture();
         cluster.lags = List.of(7L, 0L, 0L);
         node.backPressure().increment(BackPressureCounts.Cause.TOMBSTONES);
         node.join(cluster.status());

@@ -16,8 +16,8 @@ import io.sierra.server.groups.GroupText;
 import io.sierra.server.groups.Groups;
 import io.sierra.server.info.ServerMetrics;
 import io.sierra.server.streams.GroupStatus;
+import io.sierra.server.testing.ClusterStatusFixture;
 import io.sierra.server.testing.FakeNode;
-import io.sierra.server.testing.SomeCluster;
 import io.sierra.server.testing.TestIdentity;
 import io.sierra.server.tls.TlsContext;
 import io.sierra.server.tls.TlsFiles;
@@ -45,7 +45,7 @@ public final class AllMetrics {
         FrontEndStatus frontEnd = new FrontEndStatus(metrics, 1, 0, 0, 1, tls);
         try (FakeNode member = new FakeNode();
                 LocalNode real = LocalNode.open(NodeOptions.in(directory.resolve("store")))) {
-            SomeCluster cluster = new SomeCluster();
+            ClusterStatusFixture cluster = new ClusterStatusFixture();
             cluster.conflicts = List.of(new Conflict(1, 2, 3));
             member.join(cluster.status());
             member.reportScrub(new ScrubStatus("waiting", 0, 0, 1, 1_000, 0, ""));

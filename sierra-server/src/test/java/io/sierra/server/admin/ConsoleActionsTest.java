@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.sierra.server.access.AccessOptions;
 import io.sierra.server.testing.Browser;
-import io.sierra.server.testing.Programs;
+import io.sierra.server.testing.ProgramAssumptions;
 import io.sierra.server.testing.RespClient;
 import io.sierra.testing.SystemTest;
 import java.io.IOException;
@@ -32,7 +32,7 @@ final class ConsoleActionsTest {
 
     @BeforeAll
     static void openBrowser() throws Exception {
-        Programs.assumeInstalled(Browser.PROGRAM, "the console");
+        ProgramAssumptions.assumeInstalled(Browser.PROGRAM, "the console");
         browser = new Browser();
         browser.look(1400, 900, /* isDark= */ false);
     }

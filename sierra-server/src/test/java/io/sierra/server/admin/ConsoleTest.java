@@ -8,10 +8,10 @@ import io.sierra.server.info.InfoReport;
 import io.sierra.server.info.ServerFacts;
 import io.sierra.server.info.ServerMetrics;
 import io.sierra.server.testing.Browser;
+import io.sierra.server.testing.ClusterStatusFixture;
 import io.sierra.server.testing.FakeNode;
-import io.sierra.server.testing.Programs;
+import io.sierra.server.testing.ProgramAssumptions;
 import io.sierra.server.testing.RespClient;
-import io.sierra.server.testing.SomeCluster;
 import io.sierra.testing.SystemTest;
 import java.io.IOException;
 import java.lang.management.ManagementFactory;
@@ -40,7 +40,7 @@ final class ConsoleTest {
 
     @BeforeAll
     static void start(@TempDir Path directory) throws Exception {
-        Programs.assumeInstalled(Browser.PROGRAM, "the console");
+        ProgramAssumptions.assumeInstalled(Browser.PROGRAM, "the console");
         server = new ConsoleServer(directory, AccessOptions.OPEN);
         server.append(EVENTS, 300);
         browser = new Browser();
@@ -702,7 +702,7 @@ final class ConsoleTest {
     void healthPage_showsNodesAndLeaders() throws IOException {
         String info;
         try (FakeNode node = new FakeNode()) {
-            SomeCluster cluster = new SomeCluster();
+            ClusterStatusFixture cluster = new ClusterStatusFixture();
             cluster.down = Set.of(2);
             cluster.wanted = List.of(0, 1);
             cluster.lags = List.of(0L, 1234L, 0L);

@@ -7,7 +7,7 @@ import io.sierra.cluster.LocalNode;
 import io.sierra.cluster.NodeOptions;
 import io.sierra.server.access.AccessOptions;
 import io.sierra.server.testing.Browser;
-import io.sierra.server.testing.Programs;
+import io.sierra.server.testing.ProgramAssumptions;
 import io.sierra.server.testing.RealCluster;
 import io.sierra.server.testing.RespClient;
 import io.sierra.server.testing.TestServer;
@@ -116,7 +116,7 @@ final class MaintenanceStatusTest {
     @Test
     @SystemTest
     void startPage_reportsOldBackupPendingErasuresAndStalledMembers() throws Exception {
-        Programs.assumeInstalled(Browser.PROGRAM, "the console");
+        ProgramAssumptions.assumeInstalled(Browser.PROGRAM, "the console");
         try (Browser browser = new Browser()) {
             browser.look(1400, 900, /* isDark= */ false);
             browser.open(server.page());
@@ -157,7 +157,7 @@ final class MaintenanceStatusTest {
                     () -> metrics().contains("group_members{group=\"" + GROUP + "\"} 0"));
         }
 
-        Programs.assumeInstalled(Browser.PROGRAM, "the console");
+        ProgramAssumptions.assumeInstalled(Browser.PROGRAM, "the console");
         try (Browser browser = new Browser()) {
             browser.open(server.page() + "#/consumers");
             browser.await("[aria-label='Parked streams']", "<i>客户");
@@ -180,7 +180,7 @@ final class MaintenanceStatusTest {
                 "it is missed", () -> metrics().contains("\nsierradb_archive_failing 1.0\n"));
         assertThat(client.call("INFO", "persistence"))
                 .contains("archive_state:failing", "archive_bytes:0", "archive_local_segments:4");
-        Programs.assumeInstalled(Browser.PROGRAM, "the console");
+        ProgramAssumptions.assumeInstalled(Browser.PROGRAM, "the console");
         try (Browser browser = new Browser()) {
             browser.open(server.page());
             browser.await("[aria-label='Cold storage'] .warning", "in the data directory");
@@ -193,7 +193,7 @@ final class MaintenanceStatusTest {
     @Test
     @SystemTest
     void startPage_listsTheNodesWithPendingErasures() throws Exception {
-        Programs.assumeInstalled(Browser.PROGRAM, "the console");
+        ProgramAssumptions.assumeInstalled(Browser.PROGRAM, "the console");
         try (Browser browser = new Browser()) {
             browser.open(server.page());
             browser.await("[aria-label='Pending deletions']", "None");

@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.sierra.server.access.AccessOptions;
 import io.sierra.server.testing.Browser;
-import io.sierra.server.testing.Programs;
+import io.sierra.server.testing.ProgramAssumptions;
 import io.sierra.server.testing.RealCluster;
 import io.sierra.server.testing.Reply;
 import io.sierra.server.testing.RespClient;
@@ -111,7 +111,7 @@ final class StreamGroupOverviewTest {
     @Test
     @SystemTest
     void console_escapesNamesAndRetriesParkedEntries() throws Exception {
-        Programs.assumeInstalled(Browser.PROGRAM, "the console");
+        ProgramAssumptions.assumeInstalled(Browser.PROGRAM, "the console");
         try (Browser browser = new Browser()) {
             browser.open(server.page() + "#/consumers");
             String table = "[aria-label='Consumer groups (XREADGROUP)']";

@@ -1,6 +1,6 @@
 package io.sierra.server.cli;
 
-import static io.sierra.server.testing.Programs.assumeInstalled;
+import static io.sierra.server.testing.ProgramAssumptions.assumeInstalled;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 

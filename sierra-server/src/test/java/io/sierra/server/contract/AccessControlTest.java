@@ -3,10 +3,10 @@ package io.sierra.server.contract;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.sierra.server.access.AccessOptions;
+import io.sierra.server.testing.AbstractServerTest;
 import io.sierra.server.testing.RealServer;
 import io.sierra.server.testing.Reply;
 import io.sierra.server.testing.RespClient;
-import io.sierra.server.testing.ServedTest;
 import io.sierra.testing.IntegrationTest;
 import io.sierra.testing.Scaled;
 import java.io.IOException;
@@ -19,7 +19,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 /** Tests authentication and ACL permissions, with the reply texts of Redis. */
 @Scaled
 @IntegrationTest
-class AccessControlTest extends ServedTest<RealServer> {
+class AccessControlTest extends AbstractServerTest<RealServer> {
     private static final String NO_LOGIN = "-NOAUTH Authentication required.\r\n";
     private static final String WRONG =
             "-WRONGPASS invalid username-password pair or user is disabled.\r\n";

@@ -2,9 +2,9 @@ package io.sierra.server.contract;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.sierra.server.testing.AbstractServerTest;
 import io.sierra.server.testing.RespClient;
-import io.sierra.server.testing.Served;
-import io.sierra.server.testing.ServedTest;
+import io.sierra.server.testing.ServerUnderTest;
 import io.sierra.server.testing.TestServer;
 import io.sierra.testing.IntegrationTest;
 import java.io.IOException;
@@ -14,9 +14,9 @@ import org.junit.jupiter.params.provider.CsvSource;
 
 /** Tests the standard Redis commands that client libraries send on their own, in RESP2. */
 @IntegrationTest
-class ClientLibraryCommandsTest extends ServedTest<Served> {
+class ClientLibraryCommandsTest extends AbstractServerTest<ServerUnderTest> {
     @Override
-    protected Served newServer() throws IOException {
+    protected ServerUnderTest newServer() throws IOException {
         return new TestServer();
     }
 

@@ -2,8 +2,8 @@ package io.sierra.server.contract;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.sierra.server.testing.AbstractServerTest;
 import io.sierra.server.testing.RealServer;
-import io.sierra.server.testing.ServedTest;
 import io.sierra.testing.IntegrationTest;
 import java.io.IOException;
 import org.junit.jupiter.api.BeforeEach;
@@ -16,7 +16,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 /** Tests ECHECK, which makes a transaction conditional on a stream that it does not write. */
 @Timeout(value = 60, threadMode = ThreadMode.SEPARATE_THREAD)
 @IntegrationTest
-class ConditionalTransactionTest extends ServedTest<RealServer> {
+class ConditionalTransactionTest extends AbstractServerTest<RealServer> {
     private static final String ID = "0198c5f1-0000-7000-8000-000000000001";
 
     @Override

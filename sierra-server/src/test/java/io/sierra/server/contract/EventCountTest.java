@@ -2,9 +2,9 @@ package io.sierra.server.contract;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.sierra.server.testing.AbstractServerTest;
 import io.sierra.server.testing.RealServer;
 import io.sierra.server.testing.RespClient;
-import io.sierra.server.testing.ServedTest;
 import io.sierra.testing.IntegrationTest;
 import java.io.IOException;
 import org.junit.jupiter.api.BeforeEach;
@@ -14,7 +14,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 
 /** Tests the stream and event counts of ECOUNT, DBSIZE and INFO keyspace. */
 @IntegrationTest
-class EventCountTest extends ServedTest<RealServer> {
+class EventCountTest extends AbstractServerTest<RealServer> {
     private static final String KEY = "550e8400-e29b-41d4-a716-446655440000";
 
     @Override

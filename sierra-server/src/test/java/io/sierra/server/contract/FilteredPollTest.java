@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.sierra.server.testing.RealServer;
 import io.sierra.server.testing.RespClient;
-import io.sierra.server.testing.Served;
+import io.sierra.server.testing.ServerUnderTest;
 import io.sierra.testing.IntegrationTest;
 import java.io.IOException;
 import java.util.List;
@@ -22,7 +22,7 @@ class FilteredPollTest {
     /** The partition of the stream user-123. */
     private static final String PARTITION = "21";
 
-    private Served server;
+    private ServerUnderTest server;
     private RespClient client;
 
     @BeforeEach

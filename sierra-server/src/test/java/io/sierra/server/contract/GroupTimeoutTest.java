@@ -2,9 +2,9 @@ package io.sierra.server.contract;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.sierra.server.testing.AbstractServerTest;
 import io.sierra.server.testing.RealServer;
 import io.sierra.server.testing.Reply;
-import io.sierra.server.testing.ServedTest;
 import io.sierra.testing.IntegrationTest;
 import java.io.IOException;
 import java.util.List;
@@ -17,7 +17,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 /** Tests the timeout for group members that do not acknowledge their events. */
 @Timeout(value = 60, threadMode = ThreadMode.SEPARATE_THREAD)
 @IntegrationTest
-class GroupTimeoutTest extends ServedTest<RealServer> {
+class GroupTimeoutTest extends AbstractServerTest<RealServer> {
     private static final int PARTITIONS = 32;
     private static final int STREAMS = 100;
 

@@ -3,10 +3,10 @@ package io.sierra.server.contract;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.sierra.server.cli.CommandRun;
+import io.sierra.server.testing.AbstractServerTest;
 import io.sierra.server.testing.RealServer;
 import io.sierra.server.testing.Reply;
 import io.sierra.server.testing.RespClient;
-import io.sierra.server.testing.ServedTest;
 import io.sierra.testing.IntegrationTest;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
@@ -20,7 +20,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 /** Tests that streams with the same hash tag share a partition key, which clients need not send. */
 @IntegrationTest
-class HashTagTest extends ServedTest<RealServer> {
+class HashTagTest extends AbstractServerTest<RealServer> {
     private static final String OTHER_KEY = "550e8400-e29b-41d4-a716-446655440000";
 
     /** The default partition key of {@code order-1}. */

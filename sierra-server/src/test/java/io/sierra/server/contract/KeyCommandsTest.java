@@ -2,8 +2,8 @@ package io.sierra.server.contract;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.sierra.server.testing.AbstractServerTest;
 import io.sierra.server.testing.RespClient;
-import io.sierra.server.testing.ServedTest;
 import io.sierra.server.testing.TestServer;
 import java.io.IOException;
 import org.junit.jupiter.api.Test;
@@ -11,7 +11,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Tests EXISTS, TYPE and GET, through which Redis tools see streams as keys. */
-class KeyCommandsTest extends ServedTest<TestServer> {
+class KeyCommandsTest extends AbstractServerTest<TestServer> {
     private static final String KEY = "550e8400-e29b-41d4-a716-446655440000";
 
     @Override

@@ -2,13 +2,13 @@ package io.sierra.server.contract;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.sierra.server.testing.AbstractServerTest;
 import io.sierra.server.testing.RealServer;
-import io.sierra.server.testing.ServedTest;
 import java.io.IOException;
 import org.junit.jupiter.api.Test;
 
 /** Tests that INFO shows the backup which a client has reported with ECUT DONE. */
-class LastBackupInfoTest extends ServedTest<RealServer> {
+class LastBackupInfoTest extends AbstractServerTest<RealServer> {
     @Override
     protected RealServer newServer() throws IOException {
         return new RealServer();

@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.sierra.server.testing.RealServer;
 import io.sierra.server.testing.RespClient;
-import io.sierra.server.testing.Served;
+import io.sierra.server.testing.ServerUnderTest;
 import io.sierra.server.testing.TestServer;
 import io.sierra.testing.IntegrationTest;
 import java.io.IOException;
@@ -26,7 +26,7 @@ class LongPollTest {
     private static final String UUID = "[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}";
     private static final Pattern BLOCKED = Pattern.compile("blocked_clients:(\\d+)");
 
-    private Served server;
+    private ServerUnderTest server;
     private RespClient client;
     private RespClient other;
 

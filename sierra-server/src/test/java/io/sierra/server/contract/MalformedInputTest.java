@@ -2,9 +2,9 @@ package io.sierra.server.contract;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.sierra.server.testing.AbstractServerTest;
 import io.sierra.server.testing.RespClient;
-import io.sierra.server.testing.Served;
-import io.sierra.server.testing.ServedTest;
+import io.sierra.server.testing.ServerUnderTest;
 import io.sierra.server.testing.TestServer;
 import io.sierra.testing.IntegrationTest;
 import java.io.IOException;
@@ -21,9 +21,9 @@ import org.junit.jupiter.params.provider.ValueSource;
 /** Tests input that is not valid RESP, or not a valid command. */
 @Timeout(value = 60, threadMode = ThreadMode.SEPARATE_THREAD)
 @IntegrationTest
-class MalformedInputTest extends ServedTest<Served> {
+class MalformedInputTest extends AbstractServerTest<ServerUnderTest> {
     @Override
-    protected Served newServer() throws IOException {
+    protected ServerUnderTest newServer() throws IOException {
         return new TestServer();
     }
 

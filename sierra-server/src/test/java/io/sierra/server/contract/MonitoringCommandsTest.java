@@ -2,8 +2,8 @@ package io.sierra.server.contract;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.sierra.server.testing.AbstractServerTest;
 import io.sierra.server.testing.RespClient;
-import io.sierra.server.testing.ServedTest;
 import io.sierra.server.testing.TestServer;
 import java.io.EOFException;
 import java.io.IOException;
@@ -16,7 +16,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 /** Tests the monitoring commands SLOWLOG, LATENCY, PUBSUB, CLIENT KILL and COMMAND GETKEYS. */
-class MonitoringCommandsTest extends ServedTest<TestServer> {
+class MonitoringCommandsTest extends AbstractServerTest<TestServer> {
     private static final String KEY = "550e8400-e29b-41d4-a716-446655440000";
     private static final Pattern ADDRESS = Pattern.compile(" addr=(\\S+) ");
 

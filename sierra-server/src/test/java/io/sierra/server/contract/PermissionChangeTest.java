@@ -3,8 +3,8 @@ package io.sierra.server.contract;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.sierra.server.access.AccessOptions;
+import io.sierra.server.testing.AbstractServerTest;
 import io.sierra.server.testing.RespClient;
-import io.sierra.server.testing.ServedTest;
 import io.sierra.server.testing.TestServer;
 import io.sierra.testing.Polling;
 import java.io.IOException;
@@ -17,7 +17,7 @@ import org.junit.jupiter.api.io.TempDir;
  * Tests permission changes while the store is blocked. Users are kept in a file, so ACL SETUSER
  * does not block too.
  */
-class PermissionChangeTest extends ServedTest<TestServer> {
+class PermissionChangeTest extends AbstractServerTest<TestServer> {
     @TempDir Path directory;
 
     @Override

@@ -6,9 +6,9 @@ import io.sierra.cluster.NodeStatus;
 import io.sierra.protocol.id.StreamId;
 import io.sierra.protocol.reply.Failure;
 import io.sierra.server.resp.RespLimits;
+import io.sierra.server.testing.AbstractServerTest;
 import io.sierra.server.testing.Reply;
 import io.sierra.server.testing.RespClient;
-import io.sierra.server.testing.ServedTest;
 import io.sierra.server.testing.TestServer;
 import io.sierra.testing.Polling;
 import java.io.IOException;
@@ -19,7 +19,7 @@ import org.junit.jupiter.api.Timeout.ThreadMode;
 
 /** Tests transactions pipelined with other commands, and the size limits of transactions. */
 @Timeout(value = 60, threadMode = ThreadMode.SEPARATE_THREAD)
-class PipelinedTransactionTest extends ServedTest<TestServer> {
+class PipelinedTransactionTest extends AbstractServerTest<TestServer> {
     private static final String ID = "0198c5f1-0000-7000-8000-000000000001";
     private static final int MAX_REQUEST_BYTES = 100_000;
     private static final int MAX_ARGUMENTS = 2000;

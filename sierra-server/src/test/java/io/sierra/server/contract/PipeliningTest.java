@@ -3,8 +3,8 @@ package io.sierra.server.contract;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.sierra.protocol.id.PartitionKey;
+import io.sierra.server.testing.AbstractServerTest;
 import io.sierra.server.testing.RespClient;
-import io.sierra.server.testing.ServedTest;
 import io.sierra.server.testing.TestServer;
 import io.sierra.testing.IntegrationTest;
 import io.sierra.testing.Polling;
@@ -20,7 +20,7 @@ import org.junit.jupiter.api.Timeout.ThreadMode;
 /** Tests the ordering of pipelined commands on one connection. */
 @Timeout(value = 60, threadMode = ThreadMode.SEPARATE_THREAD)
 @IntegrationTest
-class PipeliningTest extends ServedTest<TestServer> {
+class PipeliningTest extends AbstractServerTest<TestServer> {
     private static final String ID = "0198c5f1-0000-7000-8000-000000000001";
 
     private static final String KEY = "550e8400-e29b-41d4-a716-446655440000";

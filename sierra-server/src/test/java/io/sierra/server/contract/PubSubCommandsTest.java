@@ -3,9 +3,9 @@ package io.sierra.server.contract;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.sierra.server.resp.RespVersion;
+import io.sierra.server.testing.AbstractServerTest;
 import io.sierra.server.testing.RealServer;
 import io.sierra.server.testing.RespClient;
-import io.sierra.server.testing.ServedTest;
 import io.sierra.server.testing.TestServer;
 import io.sierra.testing.IntegrationTest;
 import java.io.IOException;
@@ -19,7 +19,7 @@ import org.junit.jupiter.params.provider.EnumSource;
 /** Tests the exact replies of the SUBSCRIBE family, and the commands allowed while subscribed. */
 @Timeout(value = 60, threadMode = ThreadMode.SEPARATE_THREAD)
 @IntegrationTest
-class PubSubCommandsTest extends ServedTest<RealServer> {
+class PubSubCommandsTest extends AbstractServerTest<RealServer> {
     private static final String REJECTED =
             ": only (P|S)SUBSCRIBE / (P|S)UNSUBSCRIBE / PING / QUIT / RESET are allowed in this"
                     + " context\r\n";

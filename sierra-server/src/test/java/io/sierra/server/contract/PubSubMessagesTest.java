@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.sierra.server.resp.RespVersion;
 import io.sierra.server.testing.RealServer;
 import io.sierra.server.testing.RespClient;
-import io.sierra.server.testing.Served;
+import io.sierra.server.testing.ServerUnderTest;
 import io.sierra.server.testing.TestServer;
 import io.sierra.testing.IntegrationTest;
 import java.io.IOException;
@@ -28,7 +28,7 @@ class PubSubMessagesTest {
     private static final Pattern SUBSCRIPTION =
             Pattern.compile("\"subscription_id\":\"(" + UUID + ")\"");
 
-    private Served server;
+    private ServerUnderTest server;
     private RespClient client;
 
     /** A second connection, which libraries use to append, acknowledge and unsubscribe. */

@@ -1,7 +1,7 @@
 package io.sierra.server.contract;
 
 import io.sierra.server.testing.RealServer;
-import io.sierra.server.testing.Served;
+import io.sierra.server.testing.ServerUnderTest;
 import io.sierra.testing.IntegrationTest;
 import java.io.IOException;
 
@@ -9,7 +9,7 @@ import java.io.IOException;
 @IntegrationTest
 class RealNodeMalformedInputTest extends MalformedInputTest {
     @Override
-    protected Served newServer() throws IOException {
+    protected ServerUnderTest newServer() throws IOException {
         return new RealServer();
     }
 }

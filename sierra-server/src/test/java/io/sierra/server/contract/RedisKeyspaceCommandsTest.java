@@ -2,10 +2,10 @@ package io.sierra.server.contract;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.sierra.server.testing.AbstractServerTest;
 import io.sierra.server.testing.RealServer;
 import io.sierra.server.testing.Reply;
 import io.sierra.server.testing.RespClient;
-import io.sierra.server.testing.ServedTest;
 import io.sierra.testing.IntegrationTest;
 import java.io.IOException;
 import java.util.ArrayList;
@@ -16,7 +16,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 
 /** Tests SCAN, KEYS, XLEN, XRANGE, XREVRANGE and XINFO, which present streams to Redis tools. */
 @IntegrationTest
-class RedisKeyspaceCommandsTest extends ServedTest<RealServer> {
+class RedisKeyspaceCommandsTest extends AbstractServerTest<RealServer> {
     private static final String KEY = "550e8400-e29b-41d4-a716-446655440000";
     private static final String EVENT_ID = "11111111-2222-4333-8444-555555555555";
 

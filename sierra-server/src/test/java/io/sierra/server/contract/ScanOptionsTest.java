@@ -2,10 +2,10 @@ package io.sierra.server.contract;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.sierra.server.testing.AbstractServerTest;
 import io.sierra.server.testing.RealServer;
 import io.sierra.server.testing.Reply;
 import io.sierra.server.testing.RespClient;
-import io.sierra.server.testing.ServedTest;
 import io.sierra.testing.IntegrationTest;
 import java.io.IOException;
 import java.util.ArrayList;
@@ -19,7 +19,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 /** Tests the options that this server adds to the Rust SierraDB's ESCAN and EPSCAN. */
 @IntegrationTest
-class ScanOptionsTest extends ServedTest<RealServer> {
+class ScanOptionsTest extends AbstractServerTest<RealServer> {
     private static final int EVENTS = 30;
 
     @Override

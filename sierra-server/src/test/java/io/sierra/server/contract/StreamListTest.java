@@ -2,10 +2,10 @@ package io.sierra.server.contract;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.sierra.server.testing.AbstractServerTest;
 import io.sierra.server.testing.RealServer;
 import io.sierra.server.testing.Reply;
 import io.sierra.server.testing.RespClient;
-import io.sierra.server.testing.ServedTest;
 import io.sierra.testing.IntegrationTest;
 import java.io.IOException;
 import java.util.ArrayList;
@@ -18,7 +18,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 @IntegrationTest
-class StreamListTest extends ServedTest<RealServer> {
+class StreamListTest extends AbstractServerTest<RealServer> {
     private static final String KEY = "550e8400-e29b-41d4-a716-446655440000";
     private static final String OTHER_KEY = "00000000-0000-4000-8000-000000000000";
 

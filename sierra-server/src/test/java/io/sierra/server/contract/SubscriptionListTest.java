@@ -2,10 +2,10 @@ package io.sierra.server.contract;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.sierra.server.testing.AbstractServerTest;
 import io.sierra.server.testing.RealServer;
 import io.sierra.server.testing.Reply;
 import io.sierra.server.testing.RespClient;
-import io.sierra.server.testing.ServedTest;
 import io.sierra.testing.IntegrationTest;
 import java.io.IOException;
 import java.util.List;
@@ -17,7 +17,7 @@ import org.junit.jupiter.api.Timeout;
 /** Tests ESUBS, which lists subscriptions and their positions. */
 @Timeout(60)
 @IntegrationTest
-class SubscriptionListTest extends ServedTest<RealServer> {
+class SubscriptionListTest extends AbstractServerTest<RealServer> {
     private RespClient consumer;
 
     @Override

@@ -2,10 +2,10 @@ package io.sierra.server.contract;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.sierra.server.testing.AbstractServerTest;
 import io.sierra.server.testing.RealServer;
 import io.sierra.server.testing.Reply;
 import io.sierra.server.testing.RespClient;
-import io.sierra.server.testing.ServedTest;
 import io.sierra.testing.IntegrationTest;
 import java.io.IOException;
 import java.util.ArrayList;
@@ -20,7 +20,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 /** Tests MULTI and EXEC: the stored events, the replies and the errors. */
 @Timeout(value = 60, threadMode = ThreadMode.SEPARATE_THREAD)
 @IntegrationTest
-class TransactionTest extends ServedTest<RealServer> {
+class TransactionTest extends AbstractServerTest<RealServer> {
     private static final String KEY = "550e8400-e29b-41d4-a716-446655440000";
     private static final String ID = "0198c5f1-0000-7000-8000-00000000000";
     private static final String ABORTED =

@@ -11,10 +11,10 @@ import io.sierra.protocol.id.PartitionKey;
 import io.sierra.protocol.id.StreamId;
 import io.sierra.server.commands.events.StreamOrder;
 import io.sierra.server.commands.events.TrimCommand;
+import io.sierra.server.testing.AbstractServerTest;
 import io.sierra.server.testing.RealServer;
 import io.sierra.server.testing.Reply;
 import io.sierra.server.testing.RespClient;
-import io.sierra.server.testing.ServedTest;
 import io.sierra.storage.Features;
 import io.sierra.storage.erase.Expiry;
 import io.sierra.storage.read.EraseOrder;
@@ -32,7 +32,7 @@ import org.slf4j.LoggerFactory;
 
 /** Tests ETRIM, XTRIM and ESLIFE. */
 @IntegrationTest
-class TrimTest extends ServedTest<RealServer> {
+class TrimTest extends AbstractServerTest<RealServer> {
     private static final String ID = "0190a000-0000-7000-8000-000000000001";
     private static final String KEY = StreamId.of("客户-1").defaultPartitionKey().toString();
 

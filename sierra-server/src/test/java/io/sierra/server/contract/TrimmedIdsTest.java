@@ -2,9 +2,9 @@ package io.sierra.server.contract;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.sierra.server.testing.AbstractServerTest;
 import io.sierra.server.testing.RealServer;
 import io.sierra.server.testing.RespClient;
-import io.sierra.server.testing.ServedTest;
 import io.sierra.testing.IntegrationTest;
 import java.io.IOException;
 import java.util.concurrent.FutureTask;
@@ -18,7 +18,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 /** An entry id means the same position before and after a trim, in every command. */
 @IntegrationTest
-class TrimmedIdsTest extends ServedTest<RealServer> {
+class TrimmedIdsTest extends AbstractServerTest<RealServer> {
     @Override
     protected RealServer newServer() throws IOException {
         return new RealServer();

@@ -7,10 +7,10 @@ import io.sierra.protocol.id.PartitionKey;
 import io.sierra.protocol.id.Partitioning;
 import io.sierra.protocol.id.StreamId;
 import io.sierra.server.resp.RespLimits;
+import io.sierra.server.testing.AbstractServerTest;
 import io.sierra.server.testing.RealServer;
 import io.sierra.server.testing.Reply;
 import io.sierra.server.testing.RespClient;
-import io.sierra.server.testing.ServedTest;
 import io.sierra.testing.IntegrationTest;
 import java.io.IOException;
 import java.util.ArrayList;
@@ -23,7 +23,7 @@ import org.junit.jupiter.api.Timeout.ThreadMode;
 /** Pins down the protocol behaviour that clients may rely on, against a real store. */
 @Timeout(value = 60, threadMode = ThreadMode.SEPARATE_THREAD)
 @IntegrationTest
-class WireContractTest extends ServedTest<RealServer> {
+class WireContractTest extends AbstractServerTest<RealServer> {
     private static final Partitioning PARTITIONING = new Partitioning(32, 4);
     private static final String KEY = "550e8400-e29b-41d4-a716-446655440000";
     private static final String ID = "0198c5f1-0000-7000-8000-000000000001";

@@ -2,10 +2,10 @@ package io.sierra.server.contract;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.sierra.server.testing.AbstractServerTest;
 import io.sierra.server.testing.RealServer;
 import io.sierra.server.testing.Reply;
 import io.sierra.server.testing.RespClient;
-import io.sierra.server.testing.ServedTest;
 import io.sierra.testing.IntegrationTest;
 import java.io.IOException;
 import java.util.List;
@@ -13,7 +13,7 @@ import org.junit.jupiter.api.Test;
 
 /** Tests XADD, and the rejection of unsupported Redis stream commands. */
 @IntegrationTest
-class XaddTest extends ServedTest<RealServer> {
+class XaddTest extends AbstractServerTest<RealServer> {
     static final String TAKEN =
             "ERR The ID specified in XADD is equal or smaller than the target stream top item";
 

@@ -3,9 +3,9 @@ package io.sierra.server.contract;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.sierra.protocol.id.StreamId;
+import io.sierra.server.testing.AbstractServerTest;
 import io.sierra.server.testing.RealServer;
 import io.sierra.server.testing.RespClient;
-import io.sierra.server.testing.ServedTest;
 import io.sierra.testing.IntegrationTest;
 import java.io.IOException;
 import java.util.concurrent.TimeUnit;
@@ -16,7 +16,7 @@ import org.junit.jupiter.api.Test;
 
 /** Tests XREAD. */
 @IntegrationTest
-class XreadTest extends ServedTest<RealServer> {
+class XreadTest extends AbstractServerTest<RealServer> {
     private static final Pattern ID = Pattern.compile("(?<=\\[)\\d+-\\d+");
 
     private static final String REJECTIONS =

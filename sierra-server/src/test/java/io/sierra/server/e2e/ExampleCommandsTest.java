@@ -2,9 +2,9 @@ package io.sierra.server.e2e;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.sierra.server.testing.AbstractServerTest;
 import io.sierra.server.testing.RealServer;
 import io.sierra.server.testing.Reply;
-import io.sierra.server.testing.ServedTest;
 import io.sierra.testing.IntegrationTest;
 import java.io.IOException;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -12,7 +12,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 /** Runs the example commands of the documentation verbatim, in RESP2 and RESP3. */
 @IntegrationTest
-class ExampleCommandsTest extends ServedTest<RealServer> {
+class ExampleCommandsTest extends AbstractServerTest<RealServer> {
     private static final String KEY = "550e8400-e29b-41d4-a716-446655440000";
     private static final String USER_KEY = "7e124fe8-fe28-5398-bb95-53973100148f";
     private static final String UUID = "[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}";

@@ -7,7 +7,7 @@ import io.sierra.cluster.NodeOptions;
 import io.sierra.protocol.id.StreamId;
 import io.sierra.server.SierraServer;
 import io.sierra.server.testing.Gate;
-import io.sierra.server.testing.HeldDevice;
+import io.sierra.server.testing.GatedDevice;
 import io.sierra.server.testing.Reply;
 import io.sierra.server.testing.RespClient;
 import io.sierra.server.testing.TestServer;
@@ -93,7 +93,7 @@ final class IndexRebuildAvailabilityTest {
         node =
                 LocalNode.open(
                         NodeOptions.in(directory).withStore(STORE),
-                        HeldDevice.open(
+                        GatedDevice.open(
                                 directory, "buckets/00001/segments/0000000000/index", gate));
         server = SierraServer.start(node, new TestServer.Settings().toOptions());
     }

@@ -1,6 +1,6 @@
 package io.sierra.server.e2e;
 
-import io.sierra.server.testing.Programs;
+import io.sierra.server.testing.ProgramAssumptions;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.nio.charset.StandardCharsets;
@@ -13,7 +13,7 @@ final class RedisCli {
 
     /** Skips the test with a message if redis-cli is not installed. */
     static void assumeInstalled() {
-        Programs.assumeInstalled("redis-cli", "commands through redis-cli");
+        ProgramAssumptions.assumeInstalled("redis-cli", "commands through redis-cli");
     }
 
     /** Starts redis-cli with the given arguments. */

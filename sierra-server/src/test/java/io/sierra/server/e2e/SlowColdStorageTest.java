@@ -6,7 +6,7 @@ import io.sierra.cluster.LocalNode;
 import io.sierra.cluster.NodeOptions;
 import io.sierra.server.SierraServer;
 import io.sierra.server.testing.Gate;
-import io.sierra.server.testing.HeldDevice;
+import io.sierra.server.testing.GatedDevice;
 import io.sierra.server.testing.Reply;
 import io.sierra.server.testing.RespClient;
 import io.sierra.server.testing.TestServer;
@@ -106,7 +106,7 @@ final class SlowColdStorageTest {
         node =
                 LocalNode.open(
                         NodeOptions.in(data).withStore(STORE),
-                        HeldDevice.withHeldArchive(data, gate));
+                        GatedDevice.withHeldArchive(data, gate));
         server = SierraServer.start(node, new TestServer.Settings().toOptions());
     }
 

@@ -3,7 +3,7 @@ package io.sierra.server.e2e;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.sierra.server.e2e.AcknowledgedEventLog.Event;
-import io.sierra.server.testing.Leaks;
+import io.sierra.server.testing.BufferLeakTracker;
 import io.sierra.server.testing.RealServer;
 import io.sierra.server.testing.Reply;
 import io.sierra.server.testing.RespClient;
@@ -56,7 +56,7 @@ class SubscriptionConcurrencyTest {
         SplittableRandom random = new SplittableRandom(seed);
         nameStreams(random);
         AcknowledgedEventLog log = new AcknowledgedEventLog();
-        try (Leaks leaks = new Leaks()) {
+        try (BufferLeakTracker leaks = new BufferLeakTracker()) {
             try (RealServer server = RealServer.withSmallSegments();
                     ExecutorService threads = Executors.newCachedThreadPool()) {
                 long end = System.nanoTime() + NANOS;

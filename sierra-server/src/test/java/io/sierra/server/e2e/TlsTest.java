@@ -12,7 +12,7 @@ import io.sierra.cluster.NodeOptions;
 import io.sierra.server.SierraServer;
 import io.sierra.server.access.AccessOptions;
 import io.sierra.server.connection.TlsEntrance;
-import io.sierra.server.testing.Programs;
+import io.sierra.server.testing.ProgramAssumptions;
 import io.sierra.server.testing.RespClient;
 import io.sierra.server.testing.TestIdentity;
 import io.sierra.server.testing.TestServer;
@@ -187,7 +187,7 @@ class TlsTest {
     @Test
     void redisCli_connects() throws Exception {
         start(/* isOnly= */ false, identity.certificate());
-        Programs.assumeInstalled("redis-cli", "TLS through redis-cli");
+        ProgramAssumptions.assumeInstalled("redis-cli", "TLS through redis-cli");
         String output =
                 RedisCli.run(
                         Objects.requireNonNull(server.tlsAddress()),

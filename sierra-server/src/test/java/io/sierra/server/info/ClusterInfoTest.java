@@ -5,15 +5,15 @@ import static org.assertj.core.api.Assertions.assertThatIllegalArgumentException
 import static org.assertj.core.api.Assertions.entry;
 
 import io.sierra.cluster.ClusterStatus.Partition;
+import io.sierra.server.testing.ClusterStatusFixture;
 import io.sierra.server.testing.FakeNode;
-import io.sierra.server.testing.SomeCluster;
 import java.util.List;
 import java.util.Set;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
 final class ClusterInfoTest {
-    private final SomeCluster cluster = new SomeCluster();
+    private final ClusterStatusFixture cluster = new ClusterStatusFixture();
     private final FakeNode node = new FakeNode();
     private final InfoReport report =
             new InfoReport(
@@ -157,11 +157,11 @@ final class ClusterInfoTest {
     @Test
     void health_tenLeaderChangesPerHour_countAsFlapping() {
         cluster.leaderChanges = 10;
-        assertThat(health().restless(SomeCluster.START_MILLIS + 60_000)).hasSize(6);
-        assertThat(health().restless(SomeCluster.START_MILLIS + 3 * 3_600_000)).isEmpty();
+        assertThat(health().restless(ClusterStatusFixture.START_MILLIS + 60_000)).hasSize(6);
+        assertThat(health().restless(ClusterStatusFixture.START_MILLIS + 3 * 3_600_000)).isEmpty();
 
         cluster.leaderChanges = 9;
-        assertThat(health().restless(SomeCluster.START_MILLIS + 60_000)).isEmpty();
+        assertThat(health().restless(ClusterStatusFixture.START_MILLIS + 60_000)).isEmpty();
     }
 
     private ClusterHealth health() {

@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.sierra.cluster.ClusterStatus;
 import io.sierra.cluster.ClusterStatus.Conflict;
-import io.sierra.server.testing.SomeCluster;
+import io.sierra.server.testing.ClusterStatusFixture;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
@@ -12,7 +12,7 @@ import org.junit.jupiter.api.Test;
 
 /** Tests the rolling restart readiness that is computed from the reports of three nodes. */
 final class NextRestartTest {
-    private final SomeCluster cluster = new SomeCluster();
+    private final ClusterStatusFixture cluster = new ClusterStatusFixture();
 
     /** Returns one report per node, identical except for the last log index. */
     private List<ClusterStatus> reports(long... lastIndexes) {

@@ -26,7 +26,7 @@ import java.util.function.Consumer;
 import java.util.stream.Stream;
 
 /** A server on a free port with a real store. A temporary store is deleted on close. */
-public final class RealServer implements Served {
+public final class RealServer implements ServerUnderTest {
     private static final int SEGMENT_BYTES = 1 << 20;
     private static final int LONG_SEGMENT_BYTES = 64 << 20;
 

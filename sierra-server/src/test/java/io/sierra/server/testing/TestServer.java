@@ -13,7 +13,7 @@ import java.time.Duration;
 import java.util.function.Consumer;
 
 /** A server on a free port, backed by a {@link FakeNode}. */
-public final class TestServer implements Served {
+public final class TestServer implements ServerUnderTest {
     public final FakeNode node = new FakeNode();
 
     private final SierraServer server;

@@ -12,7 +12,7 @@ import io.sierra.server.cli.CommandRun;
 import io.sierra.server.cli.transfer.Credentials;
 import io.sierra.server.cli.transfer.RemoteServer;
 import io.sierra.server.config.HostAndPort;
-import io.sierra.server.testing.SomeCluster;
+import io.sierra.server.testing.ClusterStatusFixture;
 import io.sierra.server.testing.TestServer;
 import io.sierra.testing.IntegrationTest;
 import java.io.IOException;
@@ -34,7 +34,7 @@ import org.junit.jupiter.api.io.TempDir;
 @IntegrationTest
 final class StatusCommandTest {
     @TempDir Path home;
-    private final SomeCluster cluster = new SomeCluster();
+    private final ClusterStatusFixture cluster = new ClusterStatusFixture();
     private TestServer seed;
     private TestServer other;
 
@@ -70,8 +70,8 @@ final class StatusCommandTest {
         other.node.join(viewOf(1, lastIndex).status());
     }
 
-    private static SomeCluster viewOf(int nodeIndex, long lastIndex) {
-        SomeCluster view = new SomeCluster();
+    private static ClusterStatusFixture viewOf(int nodeIndex, long lastIndex) {
+        ClusterStatusFixture view = new ClusterStatusFixture();
         view.nodeIndex = nodeIndex;
         view.lastIndex = lastIndex;
         return view;

@@ -6,8 +6,8 @@ import io.sierra.server.SierraServer;
 import io.sierra.server.access.AccessOptions;
 import io.sierra.server.cli.CommandRun;
 import io.sierra.server.connection.TlsEntrance;
+import io.sierra.server.testing.ClusterStatusFixture;
 import io.sierra.server.testing.FakeNode;
-import io.sierra.server.testing.SomeCluster;
 import io.sierra.server.testing.TestIdentity;
 import io.sierra.server.testing.TestServer;
 import io.sierra.server.tls.TlsContext;
@@ -35,7 +35,7 @@ final class StatusCommandTlsTest {
     @TempDir static Path home;
     private static TestIdentity identity;
 
-    private final SomeCluster cluster = new SomeCluster();
+    private final ClusterStatusFixture cluster = new ClusterStatusFixture();
 
     StatusCommandTlsTest() {
         cluster.clientAddresses = PLAIN;

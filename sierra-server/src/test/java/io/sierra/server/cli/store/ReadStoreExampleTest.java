@@ -8,7 +8,7 @@ import io.sierra.protocol.event.NewEvent;
 import io.sierra.protocol.id.StreamId;
 import io.sierra.protocol.reply.AppendResult;
 import io.sierra.protocol.version.ExpectedVersion;
-import io.sierra.server.testing.Programs;
+import io.sierra.server.testing.ProgramAssumptions;
 import io.sierra.storage.EventStore;
 import io.sierra.storage.read.EventView;
 import io.sierra.testing.SystemTest;
@@ -46,7 +46,7 @@ final class ReadStoreExampleTest {
 
     @BeforeAll
     static void assumePython() {
-        Programs.assumeInstalled("python3", "docs/examples/read_store.py");
+        ProgramAssumptions.assumeInstalled("python3", "docs/examples/read_store.py");
     }
 
     @BeforeEach

@@ -8,8 +8,8 @@ import java.nio.file.Path;
 import java.util.Arrays;
 
 /** Skips tests that need an external program which is not installed. */
-public final class Programs {
-    private Programs() {}
+public final class ProgramAssumptions {
+    private ProgramAssumptions() {}
 
     /**
      * Skips the test with a message if the program is not installed.

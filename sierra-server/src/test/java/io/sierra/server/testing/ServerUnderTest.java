@@ -4,7 +4,7 @@ import java.io.IOException;
 import java.net.InetSocketAddress;
 
 /** A server under test, backed by either a fake or a real node. */
-public interface Served extends AutoCloseable {
+public interface ServerUnderTest extends AutoCloseable {
 
     InetSocketAddress address();
 

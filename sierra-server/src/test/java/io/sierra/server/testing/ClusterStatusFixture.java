@@ -9,7 +9,7 @@ import java.util.Set;
 import java.util.stream.IntStream;
 
 /** Builds the cluster status that one of three nodes reports. Each leads two of six partitions. */
-public final class SomeCluster {
+public final class ClusterStatusFixture {
     /** 2026-01-02T03:04:05.678Z, when all nodes started. */
     public static final long START_MILLIS = 1_767_323_045_678L;
 

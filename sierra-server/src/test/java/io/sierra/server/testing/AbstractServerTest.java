@@ -5,7 +5,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 
 /** Base class that gives each test a new server and a connected client. */
-public abstract class ServedTest<S extends Served> {
+public abstract class AbstractServerTest<S extends ServerUnderTest> {
     protected S server;
     protected RespClient client;
 

@@ -11,8 +11,8 @@ import java.nio.file.Path;
 import java.util.function.Predicate;
 
 /** Creates storage devices that block certain file operations until a {@link Gate} opens. */
-public final class HeldDevice {
-    private HeldDevice() {}
+public final class GatedDevice {
+    private GatedDevice() {}
 
     /** Blocks the creation of files whose path contains {@code pathPart}. */
     public static Device open(Path directory, String pathPart, Gate gate) throws IOException {

@@ -10,7 +10,7 @@ import java.util.concurrent.CopyOnWriteArrayList;
 import org.slf4j.LoggerFactory;
 
 /** Tracks every Netty buffer until closed, and reports the leaked ones. */
-public final class Leaks implements AutoCloseable {
+public final class BufferLeakTracker implements AutoCloseable {
     private final ResourceLeakDetector.Level levelBefore = ResourceLeakDetector.getLevel();
     private final Logger logger = (Logger) LoggerFactory.getLogger(ResourceLeakDetector.class);
     private final List<String> found = new CopyOnWriteArrayList<>();
@@ -24,7 +24,7 @@ public final class Leaks implements AutoCloseable {
             };
 
     /** Starts tracking. */
-    public Leaks() {
+    public BufferLeakTracker() {
         appender.start();
         logger.addAppender(appender);
         ResourceLeakDetector.setLevel(ResourceLeakDetector.Level.PARANOID);
