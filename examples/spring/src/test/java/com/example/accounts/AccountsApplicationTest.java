@@ -19,7 +19,7 @@ import org.springframework.test.web.servlet.assertj.MvcTestResult;
 @SpringBootTest
 @AutoConfigureMockMvc
 class AccountsApplicationTest {
-    private static final Duration PATIENCE = Duration.ofSeconds(30);
+    private static final Duration TIMEOUT = Duration.ofSeconds(30);
 
     @Autowired MockMvcTester web;
     @Autowired Processors processors;
@@ -35,8 +35,8 @@ class AccountsApplicationTest {
     @Test
     void largeDeposit_getsABonus() {
         put("/accounts/größe/deposits/1", 10_000);
-        assertThat(processors.awaitPast("bonus", "account-größe", PATIENCE)).isTrue();
-        assertThat(processors.awaitPast("balances", "account-größe", PATIENCE)).isTrue();
+        assertThat(processors.awaitPast("bonus", "account-größe", TIMEOUT)).isTrue();
+        assertThat(processors.awaitPast("balances", "account-größe", TIMEOUT)).isTrue();
         assertThat(web.get().uri("/accounts/größe")).hasBodyTextEqualTo("{\"cents\":10500}");
     }
 

@@ -52,7 +52,6 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** Checks that the client's examples in docs/java are in this file, compile and work. */
 @IntegrationTest
-@SuppressWarnings("deprecation") // the manual calls thenRefused
 class ClientManualTest {
     private static final Path MANUAL = Path.of("..", "docs", "java");
     private static final Path HERE =
@@ -374,7 +373,7 @@ class ClientManualTest {
         order.given(PLACED).when(new Pay("p-1")).then(new Paid("p-1"));
         order.given(PLACED, new Paid("p-1"))
                 .when(new Pay("p-2"))
-                .thenRefused(IllegalStateException.class, "nothing to pay");
+                .thenRejected(IllegalStateException.class, "nothing to pay");
     }
 
     @Test
