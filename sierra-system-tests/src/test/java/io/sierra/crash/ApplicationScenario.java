@@ -1,5 +1,7 @@
 package io.sierra.crash;
 
+import static io.sierra.crash.InvariantViolation.requireWithin;
+
 import com.fasterxml.jackson.databind.JsonNode;
 import io.sierra.crash.StoreUnderTest.StoreLayout;
 import java.io.IOException;
@@ -155,10 +157,7 @@ final class ApplicationScenario implements AutoCloseable {
         }
     }
 
-    /**
-     * Replaces an instance, preferring one that runs the other release. The old and the new process
-     * overlap briefly.
-     */
+    /** Replaces an instance, preferably of the other release, with a brief overlap. */
     private void roll(int candidate, int release) throws IOException, InterruptedException {
         int index =
                 instances.get(candidate).release() == release
@@ -182,7 +181,7 @@ final class ApplicationScenario implements AutoCloseable {
         Instance instance =
                 new Instance(new ConsumerProcess(ShopMain.class, directory, arguments), release);
         Path marker = ShopMain.startMarker(stopFile(), instance.process().pid());
-        InvariantViolation.unlessWithin(
+        requireWithin(
                 WAIT_TIMEOUT_SECONDS,
                 () -> Files.exists(marker),
                 () -> "an instance has not started");

@@ -1,5 +1,7 @@
 package io.sierra.crash;
 
+import static io.sierra.crash.InvariantViolation.require;
+
 import io.sierra.client.Appended;
 import io.sierra.client.CommandId;
 import io.sierra.client.EventTypes;
@@ -203,7 +205,7 @@ final class ClientScenario {
             ExpectedVersion expected =
                     version == 0 ? ExpectedVersion.empty() : ExpectedVersion.at(version - 1);
             Appended first = append(events, stream, expected, event, id);
-            InvariantViolation.unless(
+            require(
                     first.lastVersion() == version,
                     "event %d of %s is at version %d",
                     version,
@@ -211,8 +213,7 @@ final class ClientScenario {
                     first.lastVersion());
             if (choices.nextInt(10) == 0) {
                 Appended again = append(events, stream, ExpectedVersion.any(), event, id);
-                InvariantViolation.unless(
-                        again.equals(first), "%s was answered by %s, then %s", id, first, again);
+                require(again.equals(first), "%s was answered by %s, then %s", id, first, again);
             }
             acknowledged.put(stream, version);
             if (database != null) {
@@ -243,7 +244,7 @@ final class ClientScenario {
             events.read(stream)
                     .forEach(event -> {
                         String number = new String(event.event().payload(), StandardCharsets.UTF_8);
-                        InvariantViolation.unless(
+                        require(
                                 event.version() == next[0] && number.equals(Long.toString(next[0])),
                                 "%s has event %s at version %d, and %d was to come",
                                 stream,
@@ -252,8 +253,7 @@ final class ClientScenario {
                                 next[0]);
                         next[0]++;
                     });
-            InvariantViolation.unless(
-                    next[0] == last + 1, "%s has %d events of %d", stream, next[0], last + 1);
+            require(next[0] == last + 1, "%s has %d events of %d", stream, next[0], last + 1);
         });
     }
 }

@@ -31,7 +31,6 @@ final class ClusterNetwork implements AutoCloseable {
         this.size = size;
     }
 
-    /** Creates a network with {@code size} namespaces. */
     static ClusterNetwork create(int size) throws IOException, InterruptedException {
         ClusterNetwork network = new ClusterNetwork(size);
         network.close(); // removes the leftovers of a killed run

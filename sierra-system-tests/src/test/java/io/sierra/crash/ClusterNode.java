@@ -1,5 +1,7 @@
 package io.sierra.crash;
 
+import static io.sierra.crash.InvariantViolation.require;
+
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.nio.file.Path;
@@ -97,7 +99,7 @@ final class ClusterNode implements AutoCloseable {
 
     /** Waits until the node accepts connections; fails if it does not. */
     void awaitReady() throws IOException, InterruptedException {
-        InvariantViolation.unless(
+        require(
                 server().awaitReady(),
                 "node %d did not start, it said\n  %s",
                 index,
@@ -113,12 +115,10 @@ final class ClusterNode implements AutoCloseable {
     /** Sends SIGTERM, which must end the process with exit code 0. */
     void terminate() throws IOException, InterruptedException {
         int exitCode = server().terminate();
-        InvariantViolation.unless(
-                exitCode == 0, "node %d: exit code %d after SIGTERM", index, exitCode);
+        require(exitCode == 0, "node %d: exit code %d after SIGTERM", index, exitCode);
         run.count("stops", 1);
     }
 
-    /** Exports all events to a file. */
     void export(Path file) throws IOException, InterruptedException {
         tool("export", "--address", NodeLocation.text(place.clients()), "-o", file.toString());
     }

@@ -1,5 +1,7 @@
 package io.sierra.crash;
 
+import static io.sierra.crash.InvariantViolation.require;
+
 import io.sierra.client.resp.RespValue;
 import io.sierra.client.resp.RespValue.Dictionary;
 import io.sierra.client.resp.RespValue.Failed;
@@ -107,7 +109,7 @@ final class ClusterReader {
             return;
         }
         List<StoredEvent> events = eventsOf(reply);
-        InvariantViolation.unless(
+        require(
                 last == null
                         || client.connections() != connection
                         || (!events.isEmpty() && events.getFirst().isSameAs(last)),

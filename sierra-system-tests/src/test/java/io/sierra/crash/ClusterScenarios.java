@@ -181,7 +181,6 @@ final class ClusterScenarios {
                         });
     }
 
-    /** Temporarily fills the disk of one node. */
     static void fillDisk(ScenarioContext run) throws IOException, InterruptedException {
         try (MountedFileSystem disk =
                 MountedFileSystem.tmpfs(run.directory().resolve("disk"), DISK_MEGABYTES)) {

@@ -1,5 +1,8 @@
 package io.sierra.crash;
 
+import static io.sierra.crash.InvariantViolation.require;
+import static io.sierra.crash.InvariantViolation.requireWithin;
+
 import io.sierra.client.resp.RespValue;
 import io.sierra.cluster.ClusterStatus;
 import io.sierra.crash.AppendAttempt.Outcome;
@@ -200,7 +203,7 @@ final class ClusterUnderTest implements AutoCloseable {
         }
     }
 
-    /** The node that leads most partitions; null if no leader is known. */
+    /** Returns the node that leads the most partitions, or null if no leader is known. */
     @Nullable ClusterNode busiestLeader() {
         for (ClusterNode asked : nodes) {
             ClusterStatus status = status(asked);
@@ -231,7 +234,7 @@ final class ClusterUnderTest implements AutoCloseable {
         replyHistory.measureGaps();
         nodeFault.inject();
         long since = System.nanoTime();
-        InvariantViolation.unlessWithin(
+        requireWithin(
                 WAIT_TIMEOUT_SECONDS,
                 () -> replyHistory.hasAcknowledgedSince(since),
                 () -> "some partition has acknowledged nothing");
@@ -240,7 +243,7 @@ final class ClusterUnderTest implements AutoCloseable {
 
     /** Waits until every node is a voter in every partition. */
     void awaitMembers() throws InterruptedException {
-        InvariantViolation.unlessWithin(
+        requireWithin(
                 WAIT_TIMEOUT_SECONDS,
                 () -> nodes.stream().map(this::status).allMatch(this::isComplete),
                 () -> "not all nodes are members of all partitions");
@@ -265,7 +268,7 @@ final class ClusterUnderTest implements AutoCloseable {
                 }
             }
         }
-        InvariantViolation.unlessWithin(
+        requireWithin(
                 WAIT_TIMEOUT_SECONDS,
                 () ->
                         nodes.stream()
@@ -285,7 +288,7 @@ final class ClusterUnderTest implements AutoCloseable {
         LoadAwareDeadline deadline = new LoadAwareDeadline(WAIT_TIMEOUT_SECONDS);
         List<String> ends = logEnds();
         while (Set.copyOf(ends).size() > 1 || ends.contains("")) {
-            InvariantViolation.unless(
+            require(
                     !deadline.isExpired(),
                     "after %d s logs still end in different places:\n  %s",
                     WAIT_TIMEOUT_SECONDS,
@@ -295,9 +298,7 @@ final class ClusterUnderTest implements AutoCloseable {
         }
     }
 
-    /**
-     * Returns each node's commit indexes as text; empty if it is down or has uncommitted entries.
-     */
+    /** Returns each node's commit indexes as text; empty if unknown or still changing. */
     private List<String> logEnds() {
         List<String> ends = new ArrayList<>();
         for (ClusterNode node : nodes) {
@@ -327,7 +328,7 @@ final class ClusterUnderTest implements AutoCloseable {
         }
         List<List<StoredEvent>> first = checkers.getFirst().partitions();
         for (ClusterNode node : nodes) {
-            InvariantViolation.unless(
+            require(
                     checkers.get(node.index()).partitions().equals(first),
                     "%s and node 0 do not have the same events in the same order",
                     node);

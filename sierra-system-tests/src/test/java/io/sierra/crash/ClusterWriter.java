@@ -1,5 +1,7 @@
 package io.sierra.crash;
 
+import static io.sierra.crash.InvariantViolation.require;
+
 import io.sierra.client.resp.RespValue;
 import io.sierra.client.resp.RespValue.Failed;
 import io.sierra.crash.AppendAttempt.Outcome;
@@ -79,9 +81,7 @@ final class ClusterWriter {
         this.random = random;
     }
 
-    /**
-     * Returns a partition key that maps to a partition; 16 bits of the key select the partition.
-     */
+    /** Returns a key for the given partition; 16 bits of the key select the partition. */
     static UUID keyOf(int partition) {
         return new UUID(partition, Long.MIN_VALUE | ((long) partition << 46));
     }
@@ -153,7 +153,7 @@ final class ClusterWriter {
         LoadAwareDeadline deadline = new LoadAwareDeadline(WAIT_TIMEOUT_SECONDS);
         List<AppendAttempt> open = attempts;
         while (!open.isEmpty()) {
-            InvariantViolation.unless(
+            require(
                     !deadline.isExpired(),
                     "no outcome after %d s, the last error was %s: %s",
                     WAIT_TIMEOUT_SECONDS,
@@ -188,7 +188,7 @@ final class ClusterWriter {
         for (int i = 0; i < positions.size(); i++) {
             SentEvent event = attempt.events().get(i);
             long version = positions.get(i).streamVersion();
-            InvariantViolation.unless(
+            require(
                     event.expected().equals("any")
                             || event.expected().equals(StreamModel.expectation(version)),
                     "the expected version of event %d is not before its own: %s",
@@ -209,7 +209,7 @@ final class ClusterWriter {
                     model.setLength(event.stream(), version + 1);
                     attempt.rejected();
                 } else {
-                    InvariantViolation.unless(
+                    require(
                             mayMissPrevious,
                             "%s, but it has %d events and nobody else writes there: %s",
                             rejection.message(),
@@ -218,7 +218,7 @@ final class ClusterWriter {
                 }
             }
             default ->
-                    InvariantViolation.unless(
+                    require(
                             TRANSIENT_ERRORS.contains(rejection.code()),
                             "%s: %s",
                             rejection.message(),
@@ -228,7 +228,7 @@ final class ClusterWriter {
 
     private static long currentVersion(String message) {
         Matcher matcher = CURRENT_VERSION.matcher(message);
-        InvariantViolation.unless(matcher.find(), "no version in the error: %s", message);
+        require(matcher.find(), "no version in the error: %s", message);
         return matcher.group(1).equals("empty") ? -1 : Long.parseLong(matcher.group(1));
     }
 
@@ -242,7 +242,7 @@ final class ClusterWriter {
         long version = last.positions().getLast().streamVersion();
         RespValue reply =
                 client.call("ESCAN", event.stream(), version, version, "PARTITION_KEY", key);
-        InvariantViolation.unless(
+        require(
                 client.connections() != lastStoredOn
                         || reply == null
                         || reply instanceof Failed

@@ -1,5 +1,7 @@
 package io.sierra.crash;
 
+import static io.sierra.crash.InvariantViolation.require;
+
 import io.sierra.client.EventTypes;
 import io.sierra.client.Positions;
 import io.sierra.client.SierraClient;
@@ -68,7 +70,7 @@ final class ConsumerMain {
                                     new ConsumerState(new Positions(next), versions).write(file))
                             .start(event -> {
                                 long expected = versions.getOrDefault(event.stream(), -1L) + 1;
-                                InvariantViolation.unless(
+                                require(
                                         event.version() == expected,
                                         "%s: version %d came instead of %d",
                                         event.stream(),

@@ -1,5 +1,7 @@
 package io.sierra.crash;
 
+import static io.sierra.crash.InvariantViolation.requireWithin;
+
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -49,7 +51,6 @@ final class ConsumerProcess implements AutoCloseable {
         return process.pid();
     }
 
-    /** Sends a signal, such as STOP. */
     void signal(String name) throws IOException, InterruptedException {
         requireAlive();
         ShellCommands.run("/bin/sh", "-c", "kill -" + name + " " + process.pid());
@@ -64,7 +65,7 @@ final class ConsumerProcess implements AutoCloseable {
     /** Waits until the process has handled the last event of each stream. */
     void awaitAll(Map<String, Long> lastVersions, Callable<Map<String, Long>> handled, int seconds)
             throws IOException, InterruptedException {
-        InvariantViolation.unlessWithin(
+        requireWithin(
                 seconds,
                 () -> !process.isAlive() || lastVersions.equals(orNull(handled)),
                 () -> "the consumer has %s, not %s".formatted(orNull(handled), lastVersions));

@@ -1,5 +1,7 @@
 package io.sierra.crash;
 
+import static io.sierra.crash.InvariantViolation.require;
+
 import io.sierra.client.resp.RespValue;
 import io.sierra.client.resp.RespValue.Dictionary;
 import io.sierra.client.resp.RespValue.Failed;
@@ -24,7 +26,7 @@ final class CorruptReadChecker {
      * Reads every stored event, and returns a summary for the log. In the corrupt bucket, each read
      * must return the original event or a read error. In other buckets, all reads must succeed.
      */
-    static String require(StoreUnderTest store, int partitions, int buckets) throws IOException {
+    static String check(StoreUnderTest store, int partitions, int buckets) throws IOException {
         CorruptReadChecker reads = new CorruptReadChecker(buckets);
         try (RespConnection server = new RespConnection(store.server().address())) {
             reads.getAll(store, server);
@@ -32,8 +34,8 @@ final class CorruptReadChecker {
                 reads.scan(server, partition);
             }
         }
-        InvariantViolation.unless(reads.answered > 0, "nothing can be read");
-        InvariantViolation.unless(reads.rejected > 0, "no read reported the corruption");
+        require(reads.answered > 0, "nothing can be read");
+        require(reads.rejected > 0, "no read reported the corruption");
         return "%d events returned, %d reads rejected: %s"
                 .formatted(reads.answered, reads.rejected, reads.rejection);
     }
@@ -56,7 +58,7 @@ final class CorruptReadChecker {
     private void checkReply(RespValue reply, Position position) throws IOException {
         if (reply instanceof Dictionary) {
             answered++;
-            InvariantViolation.unless(
+            require(
                     StoredEvent.of(reply).position().equals(position),
                     "%s was returned for the event at %s",
                     reply,
@@ -67,13 +69,13 @@ final class CorruptReadChecker {
     }
 
     private void checkRejection(RespValue reply, int partitionId) {
-        InvariantViolation.unless(
+        require(
                 reply instanceof Failed failed
                         && (failed.code().equals("READERR") || failed.code().equals("CLUSTERDOWN")),
                 "an event of partition %d is lost without an error: %s",
                 partitionId,
                 reply);
-        InvariantViolation.unless(
+        require(
                 partitionId % buckets == 0,
                 "read failed in intact partition %d: %s",
                 partitionId,

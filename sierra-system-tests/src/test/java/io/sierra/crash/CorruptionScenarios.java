@@ -1,5 +1,7 @@
 package io.sierra.crash;
 
+import static io.sierra.crash.InvariantViolation.require;
+
 import io.sierra.client.resp.RespValue;
 import io.sierra.crash.StoreUnderTest.StoreLayout;
 import java.io.IOException;
@@ -24,7 +26,6 @@ final class CorruptionScenarios {
         this.intact = store.data();
     }
 
-    /** Corrupts a copy of the store. */
     private interface Corruption {
         void applyTo(BucketDirectory files) throws IOException;
     }
@@ -156,8 +157,7 @@ final class CorruptionScenarios {
         startWith(description, corruption);
         store.check(true);
         requireRecovery("truncated an incomplete write at offset");
-        InvariantViolation.unless(
-                store.server().logLine("truncated an incomplete write") != null, "not logged");
+        require(store.server().logLine("truncated an incomplete write") != null, "not logged");
         end(description);
     }
 
@@ -170,12 +170,11 @@ final class CorruptionScenarios {
         boolean isLogged =
                 store.server().logLine("corrupt") != null
                         || store.server().logLine("are offline") != null;
-        InvariantViolation.unless(isLogged, "%s is not logged", description);
+        require(isLogged, "%s is not logged", description);
         store.kill();
         store.start();
         Set<Integer> again = requireFailedPartitions(description);
-        InvariantViolation.unless(
-                again.equals(failed), "%s: %s, then %s", description, failed, again);
+        require(again.equals(failed), "%s: %s, then %s", description, failed, again);
         store.check(true, failed);
         requireRejectedAppend(failed);
         end(description);
@@ -183,9 +182,9 @@ final class CorruptionScenarios {
 
     private Set<Integer> requireFailedPartitions(String description) throws IOException {
         Set<Integer> failed = store.offlinePartitions(SHAPE.partitions());
-        InvariantViolation.unless(!failed.isEmpty(), "%s: no partition is offline", description);
+        require(!failed.isEmpty(), "%s: no partition is offline", description);
         for (int partition : failed) {
-            InvariantViolation.unless(
+            require(
                     partition % SHAPE.buckets() == 0,
                     "%s took partition %d of another bucket offline",
                     description,
@@ -201,7 +200,7 @@ final class CorruptionScenarios {
                 RespValue reply =
                         server.call("EAPPEND", "after-damage-" + i, "E", "PARTITION_KEY", key);
                 boolean rejected = reply instanceof RespValue.Failed;
-                InvariantViolation.unless(
+                require(
                         rejected == failed.contains(i % SHAPE.partitions()),
                         "an append to partition %d is answered with %s",
                         i % SHAPE.partitions(),
@@ -214,7 +213,7 @@ final class CorruptionScenarios {
     private void expectReadErrors(String description, Corruption corruption)
             throws IOException, InterruptedException {
         startWith(description, corruption);
-        String summary = CorruptReadChecker.require(store, SHAPE.partitions(), SHAPE.buckets());
+        String summary = CorruptReadChecker.check(store, SHAPE.partitions(), SHAPE.buckets());
         run.log("%s: %s", description, summary);
         end(description);
     }
@@ -233,7 +232,7 @@ final class CorruptionScenarios {
             throws IOException, InterruptedException {
         corruptCopy(corruption);
         ServerProcess server = store.launch();
-        InvariantViolation.unless(
+        require(
                 server.awaitReady(),
                 "%s: the server does not start:\n  %s",
                 description,
@@ -254,14 +253,13 @@ final class CorruptionScenarios {
 
     private void requireRecovery(String expected) throws IOException {
         String recovery = store.info("persistence", "recovery");
-        InvariantViolation.unless(
-                recovery.contains(expected), "INFO says recovery is '%s'", recovery);
+        require(recovery.contains(expected), "INFO says recovery is '%s'", recovery);
     }
 
     private void end(String description) throws IOException, InterruptedException {
         if (store.server().isAlive()) {
             int exitCode = store.server().terminate();
-            InvariantViolation.unless(exitCode == 0, "%s: exit code %d", description, exitCode);
+            require(exitCode == 0, "%s: exit code %d", description, exitCode);
         }
         run.count("corruptions", 1);
         run.log("passed: %s", description);

@@ -1,5 +1,7 @@
 package io.sierra.crash;
 
+import static io.sierra.crash.InvariantViolation.require;
+
 import io.sierra.crash.WorkerJournal.LineType;
 import java.io.IOException;
 import java.io.RandomAccessFile;
@@ -10,10 +12,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 
-/**
- * Incrementally checks a {@link WorkerJournal} against the delivery guarantees of consumer groups.
- * Not thread-safe.
- */
+/** Checks a growing {@link WorkerJournal} against the delivery guarantees. Not thread-safe. */
 final class DeliveryChecker {
     private record StreamGroup(String stream, String group) {}
 
@@ -79,15 +78,13 @@ final class DeliveryChecker {
                         .computeIfAbsent(version, _ -> new EntryHistory());
         String where = "line %d of %s: entry %d of %s".formatted(line, file, version, streamGroup);
         if (step == LineType.GETS_NEW) {
-            InvariantViolation.unless(
-                    history.newLine == 0, "%s was new in line %d, too", where, history.newLine);
+            require(history.newLine == 0, "%s was new in line %d, too", where, history.newLine);
             history.newLine = line;
             Long before = lastNewVersions.put(List.of(worker, streamGroup.stream()), version);
-            InvariantViolation.unless(
-                    before == null || before < version, "%s is new after entry %d", where, before);
+            require(before == null || before < version, "%s is new after entry %d", where, before);
         }
         if (step == LineType.GETS_NEW || step == LineType.GETS) {
-            InvariantViolation.unless(
+            require(
                     history.acknowledgedLine == 0
                             || history.acknowledgedLine > lastAskLines.getOrDefault(worker, 0L),
                     "%s comes after its acknowledgement in line %d",
@@ -97,7 +94,7 @@ final class DeliveryChecker {
             return;
         }
         if (step == LineType.ACKNOWLEDGED_FIRST) {
-            InvariantViolation.unless(
+            require(
                     history.acknowledgedFirstLine == 0,
                     "%s has left the list of pending entries in line %d, too",
                     where,
@@ -120,14 +117,14 @@ final class DeliveryChecker {
         Map<Long, EntryHistory> got =
                 entries.getOrDefault(new StreamGroup(stream, group), Map.of());
         for (long version = 0; version < count; version++) {
-            InvariantViolation.unless(
+            require(
                     got.containsKey(version),
                     "no worker of %s got entry %d of %s",
                     group,
                     version,
                     stream);
         }
-        InvariantViolation.unless(
+        require(
                 got.size() == count,
                 "%s got %d entries of %s, which has %d",
                 group,

@@ -1,5 +1,8 @@
 package io.sierra.crash;
 
+import static io.sierra.crash.InvariantViolation.require;
+import static io.sierra.crash.InvariantViolation.requireWithin;
+
 import io.sierra.crash.AppendAttempt.Outcome;
 import io.sierra.crash.StoreUnderTest.StoreLayout;
 import java.io.IOException;
@@ -59,7 +62,7 @@ final class DiskFaultScenario {
             store.awaitProgress(WAIT_TIMEOUT_SECONDS); // progress in the other bucket
             TimeUnit.MILLISECONDS.sleep(AFTERWARDS_MILLIS);
             store.stopLoad();
-            InvariantViolation.unless(
+            require(
                     storedInFailedBucket(store) == stored,
                     "bucket 0 acknowledged appends after its %s had failed",
                     call);
@@ -92,7 +95,7 @@ final class DiskFaultScenario {
             Files.delete(control);
         }
         long stored = storedInFailedBucket(store);
-        InvariantViolation.unlessWithin(
+        requireWithin(
                 WAIT_TIMEOUT_SECONDS,
                 () -> store.wasRejected(WRITE_FAILED) || storedInFailedBucket(store) > stored,
                 () -> "appends to bucket 0 did not resume after " + store.rejections());
@@ -101,17 +104,17 @@ final class DiskFaultScenario {
 
     private static void requireFailureIsReported(StoreUnderTest store) throws IOException {
         String failed = store.info("persistence", "bucket_0");
-        InvariantViolation.unless(
+        require(
                 failed.contains("state=failed") && failed.contains("reason="),
                 "INFO of the bucket is %s",
                 failed);
-        InvariantViolation.unless(
+        require(
                 store.info("persistence", "bucket_1").contains("state=writable"),
                 "the other bucket does not serve");
-        InvariantViolation.unless(
+        require(
                 store.info("persistence", "aof_last_write_status").equals("err"),
                 "INFO reports no write error");
-        InvariantViolation.unless(
+        require(
                 store.server().logLine("bucket 0 rejects writes until the server is restarted")
                         != null,
                 "the log does not say that the bucket has failed");

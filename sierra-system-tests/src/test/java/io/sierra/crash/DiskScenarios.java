@@ -1,5 +1,7 @@
 package io.sierra.crash;
 
+import static io.sierra.crash.InvariantViolation.require;
+
 import io.sierra.crash.StoreUnderTest.StoreLayout;
 import java.io.FileOutputStream;
 import java.io.IOException;
@@ -90,27 +92,25 @@ final class DiskScenarios {
         store.awaitRejection(WAIT_TIMEOUT_SECONDS, DISK_FULL);
         store.stopLoad();
         store.check(false);
-        InvariantViolation.unless(
+        require(
                 store.server().logLine("appends are rejected") != null,
                 "the log does not say that the disk is full");
-        InvariantViolation.unless(
+        require(
                 store.info("persistence", "aof_last_write_status").equals("err"),
                 "INFO reports no write error");
         String buckets =
                 store.info("persistence", "bucket_0") + " " + store.info("persistence", "bucket_1");
-        InvariantViolation.unless(
+        require(
                 buckets.contains("state=read-only") && buckets.contains("reason=disk full"),
                 "INFO does not say that the disk is full: %s",
                 buckets);
-        InvariantViolation.unless(
-                !buckets.contains("state=failed"), "a bucket has failed: %s", buckets);
+        require(!buckets.contains("state=failed"), "a bucket has failed: %s", buckets);
     }
 
     private static void requireWritable(StoreUnderTest store) throws IOException {
         String status = store.info("persistence", "aof_last_write_status");
-        InvariantViolation.unless(
-                status.equals("ok"), "INFO reports %s although there is disk space", status);
-        InvariantViolation.unless(
+        require(status.equals("ok"), "INFO reports %s although there is disk space", status);
+        require(
                 store.server().logLine("disk space is available again") != null,
                 "the log does not say that appends resume");
     }
@@ -149,7 +149,7 @@ final class DiskScenarios {
             store.stopLoad();
             run.log("refused: %s", store.rejections());
             store.checkReads();
-            InvariantViolation.unless(
+            require(
                     store.info("persistence", "aof_last_write_status").equals("err"),
                     "INFO reports no write error");
             int exitCode = store.server().terminate();

@@ -1,5 +1,7 @@
 package io.sierra.crash;
 
+import static io.sierra.crash.InvariantViolation.require;
+
 import io.sierra.protocol.event.NewEvent;
 import io.sierra.protocol.id.EventId;
 import io.sierra.protocol.id.StreamId;
@@ -70,9 +72,7 @@ final class EmbeddedClient implements Runnable {
         }
     }
 
-    /**
-     * Performs one random request. A failure is a violation unless an injected fault explains it.
-     */
+    /** Performs one random request, which may fail only because of an injected fault. */
     void request() {
         EmbeddedMain.OpenStore opened = program.opened();
         try {
@@ -176,7 +176,7 @@ final class EmbeddedClient implements Runnable {
                 Long.MAX_VALUE,
                 Long.MAX_VALUE,
                 event -> isNext(event.streamVersion(), next, event));
-        InvariantViolation.unless(
+        require(
                 next[0] > known,
                 "a read of %s ended before version %d, and %d was acknowledged",
                 streamOf(order),
@@ -196,8 +196,7 @@ final class EmbeddedClient implements Runnable {
     }
 
     private static boolean isNext(long number, long[] next, EventView event) {
-        InvariantViolation.unless(
-                number == next[0], "a read gave %d instead of %d", number, next[0]);
+        require(number == next[0], "a read gave %d instead of %d", number, next[0]);
         var _ = idOf(event);
         next[0]++;
         return true;
@@ -211,7 +210,7 @@ final class EmbeddedClient implements Runnable {
         byte[] payload = new byte[event.payloadLengthBytes()];
         event.copyPayload(payload, 0);
         String name = new String(event.storedName(), StandardCharsets.UTF_8);
-        InvariantViolation.unless(
+        require(
                 EventContent.matches(id, name, metadata, payload),
                 "%s has different content from what was appended",
                 id);

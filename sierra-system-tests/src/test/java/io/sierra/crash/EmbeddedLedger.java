@@ -1,5 +1,6 @@
 package io.sierra.crash;
 
+import static io.sierra.crash.InvariantViolation.require;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.sierra.protocol.event.NewEvent;
@@ -114,7 +115,7 @@ final class EmbeddedLedger {
     void compare(Map<UUID, EventLocation> events) {
         stored.forEach((id, place) -> {
             EventLocation found = events.get(id);
-            InvariantViolation.unless(
+            require(
                     Objects.equals(found, place),
                     "event %s was acknowledged at %s, and is at %s",
                     id,
@@ -122,7 +123,7 @@ final class EmbeddedLedger {
                     found);
         });
         rejected.forEach(id ->
-                InvariantViolation.unless(
+                require(
                         !events.containsKey(id),
                         "event %s was refused, and is at %s",
                         id,

@@ -54,7 +54,6 @@ final class EmbeddedMain {
     /** True once the heap or a stack has been exhausted. */
     private volatile boolean wasExhausted;
 
-    /** Holds the allocations that fill the heap. */
     private @Nullable Object heapFiller;
 
     /** Faults that an application can inflict on its embedded store, usually by accident. */
@@ -126,10 +125,7 @@ final class EmbeddedMain {
         this.opened = new OpenStore(EventStore.open(directory, OPTIONS));
     }
 
-    /**
-     * Arguments: the store directory, the ledger file, a seed, and whether half of the threads are
-     * virtual.
-     */
+    /** Arguments: store directory, ledger file, seed, whether half the threads are virtual. */
     public static void main(String[] arguments) throws Exception {
         PrintStream answers = System.out;
         System.setOut(System.err); // keeps log output out of the replies

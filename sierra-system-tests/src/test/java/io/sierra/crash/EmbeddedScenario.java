@@ -1,5 +1,8 @@
 package io.sierra.crash;
 
+import static io.sierra.crash.InvariantViolation.require;
+import static io.sierra.crash.InvariantViolation.requireNoProblems;
+
 import io.sierra.crash.EmbeddedLedger.EventLocation;
 import io.sierra.crash.EmbeddedMain.Fault;
 import io.sierra.storage.EventStore;
@@ -144,8 +147,7 @@ final class EmbeddedScenario {
     /** Fails if the store can be opened while the application has it open. */
     private void requireLocked(Process process, List<String> history) throws IOException {
         try (EventStore _ = EventStore.open(data, EmbeddedMain.OPTIONS)) {
-            InvariantViolation.unless(
-                    !process.isAlive(), "two processes have the store open after %s", history);
+            require(!process.isAlive(), "two processes have the store open after %s", history);
         } catch (IOException _) {
             // Expected: the store is locked.
         }
@@ -164,7 +166,7 @@ final class EmbeddedScenario {
                         Long.MAX_VALUE,
                         event -> {
                             EventLocation place = placeOf(event);
-                            InvariantViolation.unless(
+                            require(
                                     place.sequence() == next[0]++
                                             && place.version()
                                                     == versions.merge(place.stream(), 1L, Long::sum)
@@ -212,6 +214,6 @@ final class EmbeddedScenario {
         try (StoreFiles files = StoreFiles.open(data)) {
             new StoreCheck(files, listener).verify(1);
         }
-        InvariantViolation.ifAny(problems);
+        requireNoProblems(problems);
     }
 }

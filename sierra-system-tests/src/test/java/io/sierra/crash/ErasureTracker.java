@@ -1,5 +1,8 @@
 package io.sierra.crash;
 
+import static io.sierra.crash.InvariantViolation.require;
+import static io.sierra.crash.InvariantViolation.requireWithin;
+
 import io.sierra.client.resp.RespValue;
 import io.sierra.client.resp.RespValue.Dictionary;
 import io.sierra.crash.AppendAttempt.Outcome;
@@ -35,9 +38,7 @@ final class ErasureTracker {
     /** Last version of each stream that is certainly erased. */
     private final Map<String, Long> erased = new ConcurrentHashMap<>();
 
-    /**
-     * Streams with an erasure of unknown outcome. Removed only after {@link #erased} is updated.
-     */
+    /** Streams with an unresolved erasure. Removed only after {@link #erased} is updated. */
     private final Set<String> unanswered = ConcurrentHashMap.newKeySet();
 
     ErasureTracker(AppendLedger ledger, SplittableRandom random) {
@@ -93,7 +94,7 @@ final class ErasureTracker {
 
     /** Waits until the server reports that no node has an erasure waiting for compaction. */
     void awaitCompaction(RespConnection server) throws IOException, InterruptedException {
-        InvariantViolation.unlessWithin(
+        requireWithin(
                 WAIT_TIMEOUT_SECONDS,
                 () ->
                         report(server) instanceof RespValue.Array(List<RespValue> nodes)
@@ -141,8 +142,7 @@ final class ErasureTracker {
                 }
             }
         }
-        InvariantViolation.unless(
-                found.isEmpty(), "%d erased events are still on disk: %s", found.size(), found);
+        require(found.isEmpty(), "%d erased events are still on disk: %s", found.size(), found);
     }
 
     private static ByteBuffer longsOf(byte[] bytes) {

@@ -42,7 +42,6 @@ final class FailoverClient implements AutoCloseable {
         this.node = random.nextInt(nodes.size());
     }
 
-    /** Receives the replies to several commands. */
     interface ReplyHandler {
         /** Called with the reply to the command at this index. */
         void onReply(int index, RespValue reply) throws IOException;

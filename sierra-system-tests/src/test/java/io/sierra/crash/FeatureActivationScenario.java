@@ -1,5 +1,8 @@
 package io.sierra.crash;
 
+import static io.sierra.crash.InvariantViolation.require;
+import static io.sierra.crash.InvariantViolation.requireWithin;
+
 import io.sierra.client.resp.RespValue;
 import io.sierra.cluster.ClusterStatus;
 import io.sierra.crash.StoreUnderTest.StoreLayout;
@@ -75,7 +78,7 @@ final class FeatureActivationScenario implements AutoCloseable {
                 first.server().log(), "node 1 runs version 0.1.0 (protocol 2), and this node runs");
         for (ClusterNode node : cluster.nodes()) {
             List<String> log = node.server().log();
-            InvariantViolation.unless(
+            require(
                     log.stream().noneMatch(line -> line.startsWith("\tat ")),
                     "%s has logged a stack trace:\n  %s",
                     node,
@@ -100,8 +103,7 @@ final class FeatureActivationScenario implements AutoCloseable {
         erase(first, 1);
         last.use(release);
         last.launch();
-        InvariantViolation.unless(
-                !last.server().awaitReady(), "the old program opens a store that has erased");
+        require(!last.server().awaitReady(), "the old program opens a store that has erased");
         run.log("%s: nothing new is stored until all nodes have confirmed it", WITHOUT_FEATURES);
     }
 
@@ -152,8 +154,7 @@ final class FeatureActivationScenario implements AutoCloseable {
         stop(upgraded);
         upgraded.use(release);
         upgraded.launch();
-        InvariantViolation.unless(
-                !upgraded.server().awaitReady(), "the old program opens a store that has trimmed");
+        require(!upgraded.server().awaitReady(), "the old program opens a store that has trimmed");
         run.log("%s: takes part until the first trim", WITHOUT_PROPOSALS);
     }
 
@@ -174,7 +175,7 @@ final class FeatureActivationScenario implements AutoCloseable {
             requireText(awaitSuccess(current, "XREAD", "STREAMS", stream, "5000-1"), "3000-2");
             for (ClusterNode reader : List.of(current, previous)) {
                 String entries = awaitSuccess(reader, "XRANGE", stream, "-", "+").toString();
-                InvariantViolation.unless(
+                require(
                         entries.contains("3000-2")
                                 && entries.contains("erased")
                                 && !entries.contains("5000-1"),
@@ -189,10 +190,7 @@ final class FeatureActivationScenario implements AutoCloseable {
         run.log("%s: trims and erases together with this version", WITHOUT_TRIM_TIMES);
     }
 
-    /**
-     * Follows the manual's recovery procedure for old nodes that have stored a tombstone as an
-     * ordinary event.
-     */
+    /** Follows the manual's recovery for old nodes that stored a tombstone as a plain event. */
     private void afterPrematureTombstone(Path release) throws IOException, InterruptedException {
         ClusterNode first = cluster.nodes().getFirst();
         begin();
@@ -201,10 +199,9 @@ final class FeatureActivationScenario implements AutoCloseable {
         // The node rejects the erasure for partitions that it leads. For other partitions, the
         // reply may be lost when the old nodes are excluded.
         while (call(first, "EERASE", stream(stream), "-", "+").toString().contains("INVALIDARG")) {
-            InvariantViolation.unless(
-                    ++stream < STREAMS, "%s accepted no erasure", WITHOUT_PROPOSALS);
+            require(++stream < STREAMS, "%s accepted no erasure", WITHOUT_PROPOSALS);
         }
-        InvariantViolation.unlessWithin(
+        requireWithin(
                 WAIT_TIMEOUT_SECONDS,
                 () -> first.server().log().toString().contains("cannot take part"),
                 () -> "no node was shut out");
@@ -255,7 +252,7 @@ final class FeatureActivationScenario implements AutoCloseable {
 
     /** Waits until a node knows which nodes are up, and every partition has a live leader. */
     private void awaitCurrentView(ClusterNode asked) throws InterruptedException {
-        InvariantViolation.unlessWithin(
+        requireWithin(
                 WAIT_TIMEOUT_SECONDS,
                 () -> {
                     ClusterStatus status = cluster.status(asked);
@@ -289,8 +286,7 @@ final class FeatureActivationScenario implements AutoCloseable {
     private void requireFeature(String feature, boolean isExpected) throws IOException {
         for (ClusterNode node : cluster.nodes()) {
             String meta = Files.readString(node.data().resolve("meta.json"));
-            InvariantViolation.unless(
-                    meta.contains(feature) == isExpected, "%s: meta.json is %s", node, meta);
+            require(meta.contains(feature) == isExpected, "%s: meta.json is %s", node, meta);
         }
     }
 
@@ -305,15 +301,14 @@ final class FeatureActivationScenario implements AutoCloseable {
     }
 
     private static void requireText(Object output, String text) {
-        InvariantViolation.unless(
-                output.toString().contains(text), "expected \"%s\" in %s", text, output);
+        require(output.toString().contains(text), "expected \"%s\" in %s", text, output);
     }
 
     /** Retries a command until it succeeds, because a busy node may confirm a feature late. */
     private static RespValue awaitSuccess(ClusterNode node, Object... words)
             throws InterruptedException {
         RespValue[] reply = new RespValue[1];
-        InvariantViolation.unlessWithin(
+        requireWithin(
                 WAIT_TIMEOUT_SECONDS,
                 () -> {
                     reply[0] = call(node, words);

@@ -1,5 +1,7 @@
 package io.sierra.crash;
 
+import static io.sierra.crash.InvariantViolation.require;
+
 import io.sierra.crash.StoreUnderTest.StoreLayout;
 import java.io.IOException;
 import java.net.InetSocketAddress;
@@ -40,7 +42,7 @@ final class FileLimitScenarios {
             requireIdle(run, store);
             for (int bucket = 0; bucket < SHAPE.buckets(); bucket++) {
                 String state = store.info("persistence", "bucket_" + bucket);
-                InvariantViolation.unless(state.contains("state=writable"), "bucket: %s", state);
+                require(state.contains("state=writable"), "bucket: %s", state);
             }
             connections.forEach(RespConnection::close);
             store.check(true);
@@ -71,9 +73,9 @@ final class FileLimitScenarios {
             int exitCode = server.awaitExit(60);
             String log = String.join("\n      ", server.log());
             run.log("with %d open files it ends with %d:\n      %s", files, exitCode, log);
-            InvariantViolation.unless(exitCode != 0, "exit code 0 with %d open files", files);
+            require(exitCode != 0, "exit code 0 with %d open files", files);
             boolean jvmFailed = server.logLine("main class io.sierra") != null; // a JVM error
-            InvariantViolation.unless(
+            require(
                     jvmFailed
                             || server.logLine("open files") != null
                             || server.logLine("ile descriptors") != null,
@@ -105,8 +107,7 @@ final class FileLimitScenarios {
         TimeUnit.SECONDS.sleep(WATCH_SECONDS);
         double load = cpuTime(store).minus(before).toMillis() / 1e3 / WATCH_SECONDS;
         run.log("idle at the connection limit: %.0f %% of a processor", 100 * load);
-        InvariantViolation.unless(
-                load < MAX_IDLE_LOAD, "the idle server uses %.2f processors", load);
+        require(load < MAX_IDLE_LOAD, "the idle server uses %.2f processors", load);
     }
 
     private static Duration cpuTime(StoreUnderTest store) {

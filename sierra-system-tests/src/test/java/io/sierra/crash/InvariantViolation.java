@@ -18,14 +18,14 @@ final class InvariantViolation extends RuntimeException {
     }
 
     @SuppressWarnings("AnnotateFormatMethod") // the annotation is not on the class path
-    static void unless(boolean holds, String format, @Nullable Object... arguments) {
+    static void require(boolean holds, String format, @Nullable Object... arguments) {
         if (!holds) {
             throw new InvariantViolation(format.formatted(arguments));
         }
     }
 
     /** Polls a condition, and throws if it is still false after {@code seconds}. */
-    static void unlessWithin(int seconds, BooleanSupplier condition, Supplier<String> what)
+    static void requireWithin(int seconds, BooleanSupplier condition, Supplier<String> what)
             throws InterruptedException {
         LoadAwareDeadline deadline = new LoadAwareDeadline(seconds);
         while (!condition.getAsBoolean()) {
@@ -38,8 +38,7 @@ final class InvariantViolation extends RuntimeException {
         }
     }
 
-    /** Throws if the list contains problems. */
-    static void ifAny(List<String> problems) {
+    static void requireNoProblems(List<String> problems) {
         if (!problems.isEmpty()) {
             String more = problems.size() > SHOWN ? "\n  and more, " + problems.size() : "";
             throw new InvariantViolation(

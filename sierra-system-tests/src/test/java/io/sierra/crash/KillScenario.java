@@ -1,5 +1,7 @@
 package io.sierra.crash;
 
+import static io.sierra.crash.InvariantViolation.require;
+
 import io.sierra.crash.StoreUnderTest.StoreLayout;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -63,7 +65,7 @@ final class KillScenario {
             store.requireQuietLog();
             store.terminate();
             store.start();
-            InvariantViolation.unless(
+            require(
                     store.info("persistence", "recovery").equals("clean"),
                     "after a clean stop recovery is not clean: %s",
                     store.info("persistence", "recovery"));

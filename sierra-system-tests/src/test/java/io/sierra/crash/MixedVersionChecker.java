@@ -1,5 +1,7 @@
 package io.sierra.crash;
 
+import static io.sierra.crash.InvariantViolation.require;
+
 import java.util.EnumMap;
 import java.util.Map;
 import java.util.Set;
@@ -54,7 +56,7 @@ final class MixedVersionChecker {
     synchronized void onEnd(NewRecordType kind, boolean isAcknowledged, int node) {
         if (unknown.contains(kind)) {
             inFlight--;
-            InvariantViolation.unless(
+            require(
                     !isAcknowledged || oldNodes.isEmpty(),
                     "node %d takes %s, but the nodes %s have a release that does not know them",
                     node,
@@ -75,7 +77,7 @@ final class MixedVersionChecker {
     /** Records that the old release has started on a node. */
     synchronized void onOldStart(int node) {
         for (NewRecordType kind : unknown) {
-            InvariantViolation.unless(
+            require(
                     acknowledged(kind) == 0,
                     "the old release starts on node %d, though the cluster has %s",
                     node,
@@ -86,7 +88,7 @@ final class MixedVersionChecker {
 
     /** Checks that the old release had a valid reason to exit at startup with {@code output}. */
     synchronized void onOldStartupFailure(int node, String output) {
-        InvariantViolation.unless(
+        require(
                 mayHaveUnknown && output.contains("meta.json"),
                 "node %d cannot go back to the old release, which said\n  %s",
                 node,

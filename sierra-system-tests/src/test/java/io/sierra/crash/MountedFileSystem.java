@@ -42,7 +42,6 @@ final class MountedFileSystem implements AutoCloseable {
         return point;
     }
 
-    /** Mounts the image after an unmount. */
     void mount() throws IOException, InterruptedException {
         ShellCommands.run("mount", "-o", "loop", String.valueOf(image), point.toString());
     }

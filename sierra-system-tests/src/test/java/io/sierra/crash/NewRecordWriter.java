@@ -1,5 +1,7 @@
 package io.sierra.crash;
 
+import static io.sierra.crash.InvariantViolation.require;
+
 import io.sierra.client.resp.RespValue;
 import io.sierra.client.resp.RespValue.Dictionary;
 import io.sierra.client.resp.RespValue.Failed;
@@ -48,9 +50,7 @@ final class NewRecordWriter implements ClusterUnderTest.LoadClient {
         this.random = random;
     }
 
-    /**
-     * Pauses or resumes writing. Without pauses, a fully upgraded cluster could never downgrade.
-     */
+    /** Pauses or resumes writing. Only a pause lets a fully upgraded cluster downgrade. */
     void setPaused(boolean paused) {
         isPaused = paused;
     }
@@ -104,7 +104,7 @@ final class NewRecordWriter implements ClusterUnderTest.LoadClient {
                         key);
         if (reply instanceof Dictionary answer) {
             // A lagging node of an old release erases only the events that it has replicated.
-            InvariantViolation.unless(
+            require(
                     mix.oldReleaseKnows(NewRecordType.ERASURE) || answer.number("events") > last,
                     "node %d leaves acknowledged events of %s, up to version %d: %s",
                     client.node(),

@@ -1,5 +1,7 @@
 package io.sierra.crash;
 
+import static io.sierra.crash.InvariantViolation.require;
+
 import io.sierra.client.resp.RespValue;
 import io.sierra.client.resp.RespValue.Dictionary;
 import io.sierra.client.resp.RespValue.Failed;
@@ -175,7 +177,7 @@ final class PipelinedWriter {
         }
         List<Position> positions = positionsOf(attempt, reply.asDictionary());
         if (wasStored) {
-            InvariantViolation.unless(
+            require(
                     positions.equals(attempt.positions()),
                     "%s was repeated and answered with %s",
                     attempt,
@@ -184,8 +186,7 @@ final class PipelinedWriter {
         }
         if (!isShared(attempt)) {
             List<Long> actual = positions.stream().map(Position::streamVersion).toList();
-            InvariantViolation.unless(
-                    actual.equals(versions), "%s got %s, not %s", attempt, positions, versions);
+            require(actual.equals(versions), "%s got %s, not %s", attempt, positions, versions);
             model.append(attempt);
         }
         attempt.stored(positions);
@@ -195,9 +196,7 @@ final class PipelinedWriter {
     private void checkRejection(
             AppendAttempt attempt, Failed reply, boolean wasStored, boolean canPass) {
         switch (reply.code()) {
-            case "WRONGVER" ->
-                    InvariantViolation.unless(
-                            !wasStored && !canPass, "%s: %s", reply.message(), attempt);
+            case "WRONGVER" -> require(!wasStored && !canPass, "%s: %s", reply.message(), attempt);
             case "MAILBOXFULL", "ACTORSTOPPED", "DBOPFAILED" -> lastRejection = reply.message();
             case "WRITEERR" -> {
                 lastRejection = reply.message();
@@ -237,7 +236,7 @@ final class PipelinedWriter {
         server.send(
                 reply -> {
                     long version = reply instanceof RespValue.Int(long value) ? value : -1;
-                    InvariantViolation.unless(
+                    require(
                             version == model.lengthOf(stream) - 1 || reply instanceof Failed,
                             "ESVER of %s says %d, %d events were acknowledged",
                             stream,
@@ -254,7 +253,7 @@ final class PipelinedWriter {
         SentEvent event = stored.events().getFirst();
         server.send(
                 reply ->
-                        InvariantViolation.unless(
+                        require(
                                 reply instanceof Failed,
                                 "an id with other content was accepted: %s",
                                 stored),
@@ -273,9 +272,7 @@ final class PipelinedWriter {
         ledger.add(attempt);
         attempt.rejected();
         server.send(
-                reply ->
-                        InvariantViolation.unless(
-                                reply instanceof Failed, "larger than a segment: %s", attempt),
+                reply -> require(reply instanceof Failed, "larger than a segment: %s", attempt),
                 "EAPPEND",
                 event.stream(),
                 "Oversized",

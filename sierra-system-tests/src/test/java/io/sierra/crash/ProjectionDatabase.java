@@ -1,5 +1,7 @@
 package io.sierra.crash;
 
+import static io.sierra.crash.InvariantViolation.require;
+
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import java.io.IOException;
@@ -70,18 +72,18 @@ final class ProjectionDatabase {
         }
         List<String> copies =
                 postgres.query("SELECT stream || ' ' || version || ' ' || id FROM copies");
-        InvariantViolation.unless(
+        require(
                 copies.size() == orders.size() && orders.containsAll(copies),
                 "the table has %d events and not the %d of the export",
                 copies.size(),
                 orders.size());
         payloads.forEach((stream, ordered) ->
-                InvariantViolation.unless(
+                require(
                         stream.startsWith(PAYMENTS)
                                 || ordered.equals(payloads.get(PAYMENTS + stream)),
                         "the orders of %s are not charged once each, in their order",
                         stream));
         List<String> parked = postgres.query("SELECT stream || ': ' || reason FROM sierra_parked");
-        InvariantViolation.unless(parked.isEmpty(), "there are parked events: %s", parked);
+        require(parked.isEmpty(), "there are parked events: %s", parked);
     }
 }

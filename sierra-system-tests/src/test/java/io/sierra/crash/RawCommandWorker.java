@@ -1,5 +1,7 @@
 package io.sierra.crash;
 
+import static io.sierra.crash.InvariantViolation.require;
+
 import io.sierra.client.resp.RespValue;
 import io.sierra.crash.WorkerJournal.LineType;
 import java.util.ArrayList;
@@ -98,7 +100,7 @@ final class RawCommandWorker {
 
     private static String idOf(RespValue entry) {
         String id = WorkersScenario.elementsOf(entry).getFirst().toString();
-        InvariantViolation.unless(
+        require(
                 WorkersScenario.numberIn(entry) == versionOf(id),
                 "another entry's fields: %s",
                 entry);

@@ -1,5 +1,8 @@
 package io.sierra.crash;
 
+import static io.sierra.crash.InvariantViolation.require;
+import static io.sierra.crash.InvariantViolation.requireNoProblems;
+
 import io.sierra.crash.AppendAttempt.Position;
 import io.sierra.crash.AppendAttempt.SentEvent;
 import java.util.ArrayList;
@@ -76,7 +79,7 @@ final class ReplyHistory {
         partition(event.partitionId())
                 .wasSeen(event.partitionSequence(), now, "shown by node " + node);
         StoredEvent before = seen.putIfAbsent(event.id(), event);
-        InvariantViolation.unless(
+        require(
                 before == null || before.isSameAs(event),
                 "node %d shows %s, which was %s",
                 node,
@@ -119,10 +122,7 @@ final class ReplyHistory {
         return TimeUnit.NANOSECONDS.toMillis(longest);
     }
 
-    /**
-     * Fails if an event that a reader received is missing from {@code partitions}, or if the
-     * recorded replies are not linearizable.
-     */
+    /** Fails if an event once read is now missing, or if the replies are not linearizable. */
     void check(List<List<StoredEvent>> partitions) {
         List<String> problems = new ArrayList<>();
         for (StoredEvent event : seen.values()) {
@@ -133,6 +133,6 @@ final class ReplyHistory {
             }
         }
         histories.values().forEach(history -> history.check(problems));
-        InvariantViolation.ifAny(problems);
+        requireNoProblems(problems);
     }
 }

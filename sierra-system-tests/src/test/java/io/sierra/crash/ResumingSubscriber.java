@@ -1,5 +1,7 @@
 package io.sierra.crash;
 
+import static io.sierra.crash.InvariantViolation.require;
+
 import io.sierra.client.resp.RespValue;
 import io.sierra.client.resp.RespValue.Failed;
 import io.sierra.client.resp.RespValue.Push;
@@ -71,9 +73,7 @@ final class ResumingSubscriber implements AutoCloseable {
         return started(new ResumingSubscriber(new LinkedHashMap<>(keysByStream), TIMEOUT_MILLIS));
     }
 
-    /**
-     * Subscribes at any node of a cluster: to streams, or to all partitions if the map is empty.
-     */
+    /** Subscribes at any cluster node to the streams, or to all partitions if none is given. */
     static ResumingSubscriber ofCluster(
             Map<String, UUID> keysByStream, List<InetSocketAddress> nodes) {
         ResumingSubscriber subscriber =
@@ -135,7 +135,7 @@ final class ResumingSubscriber implements AutoCloseable {
                     throw new IOException(elements.toString());
                 }
             } else if (value instanceof Failed rejection) {
-                InvariantViolation.unless(
+                require(
                         TRANSIENT_ERRORS.contains(rejection.code()),
                         "a subscription was refused: %s",
                         rejection.message());
@@ -175,7 +175,7 @@ final class ResumingSubscriber implements AutoCloseable {
         String name = ofPartition ? Integer.toString(event.partitionId()) : event.stream();
         long count = positions.getOrDefault(name, 0L);
         long position = ofPartition ? event.partitionSequence() : event.streamVersion();
-        InvariantViolation.unless(
+        require(
                 position == count,
                 "a subscriber that has seen %d events of %s got %s",
                 count,
@@ -215,7 +215,7 @@ final class ResumingSubscriber implements AutoCloseable {
         }
         expected.forEach((name, ids) -> {
             List<UUID> got = seenOf(name);
-            InvariantViolation.unless(
+            require(
                     got.equals(ids),
                     "a subscriber has seen %d events of %s, there are %d",
                     got.size(),

@@ -1,5 +1,8 @@
 package io.sierra.crash;
 
+import static io.sierra.crash.InvariantViolation.require;
+import static io.sierra.crash.InvariantViolation.requireWithin;
+
 import io.sierra.crash.StoreUnderTest.StoreLayout;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -206,7 +209,7 @@ final class RollingUpgrade {
         cluster.awaitMembers();
         cluster.awaitCaughtUp();
         long since = System.nanoTime();
-        InvariantViolation.unlessWithin(
+        requireWithin(
                 WAIT_TIMEOUT_SECONDS,
                 () -> cluster.replyHistory().hasAcknowledgedSince(since),
                 () -> "some partition has acknowledged nothing");
@@ -215,14 +218,14 @@ final class RollingUpgrade {
     }
 
     private static void requireUp(ClusterNode node) {
-        InvariantViolation.unless(node.isUp(), "%s has exited unexpectedly", node);
+        require(node.isUp(), "%s has exited unexpectedly", node);
     }
 
     /** Waits until the cluster has accepted one more write of each feature that is new. */
     private void awaitAllKinds() throws InterruptedException {
         for (NewRecordType kind : NewRecordType.values()) {
             long before = mix.acknowledged(kind);
-            InvariantViolation.unlessWithin(
+            requireWithin(
                     WAIT_TIMEOUT_SECONDS,
                     () -> mix.acknowledged(kind) > before,
                     () ->
@@ -230,7 +233,7 @@ final class RollingUpgrade {
                                     .formatted(newRecords.lastRejection(), kind));
         }
         long before = transactions.storedWithCheck();
-        InvariantViolation.unlessWithin(
+        requireWithin(
                 WAIT_TIMEOUT_SECONDS,
                 () -> transactions.storedWithCheck() > before,
                 () -> "upgraded nodes take no ECHECK");

@@ -68,9 +68,7 @@ record Scenario(String name, String description, List<Requirement> needs, Scenar
         abstract boolean isMet();
     }
 
-    /**
-     * The scenario's steps, which throw a {@link InvariantViolation} if a condition does not hold.
-     */
+    /** The scenario's steps, which throw {@link InvariantViolation} on failure. */
     interface ScenarioBody {
         void run(ScenarioContext run) throws IOException, InterruptedException;
     }

@@ -70,7 +70,6 @@ final class ScenarioContext {
         return Files.createDirectories(directory.resolve(name + "-" + stores++));
     }
 
-    /** Prints a progress message. */
     @SuppressWarnings("AnnotateFormatMethod") // the annotation is not on the class path
     void log(String format, Object... arguments) {
         out.println("    " + format.formatted(arguments));

@@ -149,7 +149,6 @@ final class ServerProcess implements AutoCloseable {
         return address != null;
     }
 
-    /** Address of the server; null until it is ready. */
     @Nullable InetSocketAddress addressIfReady() {
         return address;
     }
@@ -182,7 +181,6 @@ final class ServerProcess implements AutoCloseable {
         var _ = awaitExit(TIMEOUT_SECONDS);
     }
 
-    /** Sends a signal, such as {@code STOP}. */
     void signal(String name) throws IOException, InterruptedException {
         ShellCommands.run("kill", "-" + name, Long.toString(pid()));
     }

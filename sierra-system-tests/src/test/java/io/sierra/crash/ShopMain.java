@@ -191,9 +191,7 @@ final class ShopMain {
         }
     }
 
-    /**
-     * Updates balances by read-modify-write, like an ORM, and occasionally swallows an SQL error.
-     */
+    /** Updates balances by read-modify-write like an ORM, and sometimes ignores an SQL error. */
     private static <E> void project(
             AppVersion<E> release, Connection transaction, List<Recorded<E>> batch)
             throws SQLException, InterruptedException {

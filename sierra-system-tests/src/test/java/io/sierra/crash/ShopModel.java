@@ -1,5 +1,7 @@
 package io.sierra.crash;
 
+import static io.sierra.crash.InvariantViolation.require;
+
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import java.io.IOException;
@@ -66,7 +68,7 @@ final class ShopModel {
     /** Compares the read model with balances computed from all events. */
     void check(Map<String, JsonNode> events) throws IOException {
         List<String> handled = database.query("SELECT id FROM handled");
-        InvariantViolation.unless(
+        require(
                 handled.size() == events.size() && new HashSet<>(handled).equals(events.keySet()),
                 "the read model has %d events and not the %d of the export",
                 handled.size(),
@@ -78,13 +80,13 @@ final class ShopModel {
         }
         Set<String> balances =
                 new HashSet<>(database.query("SELECT customer || '=' || cents FROM balances"));
-        InvariantViolation.unless(
+        require(
                 balances.equals(
                         Set.copyOf(expected.entrySet().stream().map(Object::toString).toList())),
                 "the balances are %s, and those of the export %s",
                 balances,
                 expected);
-        InvariantViolation.unless(parked().isEmpty(), "there are parked events: %s", parked());
+        require(parked().isEmpty(), "there are parked events: %s", parked());
     }
 
     private static long cents(JsonNode event, JsonNode payload) throws IOException {

@@ -1,5 +1,7 @@
 package io.sierra.crash;
 
+import static io.sierra.crash.InvariantViolation.require;
+
 import io.sierra.crash.StoreUnderTest.StoreLayout;
 import java.io.IOException;
 import java.util.concurrent.TimeUnit;
@@ -44,10 +46,8 @@ final class StopScenarios {
     private static void requireCleanStart(StoreUnderTest store) throws IOException {
         String recovery = store.info("persistence", "recovery");
         long millis = Long.parseLong(store.info("persistence", "recovery_millis"));
-        InvariantViolation.unless(
-                recovery.equals("clean"), "recovery after a clean stop: %s", recovery);
-        InvariantViolation.unless(
-                millis < MAX_RECOVERY_MILLIS, "recovery after a clean stop took %d ms", millis);
+        require(recovery.equals("clean"), "recovery after a clean stop: %s", recovery);
+        require(millis < MAX_RECOVERY_MILLIS, "recovery after a clean stop took %d ms", millis);
     }
 
     /** SIGSTOP and SIGCONT under load: clients wait, and then continue. */
@@ -101,15 +101,12 @@ final class StopScenarios {
     /** Fails unless the server exits at startup with a message that contains {@code reason}. */
     static void requireStartupFailure(ServerProcess server, String reason)
             throws IOException, InterruptedException {
-        InvariantViolation.unless(
-                !server.awaitReady(), "the server started instead of failing with: %s", reason);
+        require(!server.awaitReady(), "the server started instead of failing with: %s", reason);
         int exitCode = server.awaitExit(EXIT_SECONDS);
         String log = String.join("\n  ", server.log());
-        InvariantViolation.unless(
-                exitCode == 1, "exit code %d, not 1; it said\n  %s", exitCode, log);
-        InvariantViolation.unless(
-                server.logLine(reason) != null, "it did not say '%s' but\n  %s", reason, log);
-        InvariantViolation.unless(
+        require(exitCode == 1, "exit code %d, not 1; it said\n  %s", exitCode, log);
+        require(server.logLine(reason) != null, "it did not say '%s' but\n  %s", reason, log);
+        require(
                 server.logLine("\tat ") == null,
                 "the error message includes a stack trace:\n  %s",
                 log);

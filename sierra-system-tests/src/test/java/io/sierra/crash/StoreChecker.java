@@ -1,5 +1,7 @@
 package io.sierra.crash;
 
+import static io.sierra.crash.InvariantViolation.requireNoProblems;
+
 import io.sierra.client.resp.RespValue;
 import io.sierra.client.resp.RespValue.Dictionary;
 import io.sierra.crash.AppendAttempt.Outcome;
@@ -78,15 +80,15 @@ final class StoreChecker {
         problems.clear();
         try (RespConnection server = new RespConnection(address)) {
             scanPartitions(server, offlinePartitions);
-            InvariantViolation.ifAny(problems);
+            requireNoProblems(problems);
             for (AppendAttempt attempt : ledger.attempts()) {
                 compare(attempt, offlinePartitions);
             }
-            InvariantViolation.ifAny(problems);
+            requireNoProblems(problems);
             checkStreams(server);
             checkIds(server, thoroughly);
         }
-        InvariantViolation.ifAny(problems);
+        requireNoProblems(problems);
     }
 
     /** Returns the events of each partition as of the last check. */

@@ -1,5 +1,8 @@
 package io.sierra.crash;
 
+import static io.sierra.crash.InvariantViolation.require;
+import static io.sierra.crash.InvariantViolation.requireWithin;
+
 import io.sierra.client.resp.RespValue;
 import io.sierra.crash.AppendAttempt.Outcome;
 import java.io.IOException;
@@ -137,7 +140,7 @@ final class StoreUnderTest implements AutoCloseable {
     /** Starts a server; fails if it does not become ready. */
     ServerProcess start() throws IOException, InterruptedException {
         ServerProcess started = launch();
-        InvariantViolation.unless(
+        require(
                 started.awaitReady(),
                 "the server did not start, it said\n  %s",
                 String.join("\n  ", started.log()));
@@ -229,7 +232,7 @@ final class StoreUnderTest implements AutoCloseable {
     void terminate() throws IOException, InterruptedException {
         int exitCode = server().terminate();
         stopLoad();
-        InvariantViolation.unless(exitCode == 0, "exit code %d after SIGTERM", exitCode);
+        require(exitCode == 0, "exit code %d after SIGTERM", exitCode);
     }
 
     /** Checks the whole store. Unless {@code thoroughly}, looks up only a sample of old ids. */
@@ -265,7 +268,6 @@ final class StoreUnderTest implements AutoCloseable {
         subscribers.clear();
     }
 
-    /** Switches to a copy of the data directory. */
     void moveTo(Path copy) {
         data = copy;
     }
@@ -284,7 +286,7 @@ final class StoreUnderTest implements AutoCloseable {
     /** Waits until at least one more append is acknowledged. */
     void awaitProgress(int timeoutSeconds) throws InterruptedException {
         int before = ledger.with(Outcome.STORED).size();
-        InvariantViolation.unlessWithin(
+        requireWithin(
                 timeoutSeconds,
                 () -> ledger.with(Outcome.STORED).size() > before,
                 () -> "no append was acknowledged");
@@ -319,7 +321,7 @@ final class StoreUnderTest implements AutoCloseable {
 
     /** Waits until an append is rejected with an error that starts with one of the prefixes. */
     void awaitRejection(int timeoutSeconds, String... prefixes) throws InterruptedException {
-        InvariantViolation.unlessWithin(
+        requireWithin(
                 timeoutSeconds,
                 () -> Stream.of(prefixes).anyMatch(this::wasRejected),
                 () ->
@@ -347,7 +349,7 @@ final class StoreUnderTest implements AutoCloseable {
     /** Fails if the server has logged an error or an exception. */
     void requireQuietLog() {
         for (String line : server().log()) {
-            InvariantViolation.unless(
+            require(
                     !line.contains("ERROR") && !line.contains("Exception"),
                     "the server logged: %s",
                     line);

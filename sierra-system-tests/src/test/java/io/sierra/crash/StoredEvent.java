@@ -1,5 +1,7 @@
 package io.sierra.crash;
 
+import static io.sierra.crash.InvariantViolation.require;
+
 import io.sierra.client.resp.RespValue;
 import io.sierra.client.resp.RespValue.Dictionary;
 import java.io.IOException;
@@ -28,7 +30,7 @@ record StoredEvent(
                         (int) event.number("partition_id"),
                         event.number("partition_sequence"),
                         event.number("stream_version"));
-        InvariantViolation.unless(
+        require(
                 isErased(value)
                         || stored.isSystemEvent()
                         || EventContent.matches(

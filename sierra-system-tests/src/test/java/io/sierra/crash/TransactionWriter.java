@@ -1,5 +1,7 @@
 package io.sierra.crash;
 
+import static io.sierra.crash.InvariantViolation.require;
+
 import io.sierra.client.resp.RespValue;
 import io.sierra.client.resp.RespValue.Failed;
 import io.sierra.crash.AppendAttempt.Outcome;
@@ -90,7 +92,7 @@ final class TransactionWriter implements ClusterUnderTest.LoadClient {
         long begin = System.nanoTime();
         LoadAwareDeadline deadline = new LoadAwareDeadline(WAIT_TIMEOUT_SECONDS);
         while (attempt.outcome() == Outcome.UNKNOWN) {
-            InvariantViolation.unless(
+            require(
                     !deadline.isExpired(),
                     "no outcome after %d s, the last error was %s: %s",
                     WAIT_TIMEOUT_SECONDS,
@@ -131,21 +133,21 @@ final class TransactionWriter implements ClusterUnderTest.LoadClient {
             boolean isOfCheck =
                     check == StreamCheck.FAILS
                             || (check == StreamCheck.HOLDS && !cause.equals("WRONGVER"));
-            InvariantViolation.unless(
+            require(
                     isOfCheck || ClusterWriter.TRANSIENT_ERRORS.contains(cause),
                     "%s: %s",
                     message,
                     attempt);
             return;
         }
-        InvariantViolation.unless(
+        require(
                 check != StreamCheck.FAILS,
                 "node %d has ignored a failing ECHECK: %s",
                 client.node(),
                 attempt);
         List<Position> positions = positionsOf(reply, attempt.events().size());
         attempt.stored(positions);
-        InvariantViolation.unless(
+        require(
                 positions.stream()
                         .map(Position::streamVersion)
                         .toList()

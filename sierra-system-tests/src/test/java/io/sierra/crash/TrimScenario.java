@@ -1,5 +1,9 @@
 package io.sierra.crash;
 
+import static io.sierra.crash.InvariantViolation.require;
+import static io.sierra.crash.InvariantViolation.requireNoProblems;
+import static io.sierra.crash.InvariantViolation.requireWithin;
+
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.nio.file.Files;
@@ -148,14 +152,14 @@ final class TrimScenario implements AutoCloseable {
             thread.join();
         }
         load.clear();
-        InvariantViolation.ifAny(problems.stream().map(Exception::toString).toList());
+        requireNoProblems(problems.stream().map(Exception::toString).toList());
     }
 
     /** Checks every node, retrying while a lagging node still returns stale data. */
     private void checkNodes() throws InterruptedException {
         for (ClusterNode node : nodes) {
             String[] problem = {""};
-            InvariantViolation.unlessWithin(
+            requireWithin(
                     /* seconds= */ 30,
                     () -> {
                         try {
@@ -163,7 +167,7 @@ final class TrimScenario implements AutoCloseable {
                             return true;
                         } catch (IOException | InvariantViolation e) {
                             problem[0] = node + ": " + e.getMessage();
-                            InvariantViolation.unless(nodes.size() > 1, "%s", problem[0]);
+                            require(nodes.size() > 1, "%s", problem[0]);
                             return false;
                         }
                     },

@@ -1,5 +1,7 @@
 package io.sierra.crash;
 
+import static io.sierra.crash.InvariantViolation.require;
+
 import io.sierra.client.resp.RespValue;
 import io.sierra.protocol.reply.ErrorCode;
 import java.io.IOException;
@@ -113,7 +115,7 @@ final class TrimmingWriter {
                         "EVENT_ID",
                         EventContent.newId(random, /* large= */ false)));
         long events = callWithRetry(command).asDictionary().number("events");
-        InvariantViolation.unless(
+        require(
                 events == Math.max(0, before - stream.first),
                 "%s took %d events; versions %d to %d were there",
                 command,
@@ -132,7 +134,7 @@ final class TrimmingWriter {
             if (reply != null && !(reply instanceof RespValue.Failed)) {
                 return reply;
             }
-            InvariantViolation.unless(
+            require(
                     !deadline.isExpired() && !isFinal(reply),
                     "%s %s is answered with %s",
                     command.get(0),
@@ -162,14 +164,14 @@ final class TrimmingWriter {
                     generation.get("last_version") instanceof RespValue.Int(long last)
                             ? (int) last + 1
                             : 0;
-            InvariantViolation.unless(
+            require(
                     isComplete ? count == stream.ids.size() : count <= stream.ids.size(),
                     "%s has had %d events, not %d",
                     stream.name,
                     stream.ids.size(),
                     count);
             // A tombstone that deletes a later generation also ends the restored generation.
-            InvariantViolation.unless(
+            require(
                     generation.number("begins") == Math.min(stream.generationStart, count),
                     "the generation of %s should begin at %d: %s",
                     stream.name,
@@ -177,7 +179,7 @@ final class TrimmingWriter {
                     generation);
             List<StoredEvent> events = scan(server, stream.name);
             int first = isComplete ? stream.first : firstAfterRestore(stream, count, events);
-            InvariantViolation.unless(
+            require(
                     events.stream()
                                     .map(StoredEvent::id)
                                     .toList()

@@ -1,5 +1,8 @@
 package io.sierra.crash;
 
+import static io.sierra.crash.InvariantViolation.require;
+import static io.sierra.crash.InvariantViolation.requireWithin;
+
 import io.sierra.client.resp.RespValue;
 import io.sierra.client.resp.RespValue.Failed;
 import io.sierra.client.resp.RespValue.Push;
@@ -89,7 +92,7 @@ final class WorkerGroup implements AutoCloseable {
 
     private void accept(StoredEvent event, Map<Integer, Long> lastSequences) {
         Long last = lastSequences.put(event.partitionId(), event.partitionSequence());
-        InvariantViolation.unless(
+        require(
                 last == null || last < event.partitionSequence(),
                 "a member of a group got %s after sequence %s",
                 event,
@@ -103,7 +106,7 @@ final class WorkerGroup implements AutoCloseable {
      */
     void finish(AppendLedger ledger) throws IOException, InterruptedException {
         List<AppendAttempt> missing = new ArrayList<>(ledger.with(Outcome.STORED));
-        InvariantViolation.unlessWithin(
+        requireWithin(
                 WAIT_TIMEOUT_SECONDS,
                 () -> {
                     missing.removeIf(this::isDone);
@@ -132,7 +135,7 @@ final class WorkerGroup implements AutoCloseable {
         try (RespConnection server = new RespConnection(nodes.getFirst())) {
             while (server.call("EGROUP", NAME, "DELETE") instanceof Failed rejection
                     && !rejection.code().equals("NOTFOUND")) {
-                InvariantViolation.unless(
+                require(
                         !deadline.isExpired(),
                         "a group whose members have left cannot be deleted: %s",
                         rejection.message());

@@ -14,7 +14,6 @@ final class WorkerJournal {
     /** Marks a complete line, because SIGKILL may truncate a write. */
     static final String END = ";";
 
-    /** The type of a journal line. */
     enum LineType {
         /** The worker is about to send the read that returns its next deliveries. */
         ASKS,

@@ -44,9 +44,7 @@ final class WorkersMain {
         this.random = new SplittableRandom(seed);
     }
 
-    /**
-     * Arguments: the journal file, a seed, a stable consumer name prefix, and the node addresses.
-     */
+    /** Arguments: journal file, seed, stable consumer name prefix, node addresses. */
     public static void main(String[] arguments) throws IOException, InterruptedException {
         Thread.setDefaultUncaughtExceptionHandler((_, e) -> {
             System.getLogger("workers").log(System.Logger.Level.ERROR, "a worker has failed", e);

@@ -1,5 +1,9 @@
 package io.sierra.crash;
 
+import static io.sierra.crash.InvariantViolation.require;
+import static io.sierra.crash.InvariantViolation.requireNoProblems;
+import static io.sierra.crash.InvariantViolation.requireWithin;
+
 import io.sierra.client.resp.RespValue;
 import io.sierra.crash.StoreUnderTest.StoreLayout;
 import java.io.IOException;
@@ -62,7 +66,6 @@ final class WorkersScenario {
     /** Backlog at which a producer pauses, so that workers on a slow machine can catch up. */
     private static final int MAX_LAG = 25;
 
-    /** All nodes are killed once in this many rounds. */
     private static final int ROUNDS_PER_OUTAGE = 10;
 
     private final ScenarioContext run;
@@ -164,7 +167,7 @@ final class WorkersScenario {
                                 "*",
                                 FIELD,
                                 version);
-                InvariantViolation.unless(
+                require(
                         id.toString().endsWith("-" + version),
                         "entry %d of %s has the id %s",
                         version,
@@ -248,7 +251,7 @@ final class WorkersScenario {
 
     private void await(List<ConsumerProcess> programs, BooleanSupplier condition, String otherwise)
             throws InterruptedException {
-        InvariantViolation.unlessWithin(
+        requireWithin(
                 WAIT_TIMEOUT_SECONDS,
                 () -> {
                     requireNoViolation(programs);
@@ -324,7 +327,7 @@ final class WorkersScenario {
                                         client, "XRANGE", results, start, "+", "COUNT", PAGE));
                 for (RespValue result : page) {
                     long version = numberIn(result);
-                    InvariantViolation.unless(
+                    require(
                             versions.add(version),
                             "%s: %s has a second result for entry %d",
                             node,
@@ -334,7 +337,7 @@ final class WorkersScenario {
                 }
             } while (!page.isEmpty());
         }
-        InvariantViolation.unless(
+        require(
                 versions.size() == count,
                 "%s: %s has %d results for %d entries",
                 node,
@@ -347,7 +350,7 @@ final class WorkersScenario {
     private void requireNoInconsistency(ClusterNode node) {
         try (Stream<String> lines =
                 Files.lines(run.directory().resolve("node" + node.index() + ".log"))) {
-            InvariantViolation.ifAny(lines.filter(INCONSISTENCY.asPredicate()).toList());
+            requireNoProblems(lines.filter(INCONSISTENCY.asPredicate()).toList());
         } catch (IOException e) {
             throw new UncheckedIOException(e);
         }
@@ -365,18 +368,15 @@ final class WorkersScenario {
             } else if (reply != null) {
                 return reply;
             }
-            InvariantViolation.unless(
-                    !deadline.isExpired(), "%s did not succeed: %s", List.of(words), reply);
+            require(!deadline.isExpired(), "%s did not succeed: %s", List.of(words), reply);
             TimeUnit.MILLISECONDS.sleep(MAX_DELAY_MILLIS);
         }
     }
 
-    /** Throws unless the error is transient. */
     static void requireTransient(RespValue.Failed rejection) {
         String code =
                 new RespValue.Failed(rejection.message().replaceFirst("^EXECABORT ", "")).code();
-        InvariantViolation.unless(
-                TRANSIENT_ERRORS.contains(code), "unexpected refusal: %s", rejection.message());
+        require(TRANSIENT_ERRORS.contains(code), "unexpected refusal: %s", rejection.message());
     }
 
     /** Returns the stream that holds a group's results for the entries of {@code stream}. */

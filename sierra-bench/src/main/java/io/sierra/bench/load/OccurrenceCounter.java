@@ -27,9 +27,7 @@ final class OccurrenceCounter {
         this.first = this.wanted[0] * ONES;
     }
 
-    /**
-     * Reads until the string has occurred {@code occurrences} times, and no further than needed.
-     */
+    /** Reads until the given number of matches, and no further than needed. */
     void await(long occurrences) throws IOException {
         long found = 0;
         while (found < occurrences) {
@@ -67,9 +65,7 @@ final class OccurrenceCounter {
         return found;
     }
 
-    /**
-     * Returns true if any of the eight bytes equals the first byte sought (Hacker's Delight 6-1).
-     */
+    /** Returns true if any of the eight bytes can start a match (Hacker's Delight 6-1). */
     private boolean mayHaveFirst(long bytes) {
         long zeroWhereEqual = bytes ^ first;
         return ((zeroWhereEqual - ONES) & ~zeroWhereEqual & HIGH_BITS) != 0;

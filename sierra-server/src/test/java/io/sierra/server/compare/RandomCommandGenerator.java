@@ -111,9 +111,7 @@ final class RandomCommandGenerator {
         return command.toString();
     }
 
-    /**
-     * Returns the namespace for event ids. It differs per partition, or EGET would be ambiguous.
-     */
+    /** Returns a per-partition namespace for event ids, so that EGET is unambiguous. */
     private String scope(String stream, @Nullable String namedKey) {
         if (namedKey != null) {
             return namedKey;

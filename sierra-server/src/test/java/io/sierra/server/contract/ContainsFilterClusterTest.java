@@ -70,9 +70,7 @@ class ContainsFilterClusterTest {
         }
     }
 
-    /**
-     * Returns the replies for a range with one event that the user may read, then hidden events.
-     */
+    /** Returns the replies for a range with one visible event followed by hidden events. */
     private static List<Reply> pagesAtTheEnd(
             ContainsSearchClient searches, String partition, String text) throws IOException {
         return List.of(

@@ -45,9 +45,7 @@ record ContainsSearchClient(RespClient client) {
         return Long.toString(call("EXEC").elements().getLast().get("partition_id").number());
     }
 
-    /**
-     * Returns the sequences of the matching events, after checking that all four commands agree.
-     */
+    /** Checks that all four commands agree, and returns the sequences of the matches. */
     List<Long> find(String partition, String text, String... options) throws IOException {
         List<Long> found = scan("EPSCAN", partition, "+", text, options);
         assertThat(scan("ESCAN", STREAM, "+", text, options)).isEqualTo(found);

@@ -11,10 +11,7 @@ import java.util.stream.Collectors;
 final class EntryCommandHelper {
     private EntryCommandHelper() {}
 
-    /**
-     * Sends a command and formats its reply: plain strings, {@code nil}, arrays in brackets, maps
-     * in braces.
-     */
+    /** Sends a command, and formats its reply with {@code nil}, [arrays] and braced maps. */
     static String call(RespClient client, String line) throws IOException {
         return call(client, List.of(line.split(" ", -1)));
     }

@@ -121,9 +121,7 @@ class FilteredPollTest {
         assertThat(System.nanoTime() - start).isGreaterThan(TimeUnit.MILLISECONDS.toNanos(90));
     }
 
-    /**
-     * A stream that the user may not read appears empty, under the name that the user requested.
-     */
+    /** A stream that the user may not read appears empty, under the requested name. */
     @Test
     void hiddenStream_isEmpty() throws IOException {
         append("user-123", "Placed");

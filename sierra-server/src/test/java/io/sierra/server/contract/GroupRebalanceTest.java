@@ -63,7 +63,6 @@ class GroupRebalanceTest {
             connection.readFrame(); // subscription confirmation
         }
 
-        /** Reads and records one push. */
         void next() throws IOException {
             List<Reply> push = Reply.parse(connection.readFrame()).elements();
             if (push.get(0).string().equals("assigned")) {

@@ -151,9 +151,7 @@ class HashTagTest extends AbstractServerTest<RealServer> {
         }
     }
 
-    /**
-     * An older store may have derived the key from the whole stream id, or let the client choose.
-     */
+    /** An older store derived the key from the whole stream id, or let the client choose. */
     @Test
     void importOfOlderExport_derivesPartitionKeysFromTags() throws IOException {
         String[] lines = {

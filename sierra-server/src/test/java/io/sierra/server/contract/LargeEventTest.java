@@ -20,9 +20,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.Timeout.ThreadMode;
 
-/**
- * Tests large events, which the server sends in chunks, and the order of the frames around them.
- */
+/** Tests large events, which are sent in chunks, and the order of the frames around them. */
 @Timeout(value = 60, threadMode = ThreadMode.SEPARATE_THREAD)
 @IntegrationTest
 class LargeEventTest {

@@ -18,9 +18,7 @@ import org.junit.jupiter.api.Timeout.ThreadMode;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/**
- * Tests {@code EPSUB * … WITH GROUP}: members share the partitions and resume from a checkpoint.
- */
+/** Tests {@code EPSUB * … WITH GROUP}: members share partitions and resume at a checkpoint. */
 @Timeout(value = 60, threadMode = ThreadMode.SEPARATE_THREAD)
 @IntegrationTest
 class PartitionConsumerGroupTest extends AbstractServerTest<RealServer> {

@@ -13,10 +13,7 @@ import java.nio.file.Path;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/**
- * Tests permission changes while the store is blocked. Users are kept in a file, so ACL SETUSER
- * does not block too.
- */
+/** Tests permission changes while the store is blocked, with the users kept in a file. */
 class PermissionChangeTest extends AbstractServerTest<TestServer> {
     @TempDir Path directory;
 

@@ -131,9 +131,7 @@ class PipeliningTest extends AbstractServerTest<TestServer> {
         assertThat(client.readFrame()).isEqualTo("+PONG\r\n");
     }
 
-    /**
-     * Indexes rebuilt after the failure omit the lost events, so a read would silently skip them.
-     */
+    /** Indexes rebuilt after the failure omit lost events, so a read would skip them. */
     @Test
     void inFlightReadsFailWhenTheirPartitionGoesOffline() throws IOException {
         client.call("EAPPEND", "s", "E", "PARTITION_KEY", KEY);

@@ -55,9 +55,7 @@ class PoisonEventParkingTest {
         }
     }
 
-    /**
-     * Appends one event per payload. A payload such as {@code a@0} goes to the stream {@code a}.
-     */
+    /** Appends one event per payload; {@code a@0}, for example, goes to stream {@code a}. */
     private static void append(Connector connector, String... events) throws IOException {
         for (String event : events) {
             String stream = event.substring(0, event.indexOf('@'));

@@ -38,7 +38,6 @@ final class SoakClient {
 
     private record Append(String stream, String id, String[] words) implements SentCommand {}
 
-    /** A retry of an acknowledged append. */
     private record Retry(Append append) implements SentCommand {}
 
     private record ReadVersion(String stream) implements SentCommand {}

@@ -77,7 +77,6 @@ class SoakTest {
         return "soak-" + number;
     }
 
-    /** Picks a random stream. */
     static String anyStream(Random random) {
         return streamName(random.nextInt(STREAMS));
     }

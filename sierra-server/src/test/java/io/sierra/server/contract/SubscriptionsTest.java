@@ -134,9 +134,7 @@ class SubscriptionsTest {
         return Long.parseLong(matcher.group(1));
     }
 
-    /**
-     * Expects {@code count} messages with consecutive cursors and versions from the given values.
-     */
+    /** Expects {@code count} messages with consecutive cursors and stream versions. */
     private static void readMessages(RespClient client, long cursor, long version, int count)
             throws IOException {
         for (int i = 0; i < count; i++) {

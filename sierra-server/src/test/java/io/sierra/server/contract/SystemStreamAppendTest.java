@@ -30,9 +30,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/**
- * Tests client appends to system streams, including stray events that earlier releases accepted.
- */
+/** Tests client appends to system streams, and stray events that older releases accepted. */
 @Timeout(value = 120, threadMode = ThreadMode.SEPARATE_THREAD)
 @IntegrationTest
 class SystemStreamAppendTest {

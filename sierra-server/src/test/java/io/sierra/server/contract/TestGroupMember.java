@@ -11,10 +11,7 @@ import java.util.List;
 import java.util.Set;
 import java.util.function.BooleanSupplier;
 
-/**
- * A member of the consumer group {@code g} that receives events named {@code E} and records all
- * pushes.
- */
+/** A member of consumer group {@code g} that receives {@code E} events and records pushes. */
 final class TestGroupMember implements AutoCloseable {
     private static final int PAUSE_MILLIS = 20;
 

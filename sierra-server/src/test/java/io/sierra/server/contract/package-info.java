@@ -1,7 +1,4 @@
-/**
- * Tests the wire protocol through a socket, often byte for byte. Start with {@code
- * WireContractTest}.
- */
+/** Tests the wire protocol through a socket. Start with {@code WireContractTest}. */
 @NullMarked
 package io.sierra.server.contract;
 

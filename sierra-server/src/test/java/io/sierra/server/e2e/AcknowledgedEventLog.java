@@ -73,7 +73,6 @@ final class AcknowledgedEventLog {
         assertThat(map.put(position, event)).as("position %d is given twice", position).isNull();
     }
 
-    /** Events of a partition by sequence. */
     NavigableMap<Long, Event> partition(int partitionId) {
         return partitions.getOrDefault(partitionId, map());
     }

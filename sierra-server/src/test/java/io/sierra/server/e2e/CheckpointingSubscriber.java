@@ -14,9 +14,7 @@ import java.util.SplittableRandom;
 import java.util.TreeMap;
 import java.util.concurrent.TimeUnit;
 
-/**
- * A client that consumes all events, keeps a checkpoint, and resumes from it after a disconnect.
- */
+/** A client that consumes all events, and resumes from its checkpoint after a disconnect. */
 final class CheckpointingSubscriber {
     private static final long TIMEOUT_NANOS = TimeUnit.SECONDS.toNanos(30);
 

@@ -77,7 +77,6 @@ class CrashRecoveryTest {
         }
     }
 
-    /** Appends until the server is killed. */
     private static void append(
             ServerProcess server, AppendLedger ledger, ReplyCounter replyCounter) {
         try (RespClient client = server.connect()) {

@@ -155,9 +155,7 @@ class OnlineBackupTest {
         assertThat(problems).isEmpty();
     }
 
-    /**
-     * Counts the segments of all buckets, since partition keys decide which buckets are written.
-     */
+    /** Counts the segments of all buckets, since appends may go to any bucket. */
     private int segments() throws IOException {
         int segments = 0;
         for (String bucket : names(store().resolve("buckets"))) {

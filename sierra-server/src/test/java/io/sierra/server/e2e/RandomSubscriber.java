@@ -64,7 +64,6 @@ final class RandomSubscriber implements AutoCloseable {
         return connected;
     }
 
-    /** Performs one random action. */
     void step() throws IOException, InterruptedException {
         switch (random.nextInt(12)) {
             case 0, 1 -> {

@@ -16,7 +16,6 @@ final class RedisCli {
         ProgramAssumptions.assumeInstalled("redis-cli", "commands through redis-cli");
     }
 
-    /** Starts redis-cli with the given arguments. */
     static Process start(InetSocketAddress server, String... arguments) throws IOException {
         List<String> command = new ArrayList<>(List.of("redis-cli", "--no-raw"));
         command.addAll(List.of("-h", "127.0.0.1", "-p", Integer.toString(server.getPort())));

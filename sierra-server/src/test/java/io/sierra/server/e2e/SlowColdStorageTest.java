@@ -198,9 +198,7 @@ final class SlowColdStorageTest {
         }
     }
 
-    /**
-     * Retries the append of an archived event, which the server has to read to recognize the retry.
-     */
+    /** Retries the append of an archived event, which deduplication has to read. */
     private RespClient retryArchivedAppend() throws IOException {
         gate.open();
         String id = Reply.read(scan(OLD)).events().get(ARCHIVED_VERSION).get("event_id").text();

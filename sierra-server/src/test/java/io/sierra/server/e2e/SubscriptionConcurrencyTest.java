@@ -117,9 +117,7 @@ class SubscriptionConcurrencyTest {
         return null;
     }
 
-    /**
-     * Creates the stream ids. Some streams use their default partition key, the rest share a key.
-     */
+    /** Creates stream ids. Some use their default partition key, the rest share a key. */
     private void nameStreams(SplittableRandom random) {
         for (int i = 0; i < 8; i++) {
             streams.add("d-" + i);

@@ -23,7 +23,6 @@ public final class BufferLeakTracker implements AutoCloseable {
                 }
             };
 
-    /** Starts tracking. */
     public BufferLeakTracker() {
         appender.start();
         logger.addAppender(appender);

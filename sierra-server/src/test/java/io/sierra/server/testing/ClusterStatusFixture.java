@@ -25,16 +25,13 @@ public final class ClusterStatusFixture {
     /** Nodes that have never been seen. */
     public List<Integer> waitsFor = List.of();
 
-    /** Client addresses, by node. */
     public List<String> clientAddresses = List.of("", "", "");
 
-    /** TLS client addresses, by node. */
     public List<String> tlsAddresses = List.of("", "", "");
 
     /** Last log index of each partition on the reporting node. */
     public long lastIndex = 100;
 
-    /** Nodes that vote in each partition. */
     public List<Integer> voters = List.of(0, 1, 2);
 
     /** Nodes that should hold a replica of each partition. */
@@ -49,7 +46,6 @@ public final class ClusterStatusFixture {
     /** Target cluster size, as known by each node. */
     public List<Integer> wantedNodes = List.of(NODES, NODES, NODES);
 
-    /** Protocol version by node. */
     public List<Integer> protocols = List.of(2, 2, 2);
 
     /** Offset of each node's clock from the reporting node's clock, in milliseconds. */
@@ -70,7 +66,6 @@ public final class ClusterStatusFixture {
     /** Divergent events that only the reporting node has. */
     public List<Conflict> conflicts = List.of();
 
-    /** Builds the status from the current field values. */
     public ClusterStatus status() {
         return new ClusterStatus(
                 nodeIndex,

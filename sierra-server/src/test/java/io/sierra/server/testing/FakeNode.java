@@ -84,7 +84,6 @@ public final class FakeNode implements Node {
         clusterStatus = status;
     }
 
-    /** Makes the node report the given scrub status. */
     public void reportScrub(ScrubStatus status) {
         scrubStatus = status;
     }
@@ -124,7 +123,6 @@ public final class FakeNode implements Node {
         rejection = failure;
     }
 
-    /** Makes the node report a disk failure. */
     public void failDisk() {
         bucketState = "failed";
     }

@@ -9,7 +9,6 @@ public final class Gate {
         open = false;
     }
 
-    /** Releases all waiting threads. */
     public synchronized void open() {
         open = true;
         notifyAll();

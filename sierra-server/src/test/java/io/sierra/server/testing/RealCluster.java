@@ -47,7 +47,6 @@ public final class RealCluster implements AutoCloseable {
         return directory.resolve("node" + index);
     }
 
-    /** Returns the adjustable clock of a node's store. */
     public ShiftedClock clock(int index) {
         return clocks.get(index);
     }
@@ -119,7 +118,6 @@ public final class RealCluster implements AutoCloseable {
         return node;
     }
 
-    /** Returns a node's client address. */
     public String address(int index) {
         return "127.0.0.1:" + get(index).server().localAddress().getPort();
     }

@@ -82,7 +82,6 @@ public final class RealServer implements ServerUnderTest {
                         settings.retention);
     }
 
-    /** Uses segments that fit large events. */
     public static RealServer withLongSegments() throws IOException {
         return new RealServer(
                 Files.createTempDirectory("sierra-real-server"),

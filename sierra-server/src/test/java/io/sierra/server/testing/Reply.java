@@ -16,7 +16,6 @@ import java.util.Objects;
  */
 public record Reply(char type, String text, List<Reply> elements) {
 
-    /** Reads and parses the client's next reply. */
     public static Reply read(RespClient client) throws IOException {
         return parse(client.readFrame());
     }

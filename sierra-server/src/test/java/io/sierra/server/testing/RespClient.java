@@ -20,7 +20,6 @@ public final class RespClient implements AutoCloseable {
         this(server, 1 << 16);
     }
 
-    /** Connects with a receive buffer of this size. */
     public RespClient(InetSocketAddress server, int receiveBufferBytes) throws IOException {
         socket.setReceiveBufferSize(receiveBufferBytes);
         socket.setTcpNoDelay(true);
@@ -52,7 +51,6 @@ public final class RespClient implements AutoCloseable {
         socket.shutdownOutput();
     }
 
-    /** Sends a request and waits for its reply. */
     public String call(String... arguments) throws IOException {
         send(arguments);
         return readFrame();
@@ -86,7 +84,6 @@ public final class RespClient implements AutoCloseable {
         return new String(bytes, 0, Math.max(0, length), StandardCharsets.ISO_8859_1);
     }
 
-    /** Reads until the server closes the connection. */
     public String readToEnd() throws IOException {
         return new String(in.readAllBytes(), StandardCharsets.ISO_8859_1);
     }

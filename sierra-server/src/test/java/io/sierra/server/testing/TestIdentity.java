@@ -25,7 +25,6 @@ import javax.net.ssl.TrustManagerFactory;
  * @param trusted PKCS#12 trust store with only the certificate
  */
 public record TestIdentity(Path store, Path certificate, Path key, Path trusted) {
-    /** Password of the files. */
     public static final String PASSWORD = "a password";
 
     private static final String ALIAS = "test";
@@ -105,7 +104,6 @@ public record TestIdentity(Path store, Path certificate, Path key, Path trusted)
                 "SIERRA_TLS_CERTIFICATE", certificate.toString(), "SIERRA_TLS_KEY", key.toString());
     }
 
-    /** Encodes bytes as a PEM block of the given type. */
     public static String pem(String kind, byte[] bytes) {
         return "-----BEGIN %1$s-----\n%2$s\n-----END %1$s-----\n"
                 .formatted(

@@ -18,7 +18,6 @@ public final class TestServer implements ServerUnderTest {
 
     private final SierraServer server;
 
-    /** Uses default settings. */
     public TestServer() throws IOException {
         this(_ -> {});
     }
@@ -46,7 +45,6 @@ public final class TestServer implements ServerUnderTest {
         server.close();
     }
 
-    /** Settings that tests change. */
     public static final class Settings {
         public InetSocketAddress address =
                 new InetSocketAddress(InetAddress.getLoopbackAddress(), 0);
@@ -78,7 +76,6 @@ public final class TestServer implements ServerUnderTest {
         /** Maximum size of a page with more than one event. */
         public int pageBytes = 1 << 20;
 
-        /** Maximum time for which a poll blocks. */
         public int maxBlockMillis = 60_000;
 
         public long memoryBytes = 256L << 20;
