@@ -48,11 +48,11 @@ abstract sealed class EmbeddedAppend extends AppendRequest {
     }
 
     /** An append whose caller blocks until the result arrives. */
-    static final class Awaited extends EmbeddedAppend {
+    static final class Blocking extends EmbeddedAppend {
 
         @Published private volatile @Nullable AppendResult result;
 
-        Awaited(PartitionKey partitionKey, List<NewEvent> events, List<StreamCheck> checks) {
+        Blocking(PartitionKey partitionKey, List<NewEvent> events, List<StreamCheck> checks) {
             super(partitionKey, events, checks);
         }
 

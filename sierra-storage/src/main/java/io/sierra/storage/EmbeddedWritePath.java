@@ -65,7 +65,7 @@ final class EmbeddedWritePath {
 
     AppendResult append(
             PartitionKey partitionKey, List<NewEvent> events, List<StreamCheck> checks) {
-        EmbeddedAppend.Awaited append = new EmbeddedAppend.Awaited(partitionKey, events, checks);
+        EmbeddedAppend.Blocking append = new EmbeddedAppend.Blocking(partitionKey, events, checks);
         Failure rejection = offer(append);
         return rejection == null ? waiter.join(append) : new AppendResult.Refused(rejection);
     }

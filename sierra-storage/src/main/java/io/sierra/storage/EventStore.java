@@ -100,7 +100,7 @@ public final class EventStore implements AutoCloseable {
     /** A private lock, because an application may hold the store's monitor during an append. */
     private final Object changingFeatures = new Object();
 
-    @Published private volatile Format format;
+    @Published private volatile FeatureSet format;
 
     @Published
     private volatile NewFeature newFeature =
@@ -115,7 +115,7 @@ public final class EventStore implements AutoCloseable {
     @Published private volatile DamageListener damageListener = DamageListener.NONE;
 
     /** The store's format features, and the partition key rule that they imply. */
-    private record Format(Set<String> features, KeyRule keyRule) {}
+    private record FeatureSet(Set<String> features, KeyRule keyRule) {}
 
     /** Decides whether the store may enable a format feature. */
     @FunctionalInterface
@@ -139,7 +139,7 @@ public final class EventStore implements AutoCloseable {
         this.eraseDelayMillis = options.eraseDelayMillis();
         this.partitioning = options.partitioning();
         MetaFile meta = MetaFile.openOrCreate(device, options);
-        this.format = new Format(meta.features(), meta.keyRule());
+        this.format = new FeatureSet(meta.features(), meta.keyRule());
         this.mappings = new MappingCache(device, options.maxMappings());
         this.background = background;
         this.writers = new EmbeddedWritePath(partitioning, buckets, background, clock);
@@ -451,7 +451,7 @@ public final class EventStore implements AutoCloseable {
         synchronized (changingFeatures) {
             if (!changed.equals(features())) { // no needless write: the disk may be full
                 meta().with(changed).write(device);
-                format = new Format(Set.copyOf(changed), Features.keyRule(changed));
+                format = new FeatureSet(Set.copyOf(changed), Features.keyRule(changed));
             }
         }
     }
@@ -495,7 +495,6 @@ public final class EventStore implements AutoCloseable {
         return keyRule().keyOf(streamId);
     }
 
-    /** Numbers of partitions and buckets. */
     public Partitioning partitioning() {
         return partitioning;
     }

@@ -46,7 +46,7 @@ public record MetaFile(
                 @JsonInclude(JsonInclude.Include.NON_EMPTY)
                 @JsonSetter(nulls = Nulls.AS_EMPTY)
                 Set<String> listedFeatures) {
-    /** Path in the store's directory. */
+    /** Path relative to the data directory. */
     public static final String PATH = "meta.json";
 
     private static final int FORMAT_VERSION = 1;
@@ -251,7 +251,6 @@ public record MetaFile(
         return storeId.version() == VERSION_WITH_TIME;
     }
 
-    /** Numbers of partitions and buckets. */
     public Partitioning partitioning() {
         return new Partitioning(partitionCount, bucketCount);
     }

@@ -17,7 +17,7 @@ final class SpinningResultWaiter {
     private boolean wasQuick;
 
     /** Waits uninterruptibly for the result, preserving the interrupt status. */
-    AppendResult join(EmbeddedAppend.Awaited append) {
+    AppendResult join(EmbeddedAppend.Blocking append) {
         long threadId = Thread.currentThread().threadId();
         if (threadId != lastThreadId) {
             lastThreadId = threadId;

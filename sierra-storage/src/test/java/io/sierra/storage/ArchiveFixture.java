@@ -80,7 +80,7 @@ final class ArchiveFixture implements AutoCloseable {
         open();
     }
 
-    /** Advances the monotonic clock. */
+    /** Advances only the monotonic clock. */
     void advance(Duration duration) {
         nanos += duration.toNanos();
     }

@@ -20,7 +20,7 @@ import org.junit.jupiter.params.provider.EnumSource;
 final class ArchiveHealthTest {
     private static final Duration HANG = StallDetector.TIMEOUT;
 
-    /** States seen during the delayed operations. */
+    /** The archive's reported states, sampled during the delayed operations. */
     private final List<String> states = new ArrayList<>();
 
     private ArchiveFixture node;

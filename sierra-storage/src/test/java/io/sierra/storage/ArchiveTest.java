@@ -291,7 +291,9 @@ final class ArchiveTest {
         assertThat(store.eraseStatus(null)).isEqualTo(EraseStatus.NOTHING);
         assertThat(DiskSearch.in(archive, SECRET)).isEmpty();
         assertThat(DiskSearch.in(disk, SECRET)).isEmpty();
-        assertThat(disk.linkTarget(TestStore.dataFile(0))).as("it has moved again").isPresent();
+        assertThat(disk.linkTarget(TestStore.dataFile(0)))
+                .as("the segment is archived again")
+                .isPresent();
         assertVerifies(disk);
     }
 
@@ -308,7 +310,9 @@ final class ArchiveTest {
         carryOutErasures();
         assertThat(store.eraseStatus(null)).isEqualTo(EraseStatus.NOTHING);
         assertThat(DiskSearch.in(archive, SECRET)).isEmpty();
-        assertThat(disk.linkTarget(TestStore.dataFile(0))).as("it has moved again").isPresent();
+        assertThat(disk.linkTarget(TestStore.dataFile(0)))
+                .as("the segment is archived again")
+                .isPresent();
         assertVerifies(disk);
         restart();
 
@@ -386,7 +390,9 @@ final class ArchiveTest {
         assertVerifies(disk);
         store.close();
         startOn(disk.copyOfFiles(), archive);
-        assertThat(move().problem()).as("it has an owner again").contains("another data directory");
+        assertThat(move().problem())
+                .as("the directory has an owner again")
+                .contains("another data directory");
     }
 
     @Test
@@ -578,7 +584,7 @@ final class ArchiveTest {
         new StoreCheck(files, verify).verify(1);
         assertThat(verify.findings).anyMatch(finding -> finding.kind() == Finding.Kind.DATA);
         new StoreCheck(files, scrub).scrub(/* bucketId= */ 0, /* segmentNumber= */ 0);
-        assertThat(scrub.findings).as("where a read has met damage").isNotEmpty();
+        assertThat(scrub.findings).as("after a read has found corruption").isNotEmpty();
     }
 
     /** Only the archived segment records the log positions before the corrupt header. */

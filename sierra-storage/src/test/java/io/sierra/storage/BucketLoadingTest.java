@@ -270,7 +270,7 @@ final class BucketLoadingTest {
                                         .isInstanceOf(Failure.PartitionFailed.class));
         assertThatThrownBy(() -> payloads(1)).isInstanceOf(PartitionFailedException.class);
         assertThatThrownBy(() -> store().get(new EventId(1, 0), _ -> true))
-                .as("it may be what is lost")
+                .as("the id may belong to a lost event")
                 .isInstanceOf(PartitionFailedException.class);
         assertThat(store().recoveryFindings(1))
                 .singleElement()

@@ -455,7 +455,7 @@ final class BucketRecoveryTest {
         }
     }
 
-    /** The truncated frame alone records that the corrupt one's batch was durable. */
+    /** Only the truncated frame recorded that the corrupt frame's batch was durable. */
     @Test
     void corruptionBeforeATornTail_isStillDetectedAtTheNextStartup() throws IOException {
         try (TestStore disk = new TestStore(2)) {

@@ -136,7 +136,7 @@ final class CatalogueExpiryTest {
             fixture.compactAll();
 
             assertThat(DiskSearch.in(fixture.disk, "deleted-"))
-                    .as("the order")
+                    .as("the tombstone")
                     .hasSize(1)
                     .allMatch(path -> path.endsWith(".evts"));
             for (int i = 0; i < 25; i++) {

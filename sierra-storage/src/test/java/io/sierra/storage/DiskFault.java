@@ -9,7 +9,6 @@ public enum DiskFault {
     /** A crash in the middle of some operation. */
     CRASH,
 
-    /** One operation fails. */
     FAILURE,
 
     /** A few operations fail. */

@@ -189,7 +189,7 @@ final class DiskFullTest {
     }
 
     /** The process ends before space is freed. The delayed append must be atomic. */
-    @ParameterizedTest(name = "in an orderly way: {0}")
+    @ParameterizedTest(name = "clean shutdown: {0}")
     @ValueSource(booleans = {true, false})
     void diskFullDuringAWriteThenShutdown_losesNoAcknowledgedEvent(boolean isOrderly)
             throws IOException {

@@ -676,7 +676,7 @@ final class EventErasureTest {
         }
         try (EventStore store = open(disk)) {
             runDueCompaction(store);
-            assertThat(store.eraseStatus(null).waiting()).as("after a start").isEqualTo(1);
+            assertThat(store.eraseStatus(null).waiting()).as("after a restart").isEqualTo(1);
         }
         try (BackupTarget backups = BackupTarget.open(target);
                 StoreFiles files = StoreFiles.open(disk)) {

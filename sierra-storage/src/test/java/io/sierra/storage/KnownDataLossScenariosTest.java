@@ -46,7 +46,7 @@ final class KnownDataLossScenariosTest {
     @DisplayName("one event of a multi-event append turns out invalid half-way")
     final class InvalidTransaction {
         /** What is wrong with the second of three events. */
-        enum Flaw {
+        enum EventDefect {
             NAME_TOO_LONG,
             TIMESTAMP_OUT_OF_RANGE,
             WRONG_VERSION,
@@ -67,8 +67,8 @@ final class KnownDataLossScenariosTest {
         }
 
         @ParameterizedTest
-        @EnumSource(Flaw.class)
-        void invalidEvent_rejectsTheWholeTransactionWithoutSideEffects(Flaw flaw)
+        @EnumSource(EventDefect.class)
+        void invalidEvent_rejectsTheWholeTransactionWithoutSideEffects(EventDefect flaw)
                 throws IOException {
             try (TestStore disk = new TestStore(2)) {
                 disk.append(0, "before");
@@ -377,7 +377,7 @@ final class KnownDataLossScenariosTest {
     }
 
     @Nested
-    @DisplayName("lazy fsync called durable")
+    @DisplayName("an append is acknowledged before its fsync")
     final class LazySync {
         @Test
         void acknowledgedAppend_survivesAPowerLoss() throws IOException {
@@ -488,7 +488,7 @@ final class KnownDataLossScenariosTest {
     }
 
     @Nested
-    @DisplayName("index file missing, short, from another segment, or rotten")
+    @DisplayName("index file missing, short, from another segment, or corrupt")
     final class BadIndexFile {
         @ParameterizedTest
         @ValueSource(strings = {"missing", "short", "foreign", "rotten"})

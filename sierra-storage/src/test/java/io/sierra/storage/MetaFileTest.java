@@ -271,7 +271,7 @@ final class MetaFileTest {
                     .isInstanceOf(IOException.class)
                     .hasMessageContaining("in use");
             assertThatThrownBy(() -> EventStore.open(directory, OPTIONS))
-                    .as("the first refusal has not given the lock away")
+                    .as("the first rejection has not released the lock")
                     .isInstanceOf(IOException.class);
         }
         EventStore.open(directory, OPTIONS).close();

@@ -53,7 +53,7 @@ final class ModelChecker {
             if (damage != null) {
                 model.lose(id);
             } else {
-                assertThat(model.isLost(id)).as("damage of %d is forgotten", id).isFalse();
+                assertThat(model.isLost(id)).as("corruption record of %d is cleared", id).isFalse();
                 survivors.put(id, survivorsIn(id));
             }
         }
@@ -270,7 +270,7 @@ final class ModelChecker {
         int partitionId = expected.getFirst().partitionId();
         if (model.hasExpired(partitionId)) {
             assertThat(reader.lifeStart(streamId, key))
-                    .as("life of %s", streamId)
+                    .as("generation start of %s", streamId)
                     .isEqualTo(model.generationStartOf(partitionId, streamId));
         }
         checkRange(
@@ -337,7 +337,7 @@ final class ModelChecker {
             long next = rangeScan.run(range, count, found);
             requireEqual(found, ordered.subList(0, Math.min(count, ordered.size())), "" + range);
             assertThat(next)
-                    .as("behind %d of %s of %d", count, range, all.size())
+                    .as("after %d of %s of %d", count, range, all.size())
                     .isEqualTo(inRange.size() > count ? behind : ScanRange.NO_MORE);
         }
     }
@@ -361,7 +361,7 @@ final class ModelChecker {
                                         next != ScanRange.NO_MORE
                                                 && range.from(next)
                                                         .contains(number.applyAsLong(event))))
-                .as("from %d on, behind %d of %s", next, count, range)
+                .as("from %d on, after %d of %s", next, count, range)
                 .containsExactlyElementsOf(ordered.subList(shown, ordered.size()));
     }
 
@@ -372,7 +372,7 @@ final class ModelChecker {
         IOException refusal = scanConcerned(partitionId, found);
         if (refusal == null) {
             assertThat(model.isRotten(partitionId))
-                    .as("rotten partition %d can be read completely", partitionId)
+                    .as("corrupt partition %d can be read completely", partitionId)
                     .isFalse();
             requireEqual(found, model.liveOf(expected), "concerned partition " + partitionId);
         } else {
@@ -425,7 +425,7 @@ final class ModelChecker {
 
     private void checkOutOfService(int partitionId) throws IOException {
         IOException refusal = scanConcerned(partitionId, new ArrayList<>());
-        assertThat(refusal).as("scan of damaged partition %d", partitionId).isNotNull();
+        assertThat(refusal).as("scan of corrupt partition %d", partitionId).isNotNull();
         assertThat(refusal).hasMessageContaining("partition " + partitionId + " is offline");
         List<StoredEvent> before = new ArrayList<>();
         EventReader reader = store.reader();

@@ -130,10 +130,10 @@ final class ReadAheadTest {
         assertThat(ahead.hint(2)).isEqualTo(ReadHint.NOTHING_THERE);
         assertThat(get(unknown, ahead.hint(2))).isEmpty();
         assertThat(ahead.hint(3)).isEqualTo(ReadHint.NOTHING_THERE);
-        assertThat(ahead.hint(4)).as("nothing was announced").isEqualTo(ReadHint.NONE);
+        assertThat(ahead.hint(4)).as("no read was requested").isEqualTo(ReadHint.NONE);
     }
 
-    /** Indexes may hold more than an early watermark allows, or less than a later one. */
+    /** A hint may be newer than an early watermark, or older than the current watermark. */
     @Test
     void readsWithStaleHints_matchReadsWithoutHints() throws IOException {
         long early = watermark(0);

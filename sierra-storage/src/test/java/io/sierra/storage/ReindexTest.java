@@ -65,7 +65,7 @@ final class ReindexTest {
     }
 
     /** A server can open what a power loss leaves, and a second reindex completes the work. */
-    @ParameterizedTest(name = "all that was not synced is lost: {0}")
+    @ParameterizedTest(name = "all unsynced data is lost: {0}")
     @ValueSource(booleans = {true, false})
     @SystemTest
     void reindexInterruptedAtAnyStep_leavesAStoreThatOpens(boolean losing) throws IOException {

@@ -67,7 +67,7 @@ final class SealedSegmentCorruptionTest {
                 .contains("partitions [0]", "0000000000/data.evts", "offset " + lost.start());
     }
 
-    /** The preceding frame has a readable header, which names another partition. */
+    /** The preceding corrupt frame has a readable header that names another partition. */
     @Test
     void lossDirectlyAfterACorruptBody_isAlsoDetected() throws IOException {
         Frame before = disk.entry(0, 0);
@@ -226,7 +226,7 @@ final class SealedSegmentCorruptionTest {
 
     private void assertOnlyPartitionZeroIsOutOfService() throws IOException {
         disk.assertOffline(0);
-        assertThat(disk.payloads(1)).as("proved by the checkpoint behind").startsWith("b0", "b1");
+        assertThat(disk.payloads(1)).as("proved by the next checkpoint").startsWith("b0", "b1");
         assertThat(disk.payloads(2)).isNotEmpty();
         disk.append(1, "more");
     }

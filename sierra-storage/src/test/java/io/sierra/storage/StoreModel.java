@@ -418,7 +418,7 @@ final class StoreModel {
 
     /** Records that a concerned partition has gone offline. */
     void lose(int partitionId) {
-        assertThat(concerned).as("partitions that rot concerns").contains(partitionId);
+        assertThat(concerned).as("partitions that corruption affects").contains(partitionId);
         if (!lost.containsKey(partitionId)) {
             List<StoredEvent> possible = new ArrayList<>(eventsIn(partitionId));
             stagedIn(partitionId).forEach(transaction -> possible.addAll(transaction.stored()));

@@ -324,12 +324,12 @@ final class StoreSimulation {
         }
     }
 
-    private interface Sync {
+    private interface SyncAction {
         void run(BucketStore bucket) throws IOException;
     }
 
     /** Syncs between batches, as an idle bucket or the interval policy does. */
-    private void sync(BucketStore bucket, Sync sync) {
+    private void sync(BucketStore bucket, SyncAction sync) {
         trace.note("sync %d", bucket.bucketId());
         try {
             sync.run(bucket);
@@ -589,7 +589,7 @@ final class StoreSimulation {
     private void requireFailed(BucketStore bucket) {
         assertThat(bucket.failure()).as("failure of bucket %d", bucket.bucketId()).isNotNull();
         assertThat(disk.isDown() || disk.hits() > 0)
-                .as("the disk is to blame for: %s", bucket.failure())
+                .as("an injected fault explains: %s", bucket.failure())
                 .isTrue();
     }
 

@@ -1,6 +1,5 @@
 package io.sierra.storage;
 
-/** Store options for tests. */
 public final class TestOptions {
     /**
      * Enough for all events of the smallest segments. The default would make every start allocate

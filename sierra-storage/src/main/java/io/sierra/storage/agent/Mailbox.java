@@ -21,7 +21,7 @@ import org.jspecify.annotations.Nullable;
 public final class Mailbox {
     private final int capacity;
     private final AtomicReference<@Nullable MailboxEntry> newest = new AtomicReference<>();
-    private final End end = new End();
+    private final ClosedMarker end = new ClosedMarker();
     private final Queue<Runnable> tasks = new ConcurrentLinkedQueue<>();
 
     /** Head of the FIFO list of requests that the owner has unlinked but not yet consumed. */
@@ -33,7 +33,7 @@ public final class Mailbox {
     @Published private volatile @Nullable Thread sleeper;
 
     /** Sentinel on top of a closed mailbox's stack, which prevents further additions. */
-    static final class End extends MailboxEntry {}
+    static final class ClosedMarker extends MailboxEntry {}
 
     public Mailbox(int capacity) {
         this.capacity = capacity;

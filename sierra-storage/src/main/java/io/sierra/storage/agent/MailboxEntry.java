@@ -3,7 +3,7 @@ package io.sierra.storage.agent;
 import org.jspecify.annotations.Nullable;
 
 /** A node of an intrusive list. A request is in one list at a time, so queuing never allocates. */
-abstract sealed class MailboxEntry permits AppendRequest, Mailbox.End {
+abstract sealed class MailboxEntry permits AppendRequest, Mailbox.ClosedMarker {
     /** The next older request in a {@link Mailbox}'s stack, or the next newer one once unlinked. */
     @Nullable AppendRequest next;
 

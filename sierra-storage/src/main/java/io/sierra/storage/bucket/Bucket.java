@@ -48,7 +48,7 @@ public final class Bucket implements AutoCloseable {
     @Published private volatile List<String> findings;
     @Published private volatile Runnable onChange = () -> {};
 
-    /** Operations that a bucket allows in its current state. */
+    /** The lifecycle state of a bucket, which determines whether it can be read. */
     public sealed interface State {
         /** Returns why the given partition cannot be served, or null if it can. */
         @Nullable Failure failureOf(int partitionId);
@@ -177,7 +177,7 @@ public final class Bucket implements AutoCloseable {
                         this::tryToLoad);
     }
 
-    /** Current state: {@link Loading} at first; {@link Open} is final. */
+    /** Returns the current state, which starts as {@link Loading} and ends as {@link Open}. */
     public State state() {
         return state;
     }

@@ -57,13 +57,13 @@ public final class BucketArchive {
     private final ConcurrentNavigableMap<Integer, ArchivedFile> archived =
             new ConcurrentSkipListMap<>();
 
-    /** Segments that are locked by a {@link Hold}. Guarded by {@code this}. */
+    /** Segments that are locked by a {@link SegmentLock}. Guarded by {@code this}. */
     private final Set<Integer> lockedSegments = new HashSet<>();
 
-    /** Copies in their grace period, by segment number. Guarded by the segment's {@link Hold}. */
+    /** Copies in their grace period, by segment number. Guarded by that segment's lock. */
     private final Map<Integer, PendingCopy> pending = new ConcurrentHashMap<>();
 
-    /** Watches the thread that has a {@link Hold}, once that thread accesses cold storage. */
+    /** Watches the holder of a {@link SegmentLock}, once it accesses cold storage. */
     private final StallDetector stalls = new StallDetector(() -> timing().nowNanos());
 
     /** The segment at which {@link #probeNext} continues. Confined to the probing thread. */
@@ -72,7 +72,8 @@ public final class BucketArchive {
     private final AtomicBoolean hasReplaced = new AtomicBoolean();
 
     @Published
-    private volatile Setup setup = new Setup(/* destination= */ null, ArchiveTiming.DEFAULT);
+    private volatile ArchiveSettings settings =
+            new ArchiveSettings(/* destination= */ null, ArchiveTiming.DEFAULT);
 
     @Published private volatile boolean closed;
 
@@ -87,13 +88,13 @@ public final class BucketArchive {
         Device open() throws IOException;
     }
 
-    private record Setup(@Nullable Destination destination, ArchiveTiming timing) {}
+    private record ArchiveSettings(@Nullable Destination destination, ArchiveTiming timing) {}
 
     /** A verified copy that has not replaced the local file yet. */
     private record PendingCopy(ArchivedFile file, long verifiedAtNanos) {}
 
     /** An exclusive lock on replacing one segment's data file. */
-    interface Hold extends AutoCloseable {
+    interface SegmentLock extends AutoCloseable {
         @Override
         void close();
     }
@@ -122,11 +123,11 @@ public final class BucketArchive {
 
     /** Sets the cold storage directory (null disables moving) and the grace period. */
     public void configure(@Nullable Destination archive, ArchiveTiming timing) {
-        setup = new Setup(archive, timing);
+        settings = new ArchiveSettings(archive, timing);
     }
 
     private ArchiveTiming timing() {
-        return setup.timing();
+        return settings.timing();
     }
 
     /** Returns the detector for copies and compactions that hang in cold storage. */
@@ -154,7 +155,6 @@ public final class BucketArchive {
         return last == null ? 0 : last.getKey() + 1;
     }
 
-    /** Number of archived segments. */
     public int segments() {
         return archived.size();
     }
@@ -165,7 +165,8 @@ public final class BucketArchive {
     }
 
     /** Locks a segment for replacing its data file, waiting for any current holder. */
-    synchronized Hold hold(int segmentNumber, BooleanSupplier isCancelled) throws IOException {
+    synchronized SegmentLock lockSegment(int segmentNumber, BooleanSupplier isCancelled)
+            throws IOException {
         while (!lockedSegments.add(segmentNumber)) {
             if (isCancelled.getAsBoolean()) {
                 throw new IOException("the store is closed");
@@ -196,7 +197,7 @@ public final class BucketArchive {
      * @throws IOException if the move failed; the segment remains readable
      */
     public void move(int segmentNumber, BooleanSupplier isCancelled) throws IOException {
-        try (Hold _ = hold(segmentNumber, isCancelled)) {
+        try (SegmentLock _ = lockSegment(segmentNumber, isCancelled)) {
             SegmentId segment = files.segment(bucketId, segmentNumber);
             settle(segment, isCancelled);
             move(segment, isCancelled);
@@ -204,7 +205,7 @@ public final class BucketArchive {
     }
 
     private void move(SegmentId segment, BooleanSupplier cancellation) throws IOException {
-        Destination archive = setup.destination();
+        Destination archive = settings.destination();
         if (archive == null || has(segment.segmentNumber()) || isPending(segment.segmentNumber())) {
             return;
         }
@@ -281,12 +282,12 @@ public final class BucketArchive {
         refreshLink(segment);
     }
 
-    private interface Change {
+    private interface DirectoryChange {
         void make() throws IOException;
     }
 
     /** Modifies the data directory, unless the store was closed while cold storage was hanging. */
-    private synchronized void change(Change change) throws IOException {
+    private synchronized void change(DirectoryChange change) throws IOException {
         if (closed) {
             throw new IOException("the store is closed");
         }
@@ -303,7 +304,7 @@ public final class BucketArchive {
             if (isInGracePeriod(number)) {
                 continue;
             }
-            try (Hold _ = hold(number, isCancelled)) {
+            try (SegmentLock _ = lockSegment(number, isCancelled)) {
                 boolean wasPending = isPending(number);
                 settle(segment(number), isCancelled);
                 if (wasPending && !isPending(number) && !has(number)) {
@@ -348,7 +349,7 @@ public final class BucketArchive {
             copy.requireOwner(device, remedy);
         } catch (UnreachableException e) {
             // A mount that loses the first uploads of a store also loses their directory.
-            Destination archive = setup.destination();
+            Destination archive = settings.destination();
             if (archive == null || archived.values().stream().anyMatch(copy::sharesDirectoryWith)) {
                 throw e;
             }
@@ -417,7 +418,7 @@ public final class BucketArchive {
     /**
      * Deletes the archived files that a compaction has replaced, including a copy in its grace
      * period. Archives the new file immediately, or erasing a long stream would bring every segment
-     * back to the local disk. The caller has the segment's {@link Hold}.
+     * back to the local disk. The caller has the segment's {@link SegmentLock}.
      *
      * @throws IOException if erased bytes may remain in cold storage
      */

@@ -25,12 +25,12 @@ import java.util.List;
  */
 final class CarryOverFrames {
     private final List<ReplicaState> states;
-    private final List<Carried> entries;
+    private final List<CarriedEntry> entries;
     private final long lengthBytes;
 
-    private record Carried(PartitionLog log, UnconfirmedEntry entry, ByteBuffer frame) {}
+    private record CarriedEntry(PartitionLog log, UnconfirmedEntry entry, ByteBuffer frame) {}
 
-    private CarryOverFrames(List<ReplicaState> states, List<Carried> entries) {
+    private CarryOverFrames(List<ReplicaState> states, List<CarriedEntry> entries) {
         this.states = states;
         this.entries = entries;
         this.lengthBytes =
@@ -55,13 +55,13 @@ final class CarryOverFrames {
         if (logs.stream().noneMatch(PartitionLog::hasUncommitted)) {
             return new CarryOverFrames(states, List.of());
         }
-        List<Carried> entries = new ArrayList<>();
+        List<CarriedEntry> entries = new ArrayList<>();
         DeviceFile file = files.device().openForReading(segment.dataFile());
         try (FrameSearch search = new FrameSearch(segment, file)) {
             for (PartitionLog log : logs) {
                 for (UnconfirmedEntry entry : log.unconfirmed()) {
                     ByteBuffer frame = frameAt(search, entry.fileOffset(), erasures);
-                    entries.add(new Carried(log, entry, frame));
+                    entries.add(new CarriedEntry(log, entry, frame));
                 }
             }
         }
@@ -110,7 +110,7 @@ final class CarryOverFrames {
         if (!states.isEmpty()) {
             encoder.encodeReplicas(all, stamp(segment, /* watermark= */ 0), states);
         }
-        for (Carried carried : entries) {
+        for (CarriedEntry carried : entries) {
             ByteBuffer buffer = segment.reserve(carried.frame.remaining());
             FrameStamp stamp = stamp(segment, carried.log.watermark().end());
             int start = buffer.position();

@@ -71,7 +71,6 @@ final class CompactionBatch {
         return Collections.unmodifiableNavigableSet(segments);
     }
 
-    /** Number of tombstones. */
     int size() {
         return tombstones.size();
     }

@@ -187,7 +187,7 @@ public final class DamageNotes {
         }
     }
 
-    /** Makes changes durable. */
+    /** Durably writes any pending changes, or deletes the file if no record remains. */
     public synchronized void save() throws IOException {
         if (saved) {
             return;

@@ -36,13 +36,13 @@ final class DeadEntryFinder implements LogWalk.Listener {
      * @param unproven the unsure partitions and those with inconsistent logs; none of their entries
      *     is reported as dead
      */
-    record Found(Set<Long> offsets, Set<Integer> unsure, Set<Integer> unproven) {
+    record Result(Set<Long> offsets, Set<Integer> unsure, Set<Integer> unproven) {
         /** The result for a store that is not replicated. */
-        static final Found NOTHING = new Found(Set.of(), Set.of(), Set.of());
+        static final Result NOTHING = new Result(Set.of(), Set.of(), Set.of());
     }
 
     /** Scans a segment for dead entries, and closes {@code search}. */
-    static Found in(FrameSearch search, SegmentEnd end, Collection<Integer> partitionIds)
+    static Result in(FrameSearch search, SegmentEnd end, Collection<Integer> partitionIds)
             throws IOException {
         DeadEntryFinder entries = new DeadEntryFinder();
         LogWalk walk = new LogWalk(partitionIds, entries);
@@ -65,7 +65,7 @@ final class DeadEntryFinder implements LogWalk.Listener {
             }
         }
         walk.endSegment(end);
-        return new Found(entries.kept(), unsure, unproven);
+        return new Result(entries.kept(), unsure, unproven);
     }
 
     @Override

@@ -5,7 +5,7 @@ import io.sierra.protocol.id.PartitionKey;
 
 /** Kinds of writes that may use the disk reserve, each with the free space that it must leave. */
 enum DiskReserve {
-    /** Tombstones and retention policies: deleting is the way out of a full disk. */
+    /** Tombstones and retention policies, which are needed to free a full disk. */
     DELETION(SegmentAllocator.STEP_BYTES),
 
     /** Entries accepted before most replicas became full. They must commit before any tombstone. */

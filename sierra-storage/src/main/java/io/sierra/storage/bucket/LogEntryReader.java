@@ -49,12 +49,12 @@ final class LogEntryReader implements AutoCloseable {
     private @Nullable SegmentEntryIndex scanning;
 
     /** The background scan of an archived segment, or null. */
-    private @Nullable Fetch fetch;
+    private @Nullable ArchiveScan fetch;
 
     /** True once the current outage of cold storage has been logged. */
     private boolean hasWarned;
 
-    private record Fetch(
+    private record ArchiveScan(
             int partitionId, long logIndex, CompletableFuture<SegmentEntryIndex> result) {}
 
     LogEntryReader(int bucketId, BucketFiles files, ArchiveFrameFetcher archive) {
@@ -98,11 +98,11 @@ final class LogEntryReader implements AutoCloseable {
 
     /** Starts or polls the background scan of an archived segment. Returns true once it is done. */
     private boolean isFetched(int partitionId, long logIndex) throws IOException {
-        Fetch last = fetch;
+        ArchiveScan last = fetch;
         if (last == null) {
             int end = archive.end();
             fetch =
-                    new Fetch(
+                    new ArchiveScan(
                             partitionId,
                             logIndex,
                             archive.submit(() -> readArchived(partitionId, logIndex, end)));

@@ -63,16 +63,16 @@ final class PendingTombstones {
     private final long delayMillis;
 
     /** Tombstones that compaction has not applied, keyed by partition and number. */
-    private final Map<Long, Pending> waiting = new LinkedHashMap<>();
+    private final Map<Long, PendingEntry> waiting = new LinkedHashMap<>();
 
     /** The reason for each pending tombstone that corruption blocks. */
     private final Map<Long, String> blockReasons = new HashMap<>();
 
     /** Pending tombstones that are known to be durable. The next batch is chosen from this list. */
-    private List<Pending> durable = List.of();
+    private List<PendingEntry> durable = List.of();
 
     /** Applied tombstones that are still in effect for readers, oldest first. */
-    private final Queue<Applied> done = new ArrayDeque<>();
+    private final Queue<AppliedEntry> done = new ArrayDeque<>();
 
     /** When each tombstone in {@link #done} was last applied, keyed by partition and number. */
     private final Map<Long, Long> doneMillis = new HashMap<>();
@@ -82,9 +82,9 @@ final class PendingTombstones {
     private long retryMillis = Long.MIN_VALUE;
     private long lastExpiryMillis;
 
-    private record Pending(Erasure tombstone, long dueMillis) {}
+    private record PendingEntry(Erasure tombstone, long dueMillis) {}
 
-    private record Applied(Erasure tombstone, long millis) {}
+    private record AppliedEntry(Erasure tombstone, long millis) {}
 
     PendingTombstones(Erasures hidden, Erasures confirmed, long delayMillis) {
         this.hidden = hidden;
@@ -102,7 +102,8 @@ final class PendingTombstones {
         // The tombstone's timestamp may come from a clock that was years ahead.
         long sinceMillis =
                 Math.min(TimeUnit.NANOSECONDS.toMillis(tombstone.timeNanos()), nowMillis);
-        waiting.putIfAbsent(keyOf(tombstone), new Pending(tombstone, sinceMillis + delayMillis));
+        waiting.putIfAbsent(
+                keyOf(tombstone), new PendingEntry(tombstone, sinceMillis + delayMillis));
     }
 
     private static long keyOf(Erasure tombstone) {
@@ -148,7 +149,7 @@ final class PendingTombstones {
                 isUrgent || Math.abs(nowMillis - lastExpiryMillis) >= intervalMillis
                         ? 1
                         : MANY_EXPIRIES;
-        for (Pending next : waiting.values()) {
+        for (PendingEntry next : waiting.values()) {
             if ((isUrgent || next.dueMillis <= nowMillis)
                     && (nowMillis >= retryMillis
                             || !blockReasons.containsKey(keyOf(next.tombstone)))
@@ -189,7 +190,7 @@ final class PendingTombstones {
                                         || next.tombstone.expiry() == null
                                         || next.dueMillis <= nowMillis)
                         .toList();
-        return durable.stream().map(Pending::tombstone).toList();
+        return durable.stream().map(PendingEntry::tombstone).toList();
     }
 
     synchronized void onBegin(boolean hasExpiries, long nowMillis) {
@@ -224,7 +225,7 @@ final class PendingTombstones {
 
     /** Returns the pending tombstones in commit order. */
     synchronized List<Erasure> all() {
-        return waiting.values().stream().map(Pending::tombstone).toList();
+        return waiting.values().stream().map(PendingEntry::tombstone).toList();
     }
 
     /** Ends a batch, given its applied tombstones, and its blocked tombstones with the reasons. */
@@ -236,7 +237,7 @@ final class PendingTombstones {
         blocked.forEach((tombstone, reason) -> blockReasons.put(keyOf(tombstone), reason));
         for (Erasure tombstone : carriedOut) {
             waiting.remove(keyOf(tombstone));
-            done.add(new Applied(tombstone, nowMillis));
+            done.add(new AppliedEntry(tombstone, nowMillis));
             doneMillis.put(keyOf(tombstone), nowMillis);
         }
     }
@@ -252,7 +253,7 @@ final class PendingTombstones {
 
     /** Returns true if {@link #removeApplied} has a tombstone to remove. */
     synchronized boolean isReaderGraceOver(long nowMillis) {
-        Applied oldest = done.peek();
+        AppliedEntry oldest = done.peek();
         return oldest != null && nowMillis - oldest.millis > READER_GRACE_MILLIS;
     }
 
@@ -263,7 +264,7 @@ final class PendingTombstones {
     void removeApplied(long nowMillis) {
         while (isReaderGraceOver(nowMillis)) {
             synchronized (this) {
-                Applied oldest = done.remove();
+                AppliedEntry oldest = done.remove();
                 long key = keyOf(oldest.tombstone);
                 // Keep the tombstone if it has been added again.
                 if (doneMillis.remove(key, oldest.millis) && !waiting.containsKey(key)) {

@@ -98,7 +98,6 @@ final class RecoveredBucket implements AutoCloseable {
         return parts.indexes().plannedBytes();
     }
 
-    /** Number of segments that lack their indexes. */
     int missingIndexes() {
         return parts.indexes().segmentsToRead().size();
     }

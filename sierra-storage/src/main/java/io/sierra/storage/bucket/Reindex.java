@@ -61,7 +61,6 @@ public final class Reindex implements AutoCloseable {
         this.bucketId = bucketId;
     }
 
-    /** Rebuilds the index of a sealed segment. */
     public void rebuild(int segmentNumber) throws IOException {
         indexes.rebuild(segmentNumber);
     }

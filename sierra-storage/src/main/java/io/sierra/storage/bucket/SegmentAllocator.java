@@ -128,7 +128,6 @@ final class SegmentAllocator implements AutoCloseable {
         return device.usableBytes() >= RESERVED_BYTES + lengthBytes;
     }
 
-    /** Exclusive end of the allocated bytes. */
     long allocatedEnd() {
         return allocatedEnd;
     }

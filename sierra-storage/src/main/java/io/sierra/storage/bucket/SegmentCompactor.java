@@ -319,7 +319,6 @@ final class SegmentCompactor implements AutoCloseable {
         rollProblem = found;
     }
 
-    /** See {@link SegmentReplacer#takeReplaced}. */
     boolean takeReplaced() {
         return replacer.takeReplaced();
     }

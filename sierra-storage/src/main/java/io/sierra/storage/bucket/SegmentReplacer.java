@@ -43,7 +43,7 @@ final class SegmentReplacer {
      * The result of compacting a segment.
      *
      * @param damage corrupt parts, which were copied to the new file
-     * @param unsure see {@link DeadEntryFinder.Found}
+     * @param unsure see {@link DeadEntryFinder.Result}
      * @param isIndexStale true if the index may refer to events that were removed
      */
     record Outcome(List<DamagedPart> damage, Set<Integer> unsure, boolean isIndexStale) {
@@ -101,7 +101,7 @@ final class SegmentReplacer {
             SegmentId segment, Erasures tombstones, List<Integer> partitionIds, boolean isLate)
             throws IOException {
         BooleanSupplier isUrgent = isLate ? () -> true : isClosed;
-        try (BucketArchive.Hold _ = archive.hold(segment.segmentNumber(), isClosed)) {
+        try (BucketArchive.SegmentLock _ = archive.lockSegment(segment.segmentNumber(), isClosed)) {
             Outcome outcome;
             try {
                 outcome = erase(segment, tombstones, partitionIds, isUrgent);
@@ -126,7 +126,7 @@ final class SegmentReplacer {
                             + ": cannot determine the end of the segment because the next segment"
                             + " is corrupt");
         }
-        Plan plan = plan(segment, end, tombstones, partitionIds, isUrgent);
+        CompactionPlan plan = plan(segment, end, tombstones, partitionIds, isUrgent);
         SegmentEraser eraser = plan.eraser();
         if (plan.isNeeded()) {
             archive.beforeErasing(segment.segmentNumber());
@@ -150,7 +150,8 @@ final class SegmentReplacer {
             if (end == null || !end.hasDataEnd()) {
                 return 0;
             }
-            Plan plan = plan(segment, end, tombstones, partitionIds, /* isUrgent= */ () -> true);
+            CompactionPlan plan =
+                    plan(segment, end, tombstones, partitionIds, /* isUrgent= */ () -> true);
             return plan.isNeeded() ? plan.eraser().packedBytes(open(segment), end.dataEnd()) : 0;
         } catch (CorruptSegmentException _) {
             return 0; // reported by replace
@@ -158,23 +159,23 @@ final class SegmentReplacer {
     }
 
     /** The result of reading a segment once, before it is written. */
-    private record Plan(
+    private record CompactionPlan(
             SegmentEraser eraser, boolean isNeeded, boolean hasRuns, Set<Integer> unsure) {}
 
-    private Plan plan(
+    private CompactionPlan plan(
             SegmentId segment,
             SegmentEnd end,
             Erasures tombstones,
             List<Integer> partitionIds,
             BooleanSupplier isUrgent)
             throws IOException {
-        DeadEntryFinder.Found dead =
+        DeadEntryFinder.Result dead =
                 files.features().has(Features.REPLICAS)
                         ? DeadEntryFinder.in(
                                 PacedReading.search(segment, open(segment), isUrgent),
                                 end,
                                 partitionIds)
-                        : DeadEntryFinder.Found.NOTHING;
+                        : DeadEntryFinder.Result.NOTHING;
         GoneRuns runs =
                 tombstones.hasExpiries()
                         ? new GoneRuns(id -> !dead.unproven().contains(id), lastVersions)
@@ -187,7 +188,7 @@ final class SegmentReplacer {
         boolean isNeeded =
                 eraser.isNeeded(open(segment), end.dataEnd())
                         || isMostlyUnused(segment, end.dataEnd());
-        return new Plan(eraser, isNeeded, runs != null && runs.hasRuns(), dead.unsure());
+        return new CompactionPlan(eraser, isNeeded, runs != null && runs.hasRuns(), dead.unsure());
     }
 
     /** Returns true if the file is mostly unused space, as after an early roll for compaction. */

@@ -218,7 +218,6 @@ final class SegmentWriter implements AutoCloseable {
         }
     }
 
-    /** Makes everything that was written durable. */
     void sync() throws IOException {
         long end = writtenEnd;
         if (durableEnd < end) {

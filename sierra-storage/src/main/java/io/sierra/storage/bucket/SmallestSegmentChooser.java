@@ -11,7 +11,7 @@ import java.util.stream.Stream;
 final class SmallestSegmentChooser {
     static final int NONE = -1;
 
-    /** Number of segments that are compared. */
+    /** Number of segments to measure before choosing the smallest. */
     private static final int COMPARED = 8;
 
     /** Space for the notes and directory entries that a compaction writes besides the segment. */

@@ -61,7 +61,6 @@ final class StreamHeadCache {
 
     private static final int ID_BITS = 16;
 
-    /** Bytes that one cached head takes. */
     static final int BYTES_PER_HEAD = (LONGS + 1) * Long.BYTES;
 
     private final BucketReader reader;
@@ -69,7 +68,7 @@ final class StreamHeadCache {
     private final WatermarkSource confirmed;
     private final @Nullable Page[] pages;
     private final int setMask;
-    private final Map<StreamKey, Overflow> overflow = new HashMap<>();
+    private final Map<StreamKey, OverflowEntry> overflow = new HashMap<>();
 
     /** Uncommitted tombstones that delete a whole stream, which readers do not see yet. */
     private final Map<StreamKey, PendingDeletion> pendingDeletions = new HashMap<>();
@@ -94,7 +93,7 @@ final class StreamHeadCache {
      * only a store with few streams leaves pages unallocated.
      */
     private static final class Page {
-        /** 128 KiB of heads and tags. */
+        /** Limits a page to 128 KiB of heads and tags. */
         static final int MAX_SETS = 256;
 
         final long[] heads;
@@ -114,7 +113,7 @@ final class StreamHeadCache {
         long end(int partitionId);
     }
 
-    private record Overflow(int partitionId, StreamHead head) {}
+    private record OverflowEntry(int partitionId, StreamHead head) {}
 
     private record PendingDeletion(int partitionId, long lastVersion, long tombstoneSequence) {}
 
@@ -153,7 +152,7 @@ final class StreamHeadCache {
             int partitionId, StreamId streamId, StreamKey stream, PartitionKey requestedKey)
             throws IOException {
         if (!overflow.isEmpty()) {
-            Overflow entry = overflow.get(stream);
+            OverflowEntry entry = overflow.get(stream);
             if (entry != null) {
                 return entry.head();
             }
@@ -343,7 +342,7 @@ final class StreamHeadCache {
             slot = evict(page, stream);
         }
         if (slot < 0) {
-            overflow.put(stream, new Overflow(partitionId, head));
+            overflow.put(stream, new OverflowEntry(partitionId, head));
             return head;
         }
         page.tags[slot / LONGS] = stream.low();

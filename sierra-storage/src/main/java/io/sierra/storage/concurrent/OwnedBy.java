@@ -11,7 +11,6 @@ import java.lang.annotation.Target;
 @Retention(RetentionPolicy.CLASS)
 @Target(ElementType.TYPE)
 public @interface OwnedBy {
-    /** The owning thread's role. */
     Role value();
 
     /** Threads that own state. */

@@ -206,7 +206,7 @@ public final class SegmentEraser {
 
     /** Receives the contents of the new file in ascending order. */
     private interface Output {
-        /** Writes bytes; everything between two calls is zero. */
+        /** Writes bytes at an offset. Any gap since the previous call consists of zeros. */
         void write(ByteBuffer bytes, long fileOffset) throws IOException;
     }
 

@@ -15,16 +15,16 @@ import org.jspecify.annotations.Nullable;
 final class TombstonesByStream {
     private static final int MAX_LISTED = 8;
 
-    private final Map<Name, StreamTombstones> streams = new ConcurrentHashMap<>();
+    private final Map<StreamIdKey, StreamTombstones> streams = new ConcurrentHashMap<>();
 
     /**
      * Map key that avoids the SHA-1 in the stream id's own hash, because readers look up every
      * event. Being comparable keeps the map fast if names are chosen to collide.
      */
-    private record Name(StreamId id) implements Comparable<Name> {
+    private record StreamIdKey(StreamId id) implements Comparable<StreamIdKey> {
         @Override
         public boolean equals(Object other) {
-            return other instanceof Name name && id.equals(name.id);
+            return other instanceof StreamIdKey name && id.equals(name.id);
         }
 
         @Override
@@ -33,7 +33,7 @@ final class TombstonesByStream {
         }
 
         @Override
-        public int compareTo(Name other) {
+        public int compareTo(StreamIdKey other) {
             return Arrays.compare(id.utf8(), other.id.utf8());
         }
     }
@@ -45,7 +45,7 @@ final class TombstonesByStream {
 
     /** Returns true if the tombstone was not yet present. */
     boolean add(Erasure tombstone) {
-        Name name = new Name(tombstone.streamId());
+        StreamIdKey name = new StreamIdKey(tombstone.streamId());
         StreamTombstones known = streams.getOrDefault(name, StreamTombstones.NONE);
         if (known.listed.stream().anyMatch(other -> isSame(other, tombstone))) {
             return false;
@@ -67,7 +67,7 @@ final class TombstonesByStream {
 
     /** Returns true if the tombstone was present. */
     boolean remove(Erasure tombstone) {
-        Name name = new Name(tombstone.streamId());
+        StreamIdKey name = new StreamIdKey(tombstone.streamId());
         StreamTombstones known = streams.getOrDefault(name, StreamTombstones.NONE);
         List<Erasure> listed =
                 known.listed.stream().filter(other -> !isSame(other, tombstone)).toList();
@@ -95,16 +95,17 @@ final class TombstonesByStream {
     }
 
     boolean has(StreamId stream) {
-        return streams.containsKey(new Name(stream));
+        return streams.containsKey(new StreamIdKey(stream));
     }
 
     List<StreamId> streams(int limit) {
-        return streams.keySet().stream().limit(limit).map(Name::id).toList();
+        return streams.keySet().stream().limit(limit).map(StreamIdKey::id).toList();
     }
 
     /** Returns true if a tombstone with a number below {@code endNumber} covers this event. */
     boolean concern(StreamId stream, int partitionId, long version, long sequence, long endNumber) {
-        StreamTombstones known = streams.getOrDefault(new Name(stream), StreamTombstones.NONE);
+        StreamTombstones known =
+                streams.getOrDefault(new StreamIdKey(stream), StreamTombstones.NONE);
         for (int i = 0; i < known.listed.size(); i++) {
             Erasure tombstone = known.listed.get(i);
             if (tombstone.number() < endNumber

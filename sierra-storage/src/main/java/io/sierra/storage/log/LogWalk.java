@@ -59,7 +59,7 @@ public final class LogWalk {
         default void onGap(Gap gap) {}
     }
 
-    private final class Log {
+    private final class LogState {
         final LogFollower<UnconfirmedEntry> entries;
         final Consumer<UnconfirmedEntry> confirmed;
 
@@ -71,7 +71,7 @@ public final class LogWalk {
 
         @Nullable String loss;
 
-        Log(LogFollower<UnconfirmedEntry> entries) {
+        LogState(LogFollower<UnconfirmedEntry> entries) {
             this.entries = entries;
             this.confirmed = entry -> listener.onConfirmed(entries.partitionId(), entry);
         }
@@ -82,7 +82,7 @@ public final class LogWalk {
     }
 
     private final Listener listener;
-    private final Map<Integer, Log> logs = new HashMap<>();
+    private final Map<Integer, LogState> logs = new HashMap<>();
     private final List<DamagedRange> damages = new ArrayList<>();
 
     private boolean hasSeenFrame;
@@ -95,7 +95,7 @@ public final class LogWalk {
 
     /** Adds a partition, whose entries are replayed into the caller's empty log. */
     public void followInto(LogFollower<UnconfirmedEntry> entries) {
-        logs.put(entries.partitionId(), new Log(entries));
+        logs.put(entries.partitionId(), new LogState(entries));
     }
 
     /** Adds the partitions that a frame mentions, for callers that do not know them in advance. */
@@ -108,7 +108,7 @@ public final class LogWalk {
     }
 
     private void add(int partitionId) {
-        logs.computeIfAbsent(partitionId, id -> new Log(new LogFollower<>(id)));
+        logs.computeIfAbsent(partitionId, id -> new LogState(new LogFollower<>(id)));
     }
 
     /** Restores the logs from a bookmark, and positions {@code frames} at the bookmark. */
@@ -165,7 +165,7 @@ public final class LogWalk {
 
     /** Records that a partition has lost entries. The first reason is kept. */
     public void noteLoss(int partitionId, String reason) {
-        Log log = logs.get(partitionId);
+        LogState log = logs.get(partitionId);
         if (log != null && log.loss == null) {
             log.loss = reason;
         }
@@ -202,7 +202,7 @@ public final class LogWalk {
     }
 
     private void adopt(Position position) {
-        Log log = logs.get(position.partitionId());
+        LogState log = logs.get(position.partitionId());
         if (log != null) {
             moveTo(log, position);
         }
@@ -214,14 +214,14 @@ public final class LogWalk {
         }
     }
 
-    private void moveTo(Log log, Position position) {
+    private void moveTo(LogState log, Position position) {
         log.entries.moveTo(position);
         log.isMarked = position.damaged();
         log.passedDamages = damages.size();
     }
 
     private void onEntry(FrameReader frame) {
-        Log log = logs.get(frame.partitionId());
+        LogState log = logs.get(frame.partitionId());
         if (log == null || log.isStopped()) {
             return;
         }
@@ -252,7 +252,7 @@ public final class LogWalk {
     }
 
     private void onReplica(ReplicaState state) {
-        Log log = logs.get(state.partitionId());
+        LogState log = logs.get(state.partitionId());
         if (log != null) {
             log.entries.confirmBelow(state.watermark(), log.confirmed);
         }
@@ -294,7 +294,7 @@ public final class LogWalk {
 
     /** Returns true if the position can be the committed end of its partition's log. */
     public boolean fits(Position position) {
-        Log log = logs.get(position.partitionId());
+        LogState log = logs.get(position.partitionId());
         return log != null && log.entries.misfitOf(position) == null;
     }
 
@@ -312,7 +312,7 @@ public final class LogWalk {
                         .toList();
     }
 
-    private Log logOf(int partitionId) {
+    private LogState logOf(int partitionId) {
         return Objects.requireNonNull(logs.get(partitionId));
     }
 }

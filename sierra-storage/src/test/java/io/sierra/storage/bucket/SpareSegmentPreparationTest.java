@@ -48,7 +48,7 @@ final class SpareSegmentPreparationTest {
         MemoryDevice memory = new MemoryDevice();
         memory.createDirectories(SegmentId.bucketDirectory(0));
         try (SpareSegment spare =
-                new SpareSegment(memory, 0, SIZE_BYTES, new FailingOnce()::execute)) {
+                new SpareSegment(memory, 0, SIZE_BYTES, new FailOnceExecutor()::execute)) {
             prepareAll(spare);
             assertThat(spare.isReady()).isFalse();
             spare.retry();
@@ -90,7 +90,7 @@ final class SpareSegmentPreparationTest {
     }
 
     /** An executor that runs tasks inline, but throws for the third task. */
-    private static final class FailingOnce {
+    private static final class FailOnceExecutor {
         private int tasks;
 
         void execute(Runnable task) {

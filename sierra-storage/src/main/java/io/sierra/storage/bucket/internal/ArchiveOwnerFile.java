@@ -8,11 +8,11 @@ import java.util.Optional;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
-/** The file that names the data directory to which a directory in an archive belongs. */
+/** The file in a cold storage directory that names the data directory which owns it. */
 public final class ArchiveOwnerFile {
     public static final String NAME = "data-directory";
 
-    /** The subdirectory of the owner whose identity the file holds. */
+    /** The owner's subdirectory whose path and inode the file records. */
     public static final String IDENTIFIED = "buckets";
 
     private static final Pattern TEXT =
