@@ -164,9 +164,9 @@ public final class ReplicaAgent implements Runnable {
         if (mailbox.offer(request)) {
             return null;
         }
-        int bucketId = partitioning.bucketOf(partitionOf(request));
-        bucketsById[bucketId].bucket.backPressure().increment(Cause.WRITER_QUEUE);
-        return new Failure.MailboxFull(bucketId);
+        Bucket bucket = bucketOf(partitionOf(request)).bucket;
+        bucket.backPressure().increment(Cause.WRITER_QUEUE);
+        return new Failure.MailboxFull(bucket.bucketId());
     }
 
     /** Returns the number of queued appends. */
