@@ -53,6 +53,12 @@ final class SimulationTest {
         new StoreSimulation(1885725192846574500L, SimulationTrace.to(_ -> {})).withExpiry().run();
     }
 
+    /** In this seed, a read and its retry both fail during recovery. */
+    @Test
+    void recovery_afterTransientReadErrors_bringsPartitionsBackOnline() throws IOException {
+        new StoreSimulation(1885726209152657308L, SimulationTrace.to(_ -> {})).withExpiry().run();
+    }
+
     @Test
     void sameSeed_producesTheSameTrace() throws Exception {
         for (long seed = 0; seed < 20; seed++) {

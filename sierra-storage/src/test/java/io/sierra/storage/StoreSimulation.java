@@ -234,6 +234,12 @@ final class StoreSimulation {
                             random.nextLong());
             trace.note("open");
             finishLoading(store);
+            if (isOfflineAfterReadErrors(store)) {
+                trace.note("restart after read errors");
+                disk.heal();
+                close(store);
+                return open();
+            }
             new ModelChecker(store, model, random).adoptAndCheck();
             if (!disk.isDown()) {
                 Partitioning partitioning = options.partitioning();
@@ -251,6 +257,17 @@ final class StoreSimulation {
             }
             return store;
         }
+    }
+
+    /** Recovery treats a read that fails twice as a bad sector, until the next startup. */
+    private boolean isOfflineAfterReadErrors(EventStore store) {
+        Partitioning partitioning = options.partitioning();
+        return !disk.isDown()
+                && IntStream.range(0, partitioning.partitionCount())
+                        .filter(id -> !model.isConcerned(id))
+                        .mapToObj(id -> store.bucket(partitioning.bucketOf(id)).damageOf(id))
+                        .anyMatch(
+                                reason -> reason != null && reason.endsWith("READ fails as told"));
     }
 
     /** Rebuilds missing indexes, and checks that their buckets serve nothing until then. */

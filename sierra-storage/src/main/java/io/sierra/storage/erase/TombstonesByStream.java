@@ -83,11 +83,11 @@ final class TombstonesByStream {
     }
 
     /** Compares the versions too, because a new leader may reuse a dropped tombstone's number. */
-    private static boolean isSame(Erasure one, Erasure other) {
-        return one.partitionId() == other.partitionId()
-                && one.number() == other.number()
-                && one.firstVersion() == other.firstVersion()
-                && one.lastVersion() == other.lastVersion();
+    private static boolean isSame(Erasure a, Erasure b) {
+        return a.partitionId() == b.partitionId()
+                && a.number() == b.number()
+                && a.firstVersion() == b.firstVersion()
+                && a.lastVersion() == b.lastVersion();
     }
 
     boolean isEmpty() {
