@@ -45,10 +45,16 @@ import java.util.TreeSet;
  * the copy lacks. So sealed segments are copied first, in whichever generation they have. If one is
  * newer than the cut, the backup takes a second cut, with the segments that it still has to copy
  * {@linkplain PinnedSegmentDevice pinned}. No copy is made twice, and no third cut is needed.
+ *
+ * <p>If a {@linkplain ColdSegmentFile file in cold storage} is replaced while the backup reads it,
+ * the backup starts again from a new cut, and keeps its copies of sealed segments.
  */
 public final class Backup {
     /** Disk space reserved for manifests and file system overhead. */
     private static final long RESERVED_BYTES = 1 << 20;
+
+    /** Limit on consecutive attempts that complete no further copy of a sealed segment. */
+    private static final int MAX_FRUITLESS_ATTEMPTS = 10;
 
     private final StoreFiles store;
     private final BackupTarget target;
@@ -91,7 +97,9 @@ public final class Backup {
     public static Result make(
             StoreFiles store, BackupTarget target, BackupListener listener, InstantSource clock)
             throws IOException {
-        return new Backup(store, target, listener, clock).make();
+        try (StoreFiles unpinned = PinnedSegmentDevice.of(store, _ -> false)) {
+            return new Backup(unpinned, target, listener, clock).make();
+        }
     }
 
     private Result make() throws IOException {
@@ -101,12 +109,29 @@ public final class Backup {
                     .filter(copy -> copy.damages().isEmpty())
                     .forEach(copy -> intactCopies.put(copy.file(), copy));
         }
+        reportOfflinePartitions();
+        int fruitless = 0;
+        while (true) {
+            int sealedBefore = sealed.size();
+            try {
+                return attempt(start);
+            } catch (ColdSegmentFile.ReplacedException e) {
+                fruitless = sealed.size() > sealedBefore ? 0 : fruitless + 1;
+                if (fruitless == MAX_FRUITLESS_ATTEMPTS) {
+                    throw new IOException(
+                            e.getMessage() + ": run the backup again after the compaction", e);
+                }
+            }
+        }
+    }
+
+    private Result attempt(Instant start) throws IOException {
+        isCutOutdated = false;
         recordGenerations();
         BackupCut cut = BackupCut.of(store);
         requireDiskSpace(store, cut);
-        reportOfflinePartitions();
         for (CutSegment segment : cut.segments()) {
-            if (!segment.isLast()) {
+            if (!segment.isLast() && !sealed.containsKey(segment.id().dataFile())) {
                 sealed.put(segment.id().dataFile(), copyOf(store, segment));
             }
         }
@@ -302,6 +327,9 @@ public final class Backup {
             length = isPacked ? source.stored().size() : segment.end();
             copied =
                     copier.copy(isPacked ? source.stored() : source, length, device, temporaryPath);
+        } catch (ColdSegmentFile.ReplacedException e) {
+            device.delete(temporaryPath);
+            throw e;
         }
         Set<String> found = new LinkedHashSet<>(copied.problems());
         found.addAll(verifyCopy(segment, temporaryPath));

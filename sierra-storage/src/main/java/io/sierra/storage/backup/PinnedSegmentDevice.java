@@ -17,7 +17,8 @@ import java.util.function.Predicate;
 /**
  * A read-only view of a store that keeps segment files open from their first use. Compaction
  * replaces a file under its name, so the view keeps reading the generation that it first saw, along
- * with anything appended to it. Not thread-safe.
+ * with anything appended to it. A file in cold storage cannot be kept that way; see {@link
+ * ColdSegmentFile}. Not thread-safe.
  */
 final class PinnedSegmentDevice implements Device {
     private final Device device;
@@ -36,10 +37,13 @@ final class PinnedSegmentDevice implements Device {
 
     @Override
     public DeviceFile openForReading(String path) throws IOException {
+        if (!path.endsWith("/data.evts")) {
+            return device.openForReading(path);
+        }
         DeviceFile file = pinned.get(path);
         if (file == null) {
-            file = device.openForReading(path);
-            if (!path.endsWith("/data.evts") || !pins.test(path) || isBlank(file)) {
+            file = ColdSegmentFile.open(device, path);
+            if (!pins.test(path) || isBlank(file)) {
                 return file;
             }
             pinned.put(path, file);
@@ -126,7 +130,7 @@ final class PinnedSegmentDevice implements Device {
         throw readOnly();
     }
 
-    private static UnsupportedOperationException readOnly() {
+    static UnsupportedOperationException readOnly() {
         return new UnsupportedOperationException("a backup only reads the store");
     }
 
