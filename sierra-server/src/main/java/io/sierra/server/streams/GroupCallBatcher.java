@@ -236,7 +236,7 @@ final class GroupCallBatcher {
             answer(
                     call,
                     () -> {
-                        if (!call.answer(round, outcome)) {
+                        if (!StoredRequestErrors.afterAppend(() -> call.answer(round, outcome))) {
                             calls.add(call);
                         }
                     });

@@ -97,13 +97,8 @@ public final class StoredGroups {
         RequestBatch event = new RequestBatch(nowMillis, maxDeliveries, requests);
         byte[] payload = event.encode();
         long version = log.append(StoredRequestLog.REQUESTS, payload);
-        stream.refresh();
-        List<Outcome> outcomes = reader.applyOwn(version, event, payload.length);
-        if (outcomes == null) {
-            throw new RefusedException(
-                    "TRYAGAIN the request is stored, but this node lagged too far to know its"
-                            + " outcome");
-        }
+        List<Outcome> outcomes =
+                StoredRequestErrors.afterAppend(() -> applyOwn(version, event, payload.length));
         for (int i = 0; i < outcomes.size(); i++) {
             for (Entry entry : outcomes.get(i).setAside()) {
                 LOG.warn(
@@ -113,6 +108,17 @@ public final class StoredGroups {
                         stream.id(),
                         requests.get(i).group());
             }
+        }
+        return outcomes;
+    }
+
+    private List<Outcome> applyOwn(long version, RequestBatch event, int payloadBytes)
+            throws IOException {
+        stream.refresh();
+        List<Outcome> outcomes = reader.applyOwn(version, event, payloadBytes);
+        if (outcomes == null) {
+            throw StoredRequestErrors.outcomeUnknown(
+                    "this node lagged too far to know its outcome");
         }
         return outcomes;
     }

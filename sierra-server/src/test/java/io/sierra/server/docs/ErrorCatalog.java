@@ -155,14 +155,14 @@ final class ErrorCatalog {
                             BY_ENUM,
                             """
                             Besides the cases below, the server returns `TRYAGAIN` if a consumer group or a retention policy is being changed concurrently, or if a node has not loaded the users yet.
-
-                            There is one exception to the rule that nothing was written. On a lagging node, a Redis Streams group command can return `TRYAGAIN` with a message that says that the request is stored.
                             """),
                     new Code(
                             "UNKNOWN",
                             "The partition lost its leader during the append.",
                             BY_ENUM,
-                            ""),
+                            """
+                            A Redis Streams group command also returns `UNKNOWN` if its request is stored but the node cannot read the result. Entries that the command delivered are then in the pending list of the consumer.
+                            """),
                     new Code(
                             "WRITEERR",
                             "The disk failed or filled up during the append.",
