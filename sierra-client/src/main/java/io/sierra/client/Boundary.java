@@ -105,7 +105,8 @@ public final class Boundary<E> {
     private void requireTag(String stream) {
         if (!AppendRequest.keyOf(stream).equals(key)) {
             throw new IllegalArgumentException(
-                    "stream %s does not have the tag {%s}".formatted(stream, tag));
+                    "stream %s does not have the tag {%s}: every stream of this boundary must contain that tag in its id"
+                            .formatted(stream, tag));
         }
     }
 

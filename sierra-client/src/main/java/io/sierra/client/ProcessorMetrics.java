@@ -34,7 +34,9 @@ public final class ProcessorMetrics implements MeterBinder {
     public ProcessorMetrics(Subscription processor) {
         if (!(processor instanceof SubscriptionHandle handle
                 && handle.task instanceof ProcessorRunner running)) {
-            throw new IllegalArgumentException("metrics are available only for processors");
+            throw new IllegalArgumentException(
+                    "metrics are available only for processors, but the argument is another kind of"
+                        + " subscription: pass the result of a Processor's intoSql() or forEach()");
         }
         this.processor = running;
     }

@@ -10,7 +10,9 @@ final class RawEventTypes extends EventTypes<RawEvent> {
     @Override
     public EventTypes<RawEvent> upcast(
             String name, int version, Consumer<Map<String, Object>> change) {
-        throw new UnsupportedOperationException("raw events cannot be upcast");
+        throw new UnsupportedOperationException(
+                "raw events cannot be upcast: use EventTypes for a sealed interface to register"
+                        + " upcasters");
     }
 
     @Override
@@ -33,7 +35,8 @@ final class RawEventTypes extends EventTypes<RawEvent> {
 
     @Override
     Codec codec() {
-        throw new UnsupportedOperationException("raw events have no codec");
+        throw new UnsupportedOperationException(
+                "raw events have no codec: EventTypes.raw() leaves payloads as bytes");
     }
 
     @Override

@@ -67,7 +67,9 @@ final class SealedEventTypes<E> extends EventTypes<E> {
                     type.isInterface()
                             ? type.getName()
                                     + " must be sealed so that its event classes can be found"
-                            : type.getName() + " has no @EventName");
+                            : type.getName()
+                                    + " has no @EventName: annotate every event class with its"
+                                    + " event name");
         }
         add(name.value(), type, classes);
         for (String former : name.formerly()) {
@@ -113,7 +115,8 @@ final class SealedEventTypes<E> extends EventTypes<E> {
             String name, int version, @Nullable Consumer<Map<String, Object>> change) {
         Class<? extends E> type = classes.get(name);
         if (type == null) {
-            throw new IllegalArgumentException("no class has the event name " + name);
+            throw new IllegalArgumentException(
+                    "cannot register an upcaster: no class has the event name " + name);
         }
         if (version < 1 || version >= nameAnnotation(type).version()) {
             throw new IllegalArgumentException(
@@ -128,7 +131,9 @@ final class SealedEventTypes<E> extends EventTypes<E> {
     private static EventName nameAnnotation(Class<?> type) {
         EventName name = type.getAnnotation(EventName.class);
         if (name == null) {
-            throw new IllegalArgumentException(type.getName() + " has no @EventName");
+            throw new IllegalArgumentException(
+                    type.getName()
+                            + " has no @EventName: annotate every event class with its event name");
         }
         return name;
     }

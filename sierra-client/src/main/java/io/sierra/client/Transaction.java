@@ -121,7 +121,9 @@ public final class Transaction<E> {
     public Transaction<E> check(String stream, ExpectedVersion expected) {
         if (expected instanceof ExpectedVersion.Any) {
             throw new IllegalArgumentException(
-                    "a condition on stream " + stream + " needs a version");
+                    "a condition on stream "
+                            + stream
+                            + " needs a version: an expected version of 'any' checks nothing");
         }
         appendTo(stream).check(stream, expected);
         return this;

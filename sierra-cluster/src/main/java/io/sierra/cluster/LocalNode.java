@@ -276,7 +276,8 @@ public final class LocalNode implements Node {
     public void resize(int nodeCount) throws IOException {
         if (nodeCount < 2 || nodeCount > Terms.MAX_NODES) {
             throw new IllegalArgumentException(
-                    "N must be between 2 and %d, but got %d".formatted(Terms.MAX_NODES, nodeCount));
+                    "the node count N must be between 2 and %d, but got %d"
+                            .formatted(Terms.MAX_NODES, nodeCount));
         }
         writers.resize(nodeCount);
     }

@@ -18,7 +18,7 @@ public record ScrubOptions(Duration delay, long bytesPerSecond, Duration interva
                 || interval.isZero()
                 || doubt.isNegative()) {
             throw new IllegalArgumentException(
-                    "invalid scrub options: delay %s, %d bytes per second, interval %s, recheck time %s"
+                    "invalid scrub options: delay %s, %d bytes per second, interval %s, recheck time %s; the interval must be positive, and the other values must not be negative"
                             .formatted(delay, bytesPerSecond, interval, doubt));
         }
     }

@@ -179,7 +179,7 @@ final class ClusterResizeTest {
         try (LocalNode node = LocalNode.open(NodeOptions.in(directory))) {
             assertThatIllegalArgumentException()
                     .isThrownBy(() -> node.resize(1))
-                    .withMessage("N must be between 2 and 1024, but got 1");
+                    .withMessage("the node count N must be between 2 and 1024, but got 1");
             assertThatIllegalArgumentException()
                     .isThrownBy(() -> node.resize(3))
                     .withMessageEndingWith("--node-count 3");
@@ -193,13 +193,17 @@ final class ClusterResizeTest {
             LocalNode node = cluster.node(0);
             assertThatIOException()
                     .isThrownBy(() -> node.resize(4))
-                    .withMessage("the cluster has not formed yet");
+                    .withMessage(
+                            "the cluster has not formed yet: start all of its nodes before you"
+                                    + " resize it");
             assertThatIllegalArgumentException()
                     .isThrownBy(() -> node.resize(1))
-                    .withMessage("N must be between 2 and 1024, but got 1");
+                    .withMessage("the node count N must be between 2 and 1024, but got 1");
             assertThatIllegalArgumentException()
                     .isThrownBy(() -> node.resize(2))
-                    .withMessage("N must not be less than replication.factor, which is 3 here");
+                    .withMessage(
+                            "the node count N must not be less than replication.factor, which is 3"
+                                    + " here");
         }
     }
 

@@ -302,7 +302,9 @@ public record MetaFile(
                         Long.parseLong(take(fields, SEGMENT_SIZE_FIELD)),
                         features);
         if (meta.formatVersion < FORMAT_VERSION_WITH_LIST != features.isEmpty()) {
-            throw new IllegalArgumentException("the format version does not match the features");
+            throw new IllegalArgumentException(
+                    "format version %d conflicts with the features %s: a store lists features if and only if its format version is %d or later"
+                            .formatted(meta.formatVersion, features, FORMAT_VERSION_WITH_LIST));
         }
         if (!fields.isEmpty()) {
             throw new IllegalArgumentException("unknown fields " + fields.keySet());

@@ -53,7 +53,7 @@ public record StoreOptions(
         int perBucket = Math.ceilDiv(partitioning.partitionCount(), partitioning.bucketCount());
         if (FrameEncoder.lengthOfCheckpoint(perBucket) > segmentSizeBytes / 2) {
             throw new IllegalArgumentException(
-                    "segments of %d bytes are too small for %d partitions in a bucket"
+                    "segments of %d bytes are too small for %d partitions in a bucket: use larger segments or more buckets"
                             .formatted(segmentSizeBytes, perBucket));
         }
         if (eraseDelayMillis < 0) {
@@ -62,7 +62,7 @@ public record StoreOptions(
         }
         if (cacheBytes < 0 || indexBytes < 1 || maxMappings < 1 || maxRebuildBytesAtOpen < 0) {
             throw new IllegalArgumentException(
-                    "invalid limits: cache %d bytes, indexes %d bytes, %d mappings, rebuild at startup %d bytes"
+                    "invalid limits: cache %d bytes, indexes %d bytes, %d mappings, rebuild at startup %d bytes; indexes and mappings must be at least 1, and the other limits must not be negative"
                             .formatted(cacheBytes, indexBytes, maxMappings, maxRebuildBytesAtOpen));
         }
     }

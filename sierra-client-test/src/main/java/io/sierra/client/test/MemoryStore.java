@@ -264,7 +264,7 @@ class MemoryStore {
         long end = log(stream, key).end() - (hasCheckpoints ? 1 : 0);
         if (hasCheckpoints && firstVersion == end && lastVersion >= end) {
             throw new CommandException(
-                    "INVALIDARG event %d of stream %s has its latest positions and stays; those before it can be erased"
+                    "INVALIDARG event %d of stream %s has its latest positions and stays: it is the latest checkpoint of a consumer group or processor, so only earlier events can be erased"
                             .formatted(end, stream));
         }
         List<MemoryEvent> events =
@@ -302,7 +302,7 @@ class MemoryStore {
         boolean hasCheckpoints = hasCheckpoints(log.events());
         if (hasCheckpoints && isAll) {
             throw new CommandException(
-                    "INVALIDARG event %d of stream %s has its latest positions and stays; KEEP 1 trims those before it"
+                    "INVALIDARG event %d of stream %s has its latest positions and stays: it is the latest checkpoint of a consumer group or processor, so the stream cannot be deleted; use ETRIM with KEEP 1 to remove the earlier events"
                             .formatted(log.end() - 1, stream));
         }
         long end = Math.min(beforeVersion, log.end() - (hasCheckpoints ? 1 : 0));

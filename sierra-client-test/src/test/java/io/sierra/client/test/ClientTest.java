@@ -398,7 +398,11 @@ class ClientTest {
         assertThatThrownBy(() ->
                         orders.within("other")
                                 .decide(Orders.RULES, both, new Orders.Pay("q"), order))
-                .hasMessage("stream " + customer + " does not have the tag {other}");
+                .hasMessage(
+                        "stream "
+                                + customer
+                                + " does not have the tag {other}: every stream of this boundary"
+                                + " must contain that tag in its id");
     }
 
     /** Each decision writes to its own stream, so only the preconditions can cause conflicts. */

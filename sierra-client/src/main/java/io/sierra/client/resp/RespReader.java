@@ -173,7 +173,7 @@ public final class RespReader {
         int last = endOfShortLine();
         int start = position + 1;
         if (buffer[position] != '+' || last - start != UUID_CHARS) {
-            throw new ProtocolException("not a UUID: " + text());
+            throw new ProtocolException("invalid RESP reply: not a UUID: " + text());
         }
         position = last + 2;
         long high = hex(start, 8) << 32 | hex(start + 9, 4) << 16 | hex(start + 14, 4);
@@ -185,7 +185,7 @@ public final class RespReader {
         for (int i = start; i < start + digits; i++) {
             int digit = HEX_VALUES[buffer[i] & 0xFF];
             if (digit < 0) {
-                throw new ProtocolException("not a UUID: byte " + buffer[i]);
+                throw new ProtocolException("invalid RESP reply: not a UUID: byte " + buffer[i]);
             }
             value = value << 4 | digit;
         }

@@ -39,7 +39,7 @@ public sealed interface RespValue {
         public RespValue get(String key) throws IOException {
             RespValue value = entries.get(key);
             if (value == null) {
-                throw new ProtocolException("the server's reply has no " + key);
+                throw new ProtocolException("the server's reply has no field " + key);
             }
             return value;
         }

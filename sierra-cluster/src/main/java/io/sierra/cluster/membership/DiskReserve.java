@@ -25,7 +25,7 @@ final class DiskReserve {
                 AtomicFile.write(device, PATH, new byte[LENGTH_BYTES]);
             }
         } catch (IOException e) {
-            LOG.debug("{} is not written: {}", PATH, e.toString());
+            LOG.debug("cannot create the disk reserve file {}: {}", PATH, e.toString());
         }
     }
 

@@ -146,7 +146,8 @@ public final class PartitionReplica {
         this.copyLimits = copyLimits;
         this.copyPermit = new LogCopyPermit(copyLimits);
         this.promised = Math.max(promised, log.end().term()); // rule T2a
-        assert commitIndex <= log.end().index() : "confirmed beyond the log: " + commitIndex;
+        assert commitIndex <= log.end().index()
+                : "the commit index is past the end of the log: " + commitIndex;
         this.commitIndex = commitIndex;
         this.now = nowMillis;
         this.handOverWait = times.handOverWait();
@@ -224,7 +225,7 @@ public final class PartitionReplica {
      */
     public long nextRound() {
         if (!(role instanceof LeaderState leading)) {
-            throw new IllegalStateException("only a leader has rounds");
+            throw new IllegalStateException("only a leader can start a heartbeat round");
         }
         leading.isRoundWanted = true;
         return leading.round.number() + 1;
@@ -296,7 +297,7 @@ public final class PartitionReplica {
     /** Records that all writes up to number {@code write} are durable. */
     public void onSynced(long nowMillis, long write) {
         now = nowMillis;
-        assert write <= writes : "D1: synced what was not written: " + write;
+        assert write <= writes : "D1: sync reported for a write that was never issued: " + write;
         durableWrites = Math.max(durableWrites, write);
         while (!waiting.isEmpty() && waiting.getFirst().write() <= durableWrites) {
             waiting.removeFirst().action().run();
@@ -798,10 +799,9 @@ public final class PartitionReplica {
 
     /** Writes entries after {@code previousIndex}; returns the last index that fitted on disk. */
     private long writeAfter(long previousIndex, List<ReplicaLog.Entry> entries) {
-        assert !(role instanceof LeaderState) : "A4: a leader only appends to its log";
-        assert entries.getFirst().term() <= promised
-                : "A2: an entry of a term that is not promised";
-        assert previousIndex >= log.lastGoneIndex() : "X5: a run would be replaced";
+        assert !(role instanceof LeaderState) : "A4: a leader must not overwrite its log";
+        assert entries.getFirst().term() <= promised : "A2: entry term exceeds the promised term";
+        assert previousIndex >= log.lastGoneIndex() : "X5: expired entries must not be replaced";
         int written = log.write(previousIndex + 1, entries);
         if (written < 0) {
             divergence = new LogDivergenceSearch(promised, /* index= */ 1);
@@ -839,8 +839,9 @@ public final class PartitionReplica {
     private void lead() {
         assert role instanceof ReplicaRole.Candidate candidate && candidate.isOwnLogDurable
                 : "E6: " + role;
-        assert log.configuration().voters().contains(self) : "E6: only a voter leads";
-        assert log.end().term() < promised : "T2: the log has entries of term " + promised;
+        assert log.configuration().voters().contains(self) : "E6: only a voter may become leader";
+        assert log.end().term() < promised
+                : "T2: the log already has entries of the new term " + promised;
         if (!log.writeStart(promised)) {
             follow(null, times.election()); // the disk is full (S3)
             return;
@@ -1001,7 +1002,8 @@ public final class PartitionReplica {
             progress.echoed = ack.round();
         }
         if (ack.ok()) {
-            assert ack.match() <= log.end().index() : "A5: acknowledged beyond the log";
+            assert ack.match() <= log.end().index()
+                    : "A5: a follower acknowledged past the end of the log";
             if (ack.match() > progress.match) {
                 progress.match = ack.match();
                 progress.matchRound = leading.round.number();
@@ -1027,9 +1029,9 @@ public final class PartitionReplica {
      * this term. The index never passes the leader's own durable end, which bounds its readers.
      */
     private void commitByQuorum(LeaderState leading) {
-        assert role == leading : "K1: only the leader counts copies";
+        assert role == leading : "K1: only the leader may commit by quorum";
         long index = leading.majorityIndex(log.configuration(), self);
-        assert index <= log.end().index() : "K1: copies of what is not in the log";
+        assert index <= log.end().index() : "K1: the quorum index is past the end of the log";
         if (index >= leading.startIndex) {
             commit(Math.min(index, leading.ownMatch));
         }
@@ -1136,7 +1138,7 @@ public final class PartitionReplica {
 
     /** Holds back new appends so that the successor can catch up (rule H2). */
     private void holdBackFor(LeaderState leading, Member successor) {
-        assert !successor.equals(self) : "H2: it would hand over to itself";
+        assert !successor.equals(self) : "H2: a leader must not hand over to itself";
         leading.successor = successor;
         leading.heldUntil = now + times.roundTrip();
     }
@@ -1285,7 +1287,8 @@ public final class PartitionReplica {
     }
 
     private void promise(long term) {
-        assert term > promised : "T3: a promise would fall from " + promised + " to " + term;
+        assert term > promised
+                : "T3: the promised term must increase, not go from " + promised + " to " + term;
         promised = term;
         actions.writePromise(term);
         writes++;

@@ -34,7 +34,8 @@ public interface ReplicaLog {
          * @param indexes how many to drop: at least one, and fewer than {@link #span}
          */
         default Entry withoutFirst(long indexes) {
-            throw new IllegalStateException("only a run can be cut");
+            throw new IllegalStateException(
+                    "only an entry that spans several log indexes can be shortened");
         }
     }
 

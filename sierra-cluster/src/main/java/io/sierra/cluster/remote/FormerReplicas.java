@@ -64,7 +64,7 @@ public final class FormerReplicas {
                     applyAhead(id);
                 }
             } catch (IOException e) {
-                LOG.debug("the erasures of partition {} are not known: {}", id, e.toString());
+                LOG.debug("cannot fetch the tombstones of partition {}: {}", id, e.toString());
             }
         }
     }

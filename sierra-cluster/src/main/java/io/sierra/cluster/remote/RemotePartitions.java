@@ -145,10 +145,18 @@ public final class RemotePartitions implements AutoCloseable {
             ReadRequest request =
                     new ReadRequest.MakeVisible(new ReadRequest.PartitionBound(partitionId, end));
             if (others.ask(node, request) instanceof ReadResponse.Unavailable(String reason)) {
-                LOG.debug("partition {} is shown later: {}", partitionId, reason);
+                LOG.debug(
+                        "new events of partition {} will become visible on another node with a"
+                                + " delay: {}",
+                        partitionId,
+                        reason);
             }
         } catch (IOException e) {
-            LOG.debug("partition {} is shown later: {}", partitionId, e.getMessage());
+            LOG.debug(
+                    "new events of partition {} will become visible on another node with a delay:"
+                            + " {}",
+                    partitionId,
+                    e.getMessage());
         }
     }
 
@@ -186,9 +194,9 @@ public final class RemotePartitions implements AutoCloseable {
             if (answer instanceof ReadResponse.Found found) {
                 return found.value();
             }
-            LOG.debug("node {} does not answer {}: {}", node, request, answer);
+            LOG.debug("node {} could not serve the request {}: {}", node, request, answer);
         } catch (IOException e) {
-            LOG.debug("node {} does not answer {}: {}", node, request, e.getMessage());
+            LOG.debug("node {} could not serve the request {}: {}", node, request, e.getMessage());
         }
         return 0;
     }

@@ -136,7 +136,7 @@ final class RemoteReadClient implements AutoCloseable {
             }
         }
         if (answers.isEmpty()) {
-            throw new IllegalArgumentException("no partition to read from");
+            throw new IllegalArgumentException("a remote read requires at least one partition");
         }
         return answers;
     }
@@ -276,7 +276,7 @@ final class RemoteReadClient implements AutoCloseable {
     private static void fail(InFlightRequest asked) {
         if (asked.answer.complete(
                 new ReadResponse.Unavailable("node " + asked.node + " has disconnected"))) {
-            LOG.debug("a read goes on without node {}", asked.node);
+            LOG.debug("node {} disconnected with a read request in flight", asked.node);
         }
     }
 

@@ -172,7 +172,8 @@ final class MessageCodec {
                             bytes.getLong(),
                             bytes.getLong());
             case MessageKinds.CAMPAIGN -> new Campaign(term);
-            default -> throw new IllegalArgumentException("unknown message: " + kind);
+            default ->
+                    throw new IllegalArgumentException("unknown replication message type: " + kind);
         };
     }
 

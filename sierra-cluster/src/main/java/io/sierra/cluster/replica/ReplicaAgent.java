@@ -640,7 +640,8 @@ public final class ReplicaAgent implements Runnable {
     private OwnedBucket bucketOf(int partitionId) {
         OwnedBucket owned = bucketsById[partitioning.bucketOf(partitionId)];
         if (owned == null) {
-            throw new IllegalArgumentException("partition of another agent: " + partitionId);
+            throw new IllegalArgumentException(
+                    "this replica agent does not own partition " + partitionId);
         }
         return owned;
     }

@@ -174,7 +174,12 @@ final class StoreBackedLog implements ReplicaLog {
         try {
             return readOrThrow(index, maxBytes);
         } catch (UnreachableException e) {
-            LOG.debug("partition {}: entry {} cannot be read now", partitionId, index, e);
+            LOG.debug(
+                    "partition {}: cannot read log entry {} for a follower while its file is"
+                            + " unavailable",
+                    partitionId,
+                    index,
+                    e);
             return List.of();
         }
     }

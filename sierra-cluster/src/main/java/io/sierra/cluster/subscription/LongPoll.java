@@ -184,7 +184,7 @@ public final class LongPoll {
             } catch (OlderReleaseException e) {
                 end(new Failure.InvalidArgument(String.valueOf(e.getMessage())));
             } catch (IOException | RuntimeException | Error e) {
-                LOG.warn("a long poll failed", e);
+                LOG.warn("a blocking EREAD or EPREAD failed", e);
                 end(new Failure.ReadFailed(String.valueOf(e.getMessage())));
             }
             if (ended.get()) {

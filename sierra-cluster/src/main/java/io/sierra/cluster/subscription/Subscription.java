@@ -314,7 +314,7 @@ public final class Subscription implements Feed {
 
         /** Resets all per-source state when the sources are replaced. */
         void restart(SourcePositions newPositions) {
-            assert isInTask : "partitions change only in a task of the subscription";
+            assert isInTask : "only a task of the subscription may change its partitions";
             positions = newPositions;
             unreadable.clear();
             readProblems.clear();

@@ -100,7 +100,11 @@ public final class ClusterKeys {
             context.init(own.getKeyManagers(), trusted.getTrustManagers(), null);
             return context;
         } catch (GeneralSecurityException e) {
-            throw new WrongSettingException(file + " is not a valid cluster key", e);
+            throw new WrongSettingException(
+                    file
+                            + " is not a valid cluster key: copy the file from another node, or"
+                            + " create one for all nodes with `sierradb cluster keys FILE`",
+                    e);
         }
     }
 }

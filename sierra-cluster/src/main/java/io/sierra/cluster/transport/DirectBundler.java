@@ -141,7 +141,10 @@ final class DirectBundler extends BaseBundler {
                 } catch (SSLException e) {
                     warnAboutKey(e);
                 } catch (Exception e) {
-                    LOG.debug("nothing gets to {}: {}", destination, e.toString());
+                    LOG.debug(
+                            "failed to send a cluster message to {}: {}",
+                            destination,
+                            e.toString());
                 }
             } while (waiting.decrementAndGet() > 0);
         }

@@ -151,7 +151,7 @@ final class LinkTcp extends BasicTCP {
             connection.close(/* graceful= */ false);
             server().closeConnection(connection, /* notify= */ false); // removes it from the table
         } catch (IOException e) {
-            LOG.debug("{} does not close: {}", connection, e.toString());
+            LOG.debug("failed to close the cluster connection {}: {}", connection, e.toString());
         }
     }
 }

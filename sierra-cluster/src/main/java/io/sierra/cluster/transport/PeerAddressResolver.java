@@ -64,7 +64,7 @@ final class PeerAddressResolver implements AutoCloseable {
             do {
                 Set<PhysicalAddress> found = lookUp(name);
                 if (!found.isEmpty() && !found.equals(known)) {
-                    LOG.debug("{} is at {}", name, found);
+                    LOG.debug("peer {} resolves to {}", name, found);
                     addresses.addAll(found);
                     known.stream().filter(old -> !found.contains(old)).forEach(addresses::remove);
                     known = found;
@@ -87,7 +87,7 @@ final class PeerAddressResolver implements AutoCloseable {
                 }
             }
         } catch (UnknownHostException _) {
-            LOG.debug("{} is not known yet", name);
+            LOG.debug("cannot resolve the host name of peer {} yet, will retry", name);
         }
         return found;
     }

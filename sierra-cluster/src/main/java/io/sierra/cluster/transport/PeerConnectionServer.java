@@ -71,7 +71,9 @@ final class PeerConnectionServer extends TcpServer {
             try {
                 super.handleAccept(caller);
             } catch (Exception e) {
-                LOG.debug("a caller is no node: {}", e.toString());
+                LOG.debug(
+                        "closing an incoming cluster connection after a failed handshake: {}",
+                        e.toString());
                 Util.close(caller);
             } finally {
                 unidentified.remove(caller);

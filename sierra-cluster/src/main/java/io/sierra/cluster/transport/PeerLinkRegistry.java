@@ -130,7 +130,7 @@ final class PeerLinkRegistry implements Receiver, PeerLink.Owner {
         link.close();
         PeerId id = link.id();
         if (activeLinks.compareAndSet(id.node(), link, null)) {
-            LOG.debug("node {} has gone", id.node());
+            LOG.debug("node {} disconnected", id.node());
             listener.onGone(id.node(), id.incarnation());
         }
     }
@@ -164,7 +164,7 @@ final class PeerLinkRegistry implements Receiver, PeerLink.Owner {
             if (before != null) {
                 listener.onGone(id.node(), before.id().incarnation());
             }
-            LOG.debug("node {} is there, at {}", id.node(), physicalAddressOf(link));
+            LOG.debug("node {} connected from {}", id.node(), physicalAddressOf(link));
         }
         listener.onHello(id.node(), id.incarnation(), content);
         return true;
@@ -179,7 +179,8 @@ final class PeerLinkRegistry implements Receiver, PeerLink.Owner {
         }
         if (link.isFirstWarning()) {
             LOG.warn(
-                    "more than one node has the index {}; ignoring the node at {}",
+                    "more than one node has the index {}; ignoring the node at {}: give each node"
+                            + " its own node.index",
                     id.node(),
                     physicalAddressOf(link));
         }
@@ -211,7 +212,7 @@ final class PeerLinkRegistry implements Receiver, PeerLink.Owner {
         try {
             channel.send(DirectBundler.direct(new BytesMessage(link.address(), array, 0, length)));
         } catch (Exception e) {
-            LOG.debug("a message to node {} got lost: {}", link.id().node(), e.toString());
+            LOG.debug("failed to send a message to node {}: {}", link.id().node(), e.toString());
         }
     }
 }

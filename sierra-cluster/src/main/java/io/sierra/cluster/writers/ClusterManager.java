@@ -300,7 +300,7 @@ final class ClusterManager {
                                 BROADCAST_DELAY_MILLIS,
                                 TimeUnit.MILLISECONDS);
             } catch (RejectedExecutionException _) {
-                LOG.debug("the last metadata is not sent");
+                LOG.debug("skipping a metadata broadcast: this node is shutting down");
             }
         }
     }
@@ -318,7 +318,7 @@ final class ClusterManager {
         try {
             thread.execute(task);
         } catch (RejectedExecutionException _) {
-            LOG.debug("metadata of another node came after the end");
+            LOG.debug("ignoring metadata from another node: this node is shutting down");
         }
     }
 
@@ -414,7 +414,7 @@ final class ClusterManager {
         try {
             room = new Hello.Room(device.usableBytes(), device.totalBytes(), isFull);
         } catch (IOException e) {
-            LOG.debug("the room on the disk is unknown", e);
+            LOG.debug("cannot determine the free disk space", e);
         }
         Identity identity = membership.identity();
         return new Hello(
@@ -555,11 +555,12 @@ final class ClusterManager {
     private Resize resizeNow(int nodeCount) throws IOException {
         if (nodeCount < options.replicationFactor()) {
             throw new IllegalArgumentException(
-                    "N must not be less than replication.factor, which is %d here"
+                    "the node count N must not be less than replication.factor, which is %d here"
                             .formatted(options.replicationFactor()));
         }
         if (membership.identity().clusterId() == null) {
-            throw new IOException("the cluster has not formed yet");
+            throw new IOException(
+                    "the cluster has not formed yet: start all of its nodes before you resize it");
         }
         if (membership.commonProtocol() < Protocol.WITH_RESIZE) {
             throw new IOException(
@@ -581,7 +582,11 @@ final class ClusterManager {
         try {
             resize.write(device);
         } catch (IOException e) {
-            LOG.error("failed to save the target node count", e); // other nodes will resend it
+            LOG.error(
+                    "failed to save the target node count of a cluster resize in the data"
+                        + " directory; the resize continues, and the other nodes resend the count"
+                        + " after a restart",
+                    e);
         }
         applyResize(resize);
     }
@@ -624,7 +629,10 @@ final class ClusterManager {
         try {
             size.write(device);
         } catch (IOException e) {
-            LOG.error("failed to save the cluster size", e); // other nodes will resend it
+            LOG.error(
+                    "failed to save the cluster size in the data directory; the new size applies,"
+                            + " and the other nodes resend it after a restart",
+                    e);
         }
         membership.onSize(size);
         areTargetsStale = true;
@@ -648,7 +656,10 @@ final class ClusterManager {
             }
             identity.write(device);
         } catch (IOException e) {
-            LOG.error("failed to save the cluster ID of this node", e);
+            LOG.error(
+                    "failed to save the cluster ID of this node: check that the data directory is"
+                            + " writable and has free space",
+                    e);
             return;
         }
         membership.onIdentity(identity);

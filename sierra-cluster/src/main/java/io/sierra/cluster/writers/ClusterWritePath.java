@@ -397,7 +397,8 @@ final class ClusterWritePath implements Writers, PeerTransport.Listener {
         MembershipSnapshot nodes = manager.nodes();
         UUID cluster = nodes.clusterId();
         if (cluster == null) {
-            throw new IOException("the cluster has not formed yet");
+            throw new IOException(
+                    "the cluster has not formed yet: start all of its nodes before you back it up");
         }
         SnapshotCoordinator.PartitionEnds found =
                 nodes.protocol() < Protocol.WITH_CUTS ? snapshots.findOneByOne() : snapshots.find();

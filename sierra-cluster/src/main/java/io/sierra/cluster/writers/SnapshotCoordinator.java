@@ -162,7 +162,8 @@ final class SnapshotCoordinator {
     PartitionEnds find() throws IOException {
         try {
             if (!snapshotLock.tryLock(LOCK_TIMEOUT_SECONDS, TimeUnit.SECONDS)) {
-                throw new IOException("another backup is starting");
+                throw new IOException(
+                        "another backup is starting on this node: run this backup again later");
             }
         } catch (InterruptedException e) {
             throw interrupted(e);

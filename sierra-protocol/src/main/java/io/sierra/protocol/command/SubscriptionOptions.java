@@ -26,7 +26,8 @@ public record SubscriptionOptions(
     public SubscriptionOptions {
         names = List.copyOf(names);
         if (heartbeatMillis < 0) {
-            throw new IllegalArgumentException("negative heartbeat: " + heartbeatMillis);
+            throw new IllegalArgumentException(
+                    "heartbeatMillis must not be negative, but got " + heartbeatMillis);
         }
     }
 }

@@ -232,7 +232,8 @@ public final class AuthorizedReader implements EventReader {
     private static void checkScanBudget(int pages) throws IOException {
         if (pages > MAX_PAGES) {
             throw new IOException(
-                    "too many streams had to be scanned: narrow the search with PREFIX");
+                    "too many streams had to be scanned to find the streams that this user may"
+                            + " read: narrow the search with PREFIX");
         }
         if (!LongRead.hasOwnThread()) {
             throw new ElsewhereException();

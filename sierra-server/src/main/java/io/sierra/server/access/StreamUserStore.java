@@ -229,7 +229,12 @@ final class StreamUserStore implements UserStore {
             User user = lines.parseLine(line);
             users.put(user.name(), user);
         } catch (RuleException e) {
-            LOG.warn("event {} of {}: {}", nextVersion - 1, STREAM, e.getMessage());
+            LOG.warn(
+                    "cannot parse the user account in event {} of {}, so the user cannot log in on"
+                            + " this node: {}",
+                    nextVersion - 1,
+                    STREAM,
+                    e.getMessage());
             String[] words = line.split(" ", 3);
             if (words.length > 1 && users.containsKey(words[1])) {
                 users.put(words[1], User.blank(words[1]));

@@ -28,7 +28,7 @@ final class GroupMetrics {
         try {
             all = groups.listNearby();
         } catch (IOException | RuntimeException e) {
-            LOG.debug("groups cannot be read now", e);
+            LOG.debug("omitting consumer group metrics: the groups cannot be read", e);
             return;
         }
         out.gauges(

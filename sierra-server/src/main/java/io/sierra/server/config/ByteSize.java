@@ -21,14 +21,17 @@ public final class ByteSize {
     public static long parse(String text) {
         Matcher matcher = FORM.matcher(text);
         if (!matcher.matches()) {
-            throw new IllegalArgumentException("not a size: " + text);
+            throw new IllegalArgumentException(
+                    "not a size: "
+                            + text
+                            + "; expected bytes, or a number with a unit such as 64KB");
         }
         String unit = matcher.group(2).toLowerCase(Locale.ROOT);
         int power = unit.isEmpty() ? 0 : UNITS.indexOf(unit) + 1;
         try {
             return Math.multiplyExact(Long.parseLong(matcher.group(1)), 1L << (10 * power));
         } catch (ArithmeticException e) {
-            throw new IllegalArgumentException("too large: " + text, e);
+            throw new IllegalArgumentException("size is too large: " + text, e);
         }
     }
 

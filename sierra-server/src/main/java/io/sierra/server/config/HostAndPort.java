@@ -17,13 +17,14 @@ public record HostAndPort(String host, int port) {
     public static HostAndPort parse(String text) {
         int colon = text.lastIndexOf(':');
         if (colon <= 0) {
-            throw new IllegalArgumentException("no port: " + text);
+            throw new IllegalArgumentException("no port: " + text + "; expected host:port");
         }
         String host = text.substring(0, colon);
         if (host.startsWith("[") && host.endsWith("]")) {
             host = host.substring(1, host.length() - 1);
         } else if (host.contains(":")) {
-            throw new IllegalArgumentException("IPv6 addresses go into brackets: " + text);
+            throw new IllegalArgumentException(
+                    "an IPv6 address must be in brackets, as in [::1]:9090, but got " + text);
         }
         int port = Integer.parseInt(text.substring(colon + 1));
         if (host.isBlank() || port < 0 || port > MAX_PORT) {

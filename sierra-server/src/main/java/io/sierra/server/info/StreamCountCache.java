@@ -67,7 +67,7 @@ final class StreamCountCache {
             last = counts.streams();
             lastAbsent = Math.max(0, Arrays.stream(ends).sum() - counts.events());
         } catch (IOException | RuntimeException e) {
-            LOG.debug("streams cannot be counted now", e);
+            LOG.debug("failed to count the streams; keeping the previous count", e);
         }
     }
 }

@@ -29,7 +29,8 @@ final class FieldReader {
 
     static void require(boolean isWellFormed) {
         if (!isWellFormed) {
-            throw new IllegalArgumentException("malformed event");
+            throw new IllegalArgumentException(
+                    "malformed event in the request log of a consumer group");
         }
     }
 

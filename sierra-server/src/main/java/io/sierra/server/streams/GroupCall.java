@@ -24,7 +24,7 @@ public interface GroupCall {
 
     /** Replies after the request was applied, or returns false to be planned again instead. */
     default boolean answer(Round round, Outcome outcome) throws IOException {
-        throw new IllegalStateException("this call has not planned a request");
+        throw new IllegalStateException("answer() requires that plan() returned a request");
     }
 
     /** Replies without a request. The groups include all commits from before the call began. */

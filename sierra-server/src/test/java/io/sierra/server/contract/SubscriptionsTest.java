@@ -272,7 +272,9 @@ class SubscriptionsTest {
         assertThat(client.call("ESVER", "s")).isEqualTo(":0\r\n");
         assertThat(client.call("EPSEQ", "99")).startsWith("-INVALIDARG");
         assertThat(client.call("HELLO", "2"))
-                .isEqualTo("-ERR the protocol cannot be changed while there are subscriptions\r\n");
+                .isEqualTo(
+                        "-ERR the protocol cannot be changed while there are subscriptions:"
+                                + " unsubscribe first, or use another connection\r\n");
     }
 
     @Test

@@ -246,9 +246,14 @@ final class ErrorCatalog {
                             "Partition ids range from 0 to `partition.count` minus 1."),
                     new Example(
                             new Failure.MailboxFull(0),
-                            "Appends arrive faster than the disk can store them, or the append"
-                                + " needs an event that the server is fetching from cold storage."
-                                + " Reads get a similar error when their queue is full."),
+                            "A bounded queue is full. The `cause` label of"
+                                + " `sierradb_appends_backpressure_total` shows which: appends that"
+                                + " wait for the bucket's writer (`writer_queue`) or for the"
+                                + " partition's leader (`router_queue`), entries that await a"
+                                + " quorum (`uncommitted`), indexes that wait to be written"
+                                + " (`indexing`), or tombstones that await compaction"
+                                + " (`tombstones`). Reads get a similar error when their queue is"
+                                + " full."),
                     new Example(
                             new Failure.MemoryFull(MB, 256 * MB),
                             "All clients together have exhausted `limits.memory_bytes`. The memory"

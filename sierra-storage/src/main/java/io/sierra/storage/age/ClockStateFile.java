@@ -70,7 +70,8 @@ record ClockStateFile(
     private static String[] wordsOf(String line, String first) {
         String[] words = line.split(" ", -1);
         if (words.length != 4 || !words[0].equals(first)) {
-            throw new IllegalArgumentException("expected a line " + first);
+            throw new IllegalArgumentException(
+                    "expected a line of 4 words that begins with " + first);
         }
         return words;
     }
@@ -78,7 +79,11 @@ record ClockStateFile(
     private static List<Integer> listOf(String text, int bucketCount) {
         List<Integer> numbers = Arrays.stream(text.split(",", -1)).map(Integer::valueOf).toList();
         if (numbers.size() != bucketCount) {
-            throw new IllegalArgumentException("expected a number for each bucket");
+            throw new IllegalArgumentException(
+                    "expected a number for each of the "
+                            + bucketCount
+                            + " buckets, but got "
+                            + text);
         }
         return numbers;
     }

@@ -100,7 +100,11 @@ public final class ClockWatch {
             try {
                 known = ClockStateFile.read(device, bucketCount);
             } catch (IllegalArgumentException e) {
-                LOG.warn("{} is corrupt: {}", device.describe(ClockStateFile.PATH), e.getMessage());
+                LOG.warn(
+                        "{} is corrupt: {}; retention by DAYS is paused on this node until you"
+                                + " confirm the time with `ERETAIN CLOCK <today's date>`",
+                        device.describe(ClockStateFile.PATH),
+                        e.getMessage());
                 // Act as if the last check was in 1970, so the clock and all segments are
                 // untrusted.
                 known =
@@ -169,7 +173,9 @@ public final class ClockWatch {
         next.write(device);
         notes = next;
         shownJumpMillis = 0;
-        LOG.info("the clock was confirmed: {}", Instant.ofEpochMilli(now));
+        LOG.info(
+                "the clock was confirmed: {}; retention by DAYS uses this time",
+                Instant.ofEpochMilli(now));
     }
 
     /** Returns the unconfirmed clock jump (negative if backwards), or 0. Never blocks. */

@@ -399,6 +399,7 @@ public final class BucketAgent implements Runnable {
     private BucketBatch batchOf(AppendRequest request) {
         int partitionId = partitioning.partitionOf(request.partitionKey());
         BucketBatch batch = batchesById[partitioning.bucketOf(partitionId)];
-        return Objects.requireNonNull(batch, "a request for another agent's bucket");
+        return Objects.requireNonNull(
+                batch, "an append was routed to a writer that does not own its bucket");
     }
 }

@@ -16,7 +16,9 @@ public record ArchiveOptions(@Nullable String directory, Duration after) {
 
     public ArchiveOptions {
         if (after.isNegative()) {
-            throw new IllegalArgumentException("after must not be negative: " + after);
+            throw new IllegalArgumentException(
+                    "the age at which segments move to cold storage (after) must not be negative: "
+                            + after);
         }
     }
 }

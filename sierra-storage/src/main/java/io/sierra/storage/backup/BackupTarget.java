@@ -187,7 +187,8 @@ public final class BackupTarget implements AutoCloseable {
         String name = id.map(given -> given + MANIFEST_SUFFIX).orElse(names.getLast());
         if (!names.contains(name)) {
             throw new IOException(
-                    "%s does not contain backup %s".formatted(device.describe(""), id.orElse("")));
+                    "%s does not contain backup %s: 'sierradb backup --list' shows its backups"
+                            .formatted(device.describe(""), id.orElse("")));
         }
         return read(MANIFESTS + "/" + name);
     }
@@ -301,7 +302,8 @@ public final class BackupTarget implements AutoCloseable {
         if (logBytes(file) != copy.lengthBytes()) {
             file.close();
             throw new IOException(
-                    "%s should have %d bytes".formatted(describe(copy), copy.lengthBytes()));
+                    "%s should have %d bytes according to the backup manifest, but has a different length"
+                            .formatted(describe(copy), copy.lengthBytes()));
         }
         return file;
     }

@@ -131,7 +131,8 @@ final class PinnedSegmentDevice implements Device {
     }
 
     static UnsupportedOperationException readOnly() {
-        return new UnsupportedOperationException("a backup only reads the store");
+        return new UnsupportedOperationException(
+                "cannot modify the store through a backup's read-only view");
     }
 
     /** A pinned file, which stays open when its reader closes it. */

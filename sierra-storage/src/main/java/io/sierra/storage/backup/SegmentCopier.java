@@ -98,7 +98,11 @@ public final class SegmentCopier {
             ByteBuffer block = chunk.slice(at, count);
             try {
                 if (source.read(block, offset + at) < count && problem.isEmpty()) {
-                    problem = source.name() + " has only " + source.size() + " bytes";
+                    problem =
+                            source.name()
+                                    + " is truncated: it has only "
+                                    + source.size()
+                                    + " bytes";
                 }
             } catch (UnreachableException e) {
                 throw e; // an outage, not a bad block

@@ -63,7 +63,7 @@ final class BlockedTombstoneFinder {
                         : erasure.streamId().toString();
         reasons.putIfAbsent(
                 erasure,
-                "%s%s of stream '%s': %s. %s (docs/operate/corruption.md)"
+                "%s%s of stream '%s': %s. Compaction cannot remove events from a corrupt segment. %s (docs/operate/corruption.md)"
                         .formatted(EraseStatus.DAMAGE, what, streams, problem, remedy));
     }
 

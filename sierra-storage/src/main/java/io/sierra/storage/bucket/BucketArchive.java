@@ -430,7 +430,11 @@ public final class BucketArchive {
                 move(segment, isCancelled);
             }
         } catch (IOException e) {
-            LOG.warn("{} remains on the local disk for now: {}", segment.dataFile(), e.toString());
+            LOG.warn(
+                    "cannot move {} back to cold storage, so it remains on the local disk for now:"
+                            + " {}",
+                    segment.dataFile(),
+                    e.toString());
         }
     }
 

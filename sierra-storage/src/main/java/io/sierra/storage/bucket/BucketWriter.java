@@ -299,7 +299,7 @@ final class BucketWriter implements AutoCloseable {
         sealConfirmedSegments();
         OpenSegment open = openSegments.getLast();
         assert segmentWriter.durableEnd() == segmentWriter.stagedEnd()
-                : "a bookmark follows durable frames";
+                : "all staged frames must be durable before a bookmark is taken";
         open.earlierEvents += open.index.eventCount();
         open.index = index.cut(open.index, PartitionLog.bookmark(segmentWriter.writtenEnd(), logs));
         return null;
@@ -338,7 +338,8 @@ final class BucketWriter implements AutoCloseable {
         }
         checkFilesInPlace(); // a newly created file would always pass this check
         SegmentWriter ended = segmentWriter;
-        assert ended.durableEnd() == ended.stagedEnd() : "a segment with a successor is complete";
+        assert ended.durableEnd() == ended.stagedEnd()
+                : "a segment must be fully durable before the next one is created";
         CarryOverFrames carried = CarryOverFrames.read(files, ended.segment(), logs, erasures);
         List<Checkpoint.Position> positions = PartitionLog.positions(logs);
         long headEnd =
@@ -512,7 +513,7 @@ final class BucketWriter implements AutoCloseable {
     void drop(UnconfirmedEntry entry) {
         openSegmentOf(entry.segmentNumber()).uncommittedEntries--;
         uncommittedBytes -= entry.lengthBytes();
-        assert uncommittedBytes >= 0 : "dropped twice";
+        assert uncommittedBytes >= 0 : "an uncommitted entry was dropped twice";
     }
 
     /** Adds a newly committed entry to its segment's index. */
@@ -521,7 +522,8 @@ final class BucketWriter implements AutoCloseable {
         entry.addTo(holder.index, partitionId);
         holder.uncommittedEntries--;
         uncommittedBytes -= entry.lengthBytes();
-        assert holder.uncommittedEntries >= 0 && uncommittedBytes >= 0 : "confirmed twice";
+        assert holder.uncommittedEntries >= 0 && uncommittedBytes >= 0
+                : "an entry was committed twice";
     }
 
     /**
@@ -617,7 +619,7 @@ final class BucketWriter implements AutoCloseable {
         }
         while (openSegments.size() > 1 && openSegments.getFirst().uncommittedEntries == 0) {
             OpenSegment sealed = openSegments.removeFirst();
-            assert sealed.dataEnd > 0 : "a segment is sealed after its end";
+            assert sealed.dataEnd > 0 : "a segment cannot be sealed before its end offset is known";
             index.seal(sealed.index, sealed.dataEnd);
         }
     }

@@ -85,7 +85,7 @@ final class LogEntryReader implements AutoCloseable {
         } catch (UnreachableException _) {
             return false;
         } catch (IOException e) {
-            LOG.debug("entry {} of partition {} is not found", logIndex, partitionId, e);
+            LOG.debug("failed to locate log entry {} of partition {}", logIndex, partitionId, e);
             return true;
         }
     }
@@ -164,7 +164,10 @@ final class LogEntryReader implements AutoCloseable {
             readUpTo(segment, segment.readEnd() + Math.min(stepBytes, end - segment.readEnd()));
             scanning = segment.isNear(end, /* lengthBytes= */ 0) ? null : segment;
         } catch (IOException e) {
-            LOG.debug("the search in segment {} ends; a read will tell", segment.number(), e);
+            LOG.debug(
+                    "stopped scanning segment {} for log entries after an I/O error",
+                    segment.number(),
+                    e);
         }
     }
 
@@ -320,7 +323,7 @@ final class LogEntryReader implements AutoCloseable {
         try {
             segment.close();
         } catch (IOException e) {
-            LOG.debug("segment {} is not closed", segment.number(), e);
+            LOG.debug("failed to close segment {}", segment.number(), e);
         }
     }
 }

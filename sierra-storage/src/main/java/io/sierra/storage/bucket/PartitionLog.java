@@ -135,7 +135,8 @@ final class PartitionLog {
     /** Appends an entry for which {@link #misfitOf} returned null. */
     void append(UnconfirmedEntry entry, int entryDigest) {
         configurations.dropFrom(entry.logIndex());
-        assert entry.firstSequence() >= watermark.end() : "visible events would be replaced";
+        assert entry.firstSequence() >= watermark.end()
+                : "an append must not replace events below the watermark";
         entries.take(entry, entryDigest);
         noteEvents();
     }
@@ -150,7 +151,8 @@ final class PartitionLog {
     void dropFrom(long logIndex) {
         configurations.dropFrom(logIndex);
         entries.dropFrom(logIndex);
-        assert nextSequence() >= watermark.end() : "visible events were dropped";
+        assert nextSequence() >= watermark.end()
+                : "a truncation must not drop events below the watermark";
     }
 
     ConfigurationHistory configurations() {

@@ -224,7 +224,7 @@ public final class ReplicatedLogs implements AutoCloseable {
         LostEntries run = cut.run();
         if (run.endSequence() - sequence <= run.lastLogIndex() - run.logIndex()) {
             throw new MisfitException(
-                    "entries %d to %d of partition %d cannot have the sequences from %d to %d"
+                    "entries %d to %d of partition %d cannot have the sequences from %d to %d: each entry needs at least one sequence"
                             .formatted(
                                     run.logIndex(),
                                     run.lastLogIndex(),

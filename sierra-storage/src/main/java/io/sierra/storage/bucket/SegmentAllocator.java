@@ -158,7 +158,7 @@ final class SegmentAllocator implements AutoCloseable {
      * @return false if there is no space, see {@link #shortage}
      */
     boolean allocate(long end) {
-        assert end <= capacity : end + " is beyond the segment's " + capacity;
+        assert end <= capacity : "offset " + end + " exceeds the segment size " + capacity;
         // Do not grow a preallocated file before the writer reaches its end.
         long wantedEnd = end <= initialSize ? initialSize : capacity;
         if (end + AHEAD_BYTES / 2 > allocatedEnd && allocatedEnd < wantedEnd) {
@@ -189,7 +189,7 @@ final class SegmentAllocator implements AutoCloseable {
             }
             return end <= allocatedEnd;
         } catch (IOException e) {
-            LOG.debug("{}: no room for a vote", file.name(), e);
+            LOG.debug("{}: cannot allocate disk space for an election vote", file.name(), e);
             return false;
         }
     }
@@ -215,7 +215,7 @@ final class SegmentAllocator implements AutoCloseable {
             }
             return true;
         } catch (IOException e) {
-            LOG.debug("{}: no room in the reserve", file.name(), e);
+            LOG.debug("{}: cannot allocate space from the disk reserve", file.name(), e);
             return false;
         }
     }

@@ -147,7 +147,8 @@ final class SegmentEntryIndex implements AutoCloseable {
     EncodedEntry entry(int partitionId, long logIndex) throws IOException {
         EntryOffsetIndex entries = partitions.get(partitionId);
         if (entries == null) {
-            throw new IllegalArgumentException("no entry of partition " + partitionId);
+            throw new IllegalArgumentException(
+                    "the segment has no log entry of partition " + partitionId);
         }
         long offset = entries.fileOffset(logIndex);
         if (entrySearch.look(offset) != Verdict.VALID) {

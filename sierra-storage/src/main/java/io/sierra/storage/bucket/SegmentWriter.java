@@ -144,7 +144,8 @@ final class SegmentWriter implements AutoCloseable {
      */
     ByteBuffer reserve(int lengthBytes) {
         if (batch.remaining() < lengthBytes) {
-            assert batch.position() == 0 : "frames would be lost";
+            assert batch.position() == 0
+                    : "the batch must be written before its buffer is replaced";
             beginLongFrame(lengthBytes);
         }
         return batch;
@@ -183,7 +184,8 @@ final class SegmentWriter implements AutoCloseable {
             return true;
         }
         long end = stagedEnd();
-        assert end <= Math.max(capacity, resumedAt) : "frames beyond the segment: " + end;
+        assert end <= Math.max(capacity, resumedAt)
+                : "staged frames exceed the segment size and end at offset " + end;
         if (waitsForRoom && !allocator.hasSpaceToOverwrite(end, length)) {
             return false;
         }

@@ -51,7 +51,8 @@ final class RowCountAccumulator {
             case NAME -> tally.addName(row.name(), row.value(0));
             case DAY -> tally.addDay(row.day(), row.value(0));
             case EXPIRED, SEGMENT, STREAM, SUM ->
-                    throw new IllegalStateException(row.kind() + " is not counted");
+                    throw new IllegalStateException(
+                            "expected a PARTITION, NAME or DAY row, but got " + row.kind());
         }
     }
 

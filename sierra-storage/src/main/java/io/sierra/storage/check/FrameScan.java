@@ -59,7 +59,8 @@ public final class FrameScan implements AutoCloseable {
     public Damage damage() {
         DamagedRange damage = frames.damage();
         if (damage == null) {
-            throw new IllegalStateException("the last step found no damage");
+            throw new IllegalStateException(
+                    "damage() is valid only after next() has returned DAMAGE");
         }
         return Damage.of(damage);
     }

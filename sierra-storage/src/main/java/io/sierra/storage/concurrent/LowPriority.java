@@ -35,7 +35,8 @@ public final class LowPriority {
                             FunctionDescriptor.of(JAVA_INT, JAVA_INT));
             var _ = (int) nice.invokeExact(NICENESS);
         } catch (Throwable e) {
-            LOG.debug("{} keeps its priority", Thread.currentThread().getName(), e);
+            LOG.debug(
+                    "cannot lower the priority of thread {}", Thread.currentThread().getName(), e);
         }
     }
 }

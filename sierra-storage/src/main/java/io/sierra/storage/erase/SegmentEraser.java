@@ -268,7 +268,8 @@ public final class SegmentEraser {
     private void write(DeviceFile source, long dataEnd, long nowNanos, Output output)
             throws IOException {
         if (runs != null && !isPlanned) {
-            throw new IllegalStateException("the runs are not planned");
+            throw new IllegalStateException(
+                    "the runs of expired events must be planned before the segment is written");
         }
         expectedHash = 1;
         try (FrameWalk frames = FrameWalk.upTo(new FrameSearch(segment, source), dataEnd)) {

@@ -54,7 +54,7 @@ final class CancellableReplay {
             progress.reportProgress(length);
             return length;
         } catch (CancelledException e) {
-            throw new IOException("segment " + segment + " was not read to its end", e);
+            throw new IOException("reading segment " + segment + " was canceled", e);
         }
     }
 

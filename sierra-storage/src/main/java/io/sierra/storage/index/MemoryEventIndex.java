@@ -161,7 +161,8 @@ final class MemoryEventIndex {
         }
 
         private Page page() {
-            if (page == null) throw new IllegalStateException("no entry");
+            if (page == null)
+                throw new IllegalStateException("the cursor is not positioned on an index entry");
             return page;
         }
     }

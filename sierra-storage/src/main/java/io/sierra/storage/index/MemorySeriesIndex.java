@@ -100,7 +100,10 @@ final class MemorySeriesIndex {
                     new Range(number, postings.start(units), hasDefaultPartitionKey));
         } else {
             throw new IllegalArgumentException(
-                    "number " + number + " in a series, expected " + expected);
+                    "cannot index a version or sequence out of order: got number "
+                            + number
+                            + " in a series, expected "
+                            + expected);
         }
     }
 

@@ -38,7 +38,8 @@ public final class SegmentDigests {
                     file.header().id().kind() == IndexKind.EVENT
                             ? all.add(new EventIndexFile(file).cursor())
                             : all.add(new SeriesIndexFile(file).cursor());
-            if (!isValid) throw file.corrupt("entries are out of order, or of other segments");
+            if (!isValid)
+                throw file.corrupt("index entries are out of order, or belong to other segments");
         }
         return all;
     }

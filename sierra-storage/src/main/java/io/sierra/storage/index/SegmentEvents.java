@@ -22,7 +22,11 @@ public interface SegmentEvents {
      * may be the open segment if the part has an end bookmark.
      */
     default long replay(int segmentNumber, Part part, EventSink sink) throws IOException {
-        throw new IOException("segment " + segmentNumber + " cannot be read in parts");
+        throw new IOException(
+                "segment "
+                        + segmentNumber
+                        + " cannot be read in parts: this event source replays only whole"
+                        + " segments");
     }
 
     /** Returns the total sequence count of all partitions at a segment's start; 0 if unknown. */

@@ -85,7 +85,8 @@ public final class FileDevice implements Device {
     @Override
     public synchronized void lock() throws IOException {
         DirectoryLock taken = DirectoryLock.acquire(directory);
-        if (lock != null) throw new IllegalStateException("two locks on " + directory);
+        if (lock != null)
+            throw new IllegalStateException("this device already holds the lock on " + directory);
         lock = taken;
     }
 

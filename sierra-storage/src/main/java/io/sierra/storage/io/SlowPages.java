@@ -53,7 +53,7 @@ public final class SlowPages {
                                 FunctionDescriptor.of(JAVA_INT, JAVA_LONG, JAVA_LONG, JAVA_INT)),
                         Integer.numberOfTrailingZeros((int) pageSize.invokeExact()));
             } catch (Throwable e) {
-                LOG.debug("pages are not fetched ahead", e);
+                LOG.debug("madvise is unavailable, so mapped pages are not prefetched", e);
                 return null;
             }
         }
@@ -62,7 +62,8 @@ public final class SlowPages {
             try {
                 return (int) madvise.invokeExact(address, lengthBytes, MADV_POPULATE_READ) == 0;
             } catch (Throwable e) {
-                throw new IllegalStateException("madvise has failed", e);
+                throw new IllegalStateException(
+                        "the madvise call to prefetch mapped pages failed", e);
             }
         }
     }

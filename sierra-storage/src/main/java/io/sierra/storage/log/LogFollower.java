@@ -181,9 +181,11 @@ public final class LogFollower<E extends LogFollower.Entry> {
      */
     public void take(E entry, int entryDigest) {
         dropFrom(entry.logIndex());
-        assert entry.logIndex() == lastLogIndex + 1 : "gap in the log of " + partitionId;
-        assert entry.firstSequence() == nextSequence : "gap in the sequences of " + partitionId;
-        assert entry.term() >= lastTerm : "term would fall in " + partitionId;
+        assert entry.logIndex() == lastLogIndex + 1 : "gap in the log of partition " + partitionId;
+        assert entry.firstSequence() == nextSequence
+                : "gap in the sequences of partition " + partitionId;
+        assert entry.term() >= lastTerm
+                : "the term must not decrease in the log of partition " + partitionId;
         unconfirmed.addLast(entry);
         advancePast(entry, entryDigest);
     }

@@ -389,7 +389,7 @@ public final class BucketReader {
             return true;
         }
         throw new IOException(
-                "%s: the index points to offset %d for version %d of stream %s, but the event is not at that offset"
+                "%s: the index points to offset %d for version %d of stream %s, but the event is not at that offset: run 'sierradb verify' to check for corruption"
                         .formatted(
                                 files.of(frame.segment().segmentNumber()).description(),
                                 frame.fileOffset(),

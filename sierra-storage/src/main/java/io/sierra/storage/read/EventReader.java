@@ -97,7 +97,10 @@ public interface EventReader {
 
     /** Returns the first version of the current stream generation: 0 if never deleted. */
     default long lifeStart(StreamId streamId, PartitionKey partitionKey) throws IOException {
-        throw new IOException("this reader does not support stream generations");
+        throw new IOException(
+                getClass().getName()
+                        + " does not support stream generations: use the reader of a store or"
+                        + " node");
     }
 
     /** Returns the first version of the stream generation that is current at a watermark. */
@@ -180,7 +183,10 @@ public interface EventReader {
      */
     default ExpiredRange expiredRange(int partitionId, long firstSequence, long endSequence)
             throws IOException {
-        throw new IOException("this reader cannot report expired events");
+        throw new IOException(
+                getClass().getName()
+                        + " does not implement expiredRange(), so it cannot report expired events:"
+                        + " use the reader of a store or node");
     }
 
     /**
@@ -192,7 +198,8 @@ public interface EventReader {
      */
     default StreamPage listStreams(StreamRange range, int count, long[] watermarks)
             throws IOException {
-        throw new IOException("this reader cannot list streams");
+        throw new IOException(
+                getClass().getName() + " cannot list streams: use the reader of a store or node");
     }
 
     /**

@@ -71,7 +71,8 @@ public record ExpiredRange(long endSequence, long lostSequence, List<LastVersion
                     || next < frame.firstSequence()
                     || frame.endSequence() <= next) {
                 throw new IOException(
-                        "partition %d: the index has no sequence %d".formatted(partitionId, next));
+                        "partition %d: the index has no sequence %d, so it is incomplete or corrupt: stop the server and run 'sierradb reindex'"
+                                .formatted(partitionId, next));
             } else {
                 if (frame.kind() == FrameKind.LOST) {
                     lost = lost == NONE ? next : lost;

@@ -43,7 +43,7 @@ final class PartitionScanner extends EventScanner {
         long event = wanted - frame.firstSequence();
         if (frame.partitionId() != partitionId || event < 0 || event >= frame.eventCount()) {
             throw new IOException(
-                    "%s: the index points to offset %d for sequence %d of partition %d, but the event is not at that offset"
+                    "%s: the index points to offset %d for sequence %d of partition %d, but the event is not at that offset: run 'sierradb verify' to check for corruption"
                             .formatted(
                                     cursor.description(), frame.fileOffset(), wanted, partitionId));
         }
@@ -75,7 +75,8 @@ final class PartitionScanner extends EventScanner {
             }
         }
         throw new IOException(
-                "partition %d: the index has no sequence %d".formatted(partitionId, missing));
+                "partition %d: the index has no sequence %d, so it is incomplete or corrupt: stop the server and run 'sierradb reindex'"
+                        .formatted(partitionId, missing));
     }
 
     private long after(long sequence) {

@@ -34,7 +34,7 @@ final class PerStreamEventCounter {
             long events = reader.countEvents(prefix, EventGrouping.NONE, watermarks).events();
             if (events > MAX_READ) {
                 throw new CountRefusedException(
-                        "this count has to read the events of the matching streams, which is limited to %d events, but they have %d"
+                        "this count has to read the events of the matching streams, which is limited to %d events, but they have %d: use a longer prefix, or count without grouping"
                                 .formatted(MAX_READ, events));
             }
         }

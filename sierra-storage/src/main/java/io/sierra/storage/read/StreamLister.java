@@ -15,13 +15,17 @@ public interface StreamLister {
                 @Override
                 public StreamPage list(StreamRange range, int count, IntPredicate partitions)
                         throws IOException {
-                    throw new IOException("this reader cannot list streams");
+                    throw new IOException(
+                            "this reader cannot list streams: it has no access to a stream"
+                                    + " catalogue");
                 }
 
                 @Override
                 public EventCounts count(EventGrouping by, IntPredicate partitions)
                         throws IOException {
-                    throw new IOException("this reader cannot count events");
+                    throw new IOException(
+                            "this reader cannot count events: it has no access to a stream"
+                                    + " catalogue");
                 }
             };
 
@@ -33,7 +37,8 @@ public interface StreamLister {
 
     /** Counts the streams whose names have a prefix, and their events. */
     default EventCounts count(byte[] prefix, IntPredicate partitions) throws IOException {
-        throw new IOException("this reader cannot count events");
+        throw new IOException(
+                "this reader cannot count events: it has no access to a stream catalogue");
     }
 
     /** Returns a stream's partition key if it is listed with this last version, or else null. */

@@ -62,7 +62,7 @@ final class StreamScanner extends EventScanner {
 
         if (!moveToVersion(frame, wanted)) {
             throw new IOException(
-                    "%s: the index points to offset %d for version %d of stream %s, but the event is not at that offset"
+                    "%s: the index points to offset %d for version %d of stream %s, but the event is not at that offset: run 'sierradb verify' to check for corruption"
                             .formatted(
                                     cursor.description(), frame.fileOffset(), wanted, stream.id()));
         }
@@ -150,7 +150,8 @@ final class StreamScanner extends EventScanner {
                         : index.firstStreamVersionFrom(key.high(), key.low(), missing);
         if (next == missing && missing == lastMissing) {
             throw new IOException(
-                    "the index has no version %d of stream %s".formatted(missing, stream.id()));
+                    "the index has no version %d of stream %s, so it is incomplete or corrupt: stop the server and run 'sierradb reindex'"
+                            .formatted(missing, stream.id()));
         }
         lastMissing = missing;
         return next;

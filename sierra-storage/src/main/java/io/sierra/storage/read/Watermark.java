@@ -20,7 +20,7 @@ public final class Watermark {
 
     /** Makes everything below {@code newEnd} visible. */
     public void advanceTo(long newEnd) {
-        assert owner.isCurrentThread() : "a watermark has one writer";
+        assert owner.isCurrentThread() : "only the owner thread may advance a watermark";
         assert newEnd >= end : "watermark would decrease: " + end + " -> " + newEnd;
         end = newEnd;
     }

@@ -83,7 +83,9 @@ public final class EncodedEntry {
     public FrameKind kind() {
         FrameKind kind = FrameKind.ofCode(frame.getShort(FrameLayout.KIND_OFFSET));
         if (kind == null) {
-            throw new IllegalStateException("the entry was changed");
+            throw new IllegalStateException(
+                    "the log entry has an unknown frame kind: its buffer was modified after"
+                            + " validation");
         }
         return kind;
     }

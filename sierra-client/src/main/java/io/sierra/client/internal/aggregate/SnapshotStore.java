@@ -153,7 +153,11 @@ public final class SnapshotStore<S> {
                         .whenComplete((stored, failure) -> {
                             end.complete(null);
                             if (failure != null) {
-                                LOG.log(Level.DEBUG, "no snapshot of {0}: {1}", stream, failure);
+                                LOG.log(
+                                        Level.DEBUG,
+                                        "failed to store a snapshot of {0}: {1}",
+                                        stream,
+                                        failure);
                             }
                         });
     }

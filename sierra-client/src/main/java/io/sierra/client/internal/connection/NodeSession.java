@@ -52,7 +52,9 @@ final class NodeSession {
         if (chosen == null) {
             onLost(
                     call,
-                    new IOException("the client switched to another node"),
+                    new IOException(
+                            "the client switched to another node before it sent this attempt; the"
+                                    + " client retries the call until its timeout expires"),
                     /* wasSent= */ false);
         } else {
             chosen.send(call, timeoutNanos);

@@ -233,7 +233,8 @@ final class PipelinedConnection {
         }
         SentCall sent = inFlight.peek();
         if (sent == null) {
-            throw new ProtocolException("received a reply without a pending request");
+            throw new ProtocolException(
+                    "protocol error: received a reply without a pending request");
         }
         RemoteCall<?> call = sent.call();
         String first = call.readLeadingReplies(in);

@@ -433,7 +433,7 @@ public final class RetryingDispatcher implements AutoCloseable {
             if (session == route.current()) {
                 LOG.log(
                         System.Logger.Level.DEBUG,
-                        "{0} is lost: {1}",
+                        "lost the connection to {0}: {1}",
                         session.node,
                         reason.getMessage());
                 failOver(session);
@@ -480,8 +480,11 @@ public final class RetryingDispatcher implements AutoCloseable {
                                         && session.isIdle())
                         .toList();
         sessions.removeAll(left);
-        left.forEach(
-                session -> session.close(new IOException("the client switched to another node")));
+        left.forEach(session ->
+                session.close(
+                        new IOException(
+                                "the client switched to another node and closed this connection; it"
+                                    + " retries unanswered calls until their timeout expires")));
     }
 
     /** Checks a node's health by opening a new connection, which fails if the node is frozen. */
@@ -498,7 +501,10 @@ public final class RetryingDispatcher implements AutoCloseable {
     /** Resends calls on new connections if the node is healthy but its connections are silent. */
     private void resendIfSilent(NodeSession session) {
         if (session.abandonIfSilent()) {
-            LOG.log(System.Logger.Level.DEBUG, "connections to {0} are silent", session.node);
+            LOG.log(
+                    System.Logger.Level.DEBUG,
+                    "connections to {0} are not responding; reconnecting",
+                    session.node);
             route.leaders().stopUsing(session);
             replace(session, route.nodeIndex());
             session.takeResendable().forEach(call -> send(call, /* bufferWaitNanos= */ 0));

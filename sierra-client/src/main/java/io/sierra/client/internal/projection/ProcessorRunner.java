@@ -354,7 +354,11 @@ public final class ProcessorRunner extends SubscriptionTask {
                 worker.end();
                 share.end();
             } catch (Exception e) {
-                LOG.log(Level.DEBUG, "others take over when the lease ends", e);
+                LOG.log(
+                        Level.DEBUG,
+                        "failed to release the processor lease; other instances take over when it"
+                                + " expires",
+                        e);
             }
         }
     }
@@ -473,7 +477,7 @@ public final class ProcessorRunner extends SubscriptionTask {
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
         } catch (ExecutionException | TimeoutException e) {
-            LOG.log(Level.DEBUG, "{0} does not know its lag: {1}", name(), e);
+            LOG.log(Level.DEBUG, "{0} cannot determine its consumer lag: {1}", name(), e);
         }
         return null;
     }

@@ -295,7 +295,7 @@ public abstract class ProcessorWorker<E> {
                                     .isEmpty();
             LOG.log(
                     isFirstReport ? Level.WARNING : Level.DEBUG,
-                    "{0} waits at {1}: {2}",
+                    "{0} is blocked at {1} and will retry: {2}",
                     executor.name,
                     queue,
                     reason);
@@ -409,7 +409,7 @@ public abstract class ProcessorWorker<E> {
         } catch (Exception e) {
             LOG.log(
                     Level.DEBUG,
-                    "{0} cannot store the position of {1}: {2}",
+                    "{0} cannot store the checkpoint at {1}: {2}",
                     executor.name,
                     queue,
                     e);
@@ -472,7 +472,7 @@ public abstract class ProcessorWorker<E> {
         boolean isFirstReport = retryBlockedReason.getAndSet(blockedReason).isEmpty();
         LOG.log(
                 isFirstReport ? Level.WARNING : Level.DEBUG,
-                "{0} waits at {1}",
+                "{0} is blocked and will retry {1}",
                 executor.name,
                 blockedReason);
     }

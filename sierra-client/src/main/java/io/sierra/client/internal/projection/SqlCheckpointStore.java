@@ -97,7 +97,9 @@ public final class SqlCheckpointStore implements CheckpointStore {
                             connection, "DELETE FROM sierra_selections WHERE processor = ?", mark)
                     == 0) {
                 throw new SQLException(
-                        "the transaction was rolled back within the handler", "40000");
+                        "the transaction was rolled back within the handler: a handler must not"
+                                + " roll back its connection, or ignore an SQLException that did",
+                        "40000");
             }
         }
 

@@ -78,7 +78,11 @@ public final class StreamTrimmer {
                                         : CompletableFuture.completedFuture(null))
                         .whenComplete((trimmed, failure) -> {
                             if (failure != null) {
-                                LOG.log(Level.DEBUG, "{0} is not trimmed: {1}", stream, failure);
+                                LOG.log(
+                                        Level.DEBUG,
+                                        "failed to trim stream {0}: {1}",
+                                        stream,
+                                        failure);
                             }
                         });
     }

@@ -258,7 +258,11 @@ public final class SqlDatabase {
             }
             connection.setNetworkTimeout(Runnable::run, timeout);
         } catch (SQLException e) {
-            LOG.log(Level.DEBUG, "a connection is lost after its transaction: {0}", e.toString());
+            LOG.log(
+                    Level.DEBUG,
+                    "failed to reset the timeouts of a database connection after its transaction:"
+                            + " {0}",
+                    e.toString());
         }
     }
 

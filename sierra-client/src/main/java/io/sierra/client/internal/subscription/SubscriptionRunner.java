@@ -243,7 +243,7 @@ public final class SubscriptionRunner extends SubscriptionTask {
     }
 
     private void onLost(NodeAddress node, @Nullable String reason) {
-        LOG.log(Level.DEBUG, "{0} is lost: {1}", node, reason);
+        LOG.log(Level.DEBUG, "lost the connection to {0}: {1}", node, reason);
         state = waiting(node + ": " + reason);
     }
 

@@ -131,7 +131,8 @@ final class ChunkedBuffer extends OutputStream {
         } catch (CharacterCodingException _) {
             return false;
         } catch (IOException e) {
-            throw new UncheckedIOException("memory cannot be read", e);
+            throw new UncheckedIOException(
+                    "unexpected I/O error while reading an in-memory buffer", e);
         }
     }
 

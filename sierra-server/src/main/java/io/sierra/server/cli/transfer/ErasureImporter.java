@@ -59,7 +59,9 @@ final class ErasureImporter {
             throws BadLineException {
         Erasure erasure = Erasure.parse(0, 0, 0, 0, event.payload());
         if (erasure == null || erasure.expiry() != null) {
-            throw new BadLineException("the payload does not specify which events to erase");
+            throw new BadLineException(
+                    "the payload does not specify which events to erase, as a StreamErased line"
+                            + " must");
         }
         String stream = erasure.streamId().toString();
         UUID key = streams.remap(stream, keyIn(event.payload()));
@@ -84,7 +86,8 @@ final class ErasureImporter {
             PartitionKey key = Erasure.keyIn(payload);
             return key.toUuid();
         } catch (IOException | IllegalArgumentException e) {
-            throw new BadLineException("the payload has no partition_key", e);
+            throw new BadLineException(
+                    "the payload has no partition_key, which a StreamErased line requires", e);
         }
     }
 

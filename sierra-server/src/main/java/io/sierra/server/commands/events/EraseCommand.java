@@ -45,7 +45,7 @@ public final class EraseCommand implements ServerCommand {
                     PositionStreams.newestPositions(reader, streamId, order.key(), watermark);
             if (first == positions && last >= positions) {
                 throw Words.invalidArgument(
-                        "event %d of stream %s%s; only earlier events can be erased"
+                        "event %d of stream %s%s: it is the latest checkpoint of a consumer group or processor, so only earlier events can be erased"
                                 .formatted(positions, streamId, PositionStreams.STAYS));
             }
             return EraseOrder.of(

@@ -52,7 +52,8 @@ public final class HelloCommand extends ImmediateCommand {
                 ClientSubscriptions.of(client).count() > 0 || ClientChannels.of(client).count() > 0;
         if (hasSubscriptions && version != client.session().version()) {
             throw new RefusedException(
-                    "ERR the protocol cannot be changed while there are subscriptions");
+                    "ERR the protocol cannot be changed while there are subscriptions: unsubscribe"
+                            + " first, or use another connection");
         }
         String newName = name;
         Runnable afterLogin = () -> applyAndReply(client, version, newName);

@@ -129,7 +129,10 @@ final class ClusterToolsTest {
             assertThat(CommandRun.of(home, "cluster", "resize", "1", address[0], address[1]))
                     .isEqualTo(
                             new CommandRun(
-                                    1, "", "sierradb: N must be between 2 and 1024, but got 1\n"));
+                                    1,
+                                    "",
+                                    "sierradb: the node count N must be between 2 and 1024, but got"
+                                            + " 1\n"));
             assertThat(CommandRun.of(home, "cluster", "resize", "x").err()).contains("(N)");
         }
     }

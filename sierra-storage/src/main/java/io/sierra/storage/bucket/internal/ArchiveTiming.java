@@ -16,7 +16,9 @@ public record ArchiveTiming(Duration grace, LongSupplier nanoTime) {
 
     public ArchiveTiming {
         if (grace.isNegative()) {
-            throw new IllegalArgumentException("grace must not be negative: " + grace);
+            throw new IllegalArgumentException(
+                    "the grace period for local copies of archived segments must not be negative: "
+                            + grace);
         }
     }
 

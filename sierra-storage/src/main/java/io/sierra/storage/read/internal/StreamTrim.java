@@ -76,7 +76,7 @@ public record StreamTrim(StreamId streamId, PartitionKey key, @Nullable EventId 
         long checkpoint = CheckpointStreams.lastCheckpoint(reader, streamId, key, watermark);
         if (checkpoint != Long.MAX_VALUE) {
             throw new IllegalArgumentException(
-                    "event %d of stream %s%s; KEEP 1 trims those before it"
+                    "event %d of stream %s%s: it is the latest checkpoint of a consumer group or processor, so the stream cannot be deleted; use ETRIM with KEEP 1 to remove the earlier events"
                             .formatted(checkpoint, streamId, CHECKPOINT_STAYS));
         }
         return ExpiryOrders.trimAll(reader, partitionId, streamId, key, watermark, id, user);
