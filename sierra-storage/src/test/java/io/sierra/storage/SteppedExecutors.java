@@ -69,7 +69,9 @@ final class SteppedExecutors implements BackgroundExecutors {
             if (waiting.isEmpty()) {
                 return true;
             }
-            waiting.getFirst().runOne();
+            // Delays are ignored, so a task that retries until another executor has caught up
+            // would starve that executor under a fixed priority.
+            waiting.get(done < limit / 2 ? 0 : done % waiting.size()).runOne();
         }
         return false;
     }
