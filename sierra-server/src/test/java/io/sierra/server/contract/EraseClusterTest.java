@@ -29,7 +29,7 @@ class EraseClusterTest {
 
     @BeforeAll
     static void start(@TempDir Path directory) throws Exception {
-        cluster = new RealCluster(directory, NODES, /* copies= */ 2);
+        cluster = new RealCluster(directory, NODES, /* replicas= */ 2);
         cluster.startAll();
     }
 

@@ -27,7 +27,7 @@ class RetentionClusterTest {
 
     @BeforeAll
     static void start(@TempDir Path directory) throws Exception {
-        cluster = new RealCluster(directory, NODES, /* copies= */ NODES);
+        cluster = new RealCluster(directory, NODES, /* replicas= */ NODES);
         cluster.startAll();
     }
 
