@@ -88,7 +88,7 @@ public final class Boundary<E> {
             if (produced.isEmpty() && wanted.equals(view.versions())) {
                 boolean isRepeated =
                         id != null
-                                && lookup.find(EventIds.derive(id, writeTo, key.hash(), 0))
+                                && lookup.find(EventIds.derive(id.id(), writeTo, key.hash(), 0))
                                         .isPresent();
                 if (rejection != null && !isRepeated) {
                     throw rejection;

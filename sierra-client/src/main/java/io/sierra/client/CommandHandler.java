@@ -280,7 +280,8 @@ public final class CommandHandler<C, S, E> {
             return null;
         }
         int keyHash = AppendRequest.keyOf(stream).hash();
-        StoredEvent first = lookup().find(EventIds.derive(id, stream, keyHash, 0)).orElse(null);
+        StoredEvent first =
+                lookup().find(EventIds.derive(id.id(), stream, keyHash, 0)).orElse(null);
         if (first == null) {
             return null;
         }
@@ -288,7 +289,7 @@ public final class CommandHandler<C, S, E> {
         long last = first.version();
         for (Recorded<E> event : events.read(stream).from(first.version())) {
             int index = (int) (event.version() - first.version());
-            if (!event.id().equals(EventIds.derive(id, stream, keyHash, index))) {
+            if (!event.id().equals(EventIds.derive(id.id(), stream, keyHash, index))) {
                 break;
             }
             produced.add(event.event());

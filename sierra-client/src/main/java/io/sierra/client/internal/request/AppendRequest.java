@@ -105,7 +105,7 @@ public final class AppendRequest {
                                         key.hash(),
                                         ThreadLocalRandom.current())
                                 .toUuid()
-                        : EventIds.derive(command, stream, key.hash(), writes.size());
+                        : EventIds.derive(command.id(), stream, key.hash(), writes.size());
         add(new Write(stream, id, /* time= */ null, name, expected, payload, metadata));
     }
 

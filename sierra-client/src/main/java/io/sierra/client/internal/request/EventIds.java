@@ -1,6 +1,5 @@
 package io.sierra.client.internal.request;
 
-import io.sierra.client.CommandId;
 import io.sierra.client.internal.Utf8;
 import io.sierra.protocol.id.EventId;
 import java.nio.ByteBuffer;
@@ -12,12 +11,12 @@ import java.util.UUID;
 public final class EventIds {
     private EventIds() {}
 
-    /** Returns the id of the event at {@code index} among the events of {@code command}. */
-    public static UUID derive(CommandId command, String stream, int keyHash, int index) {
-        UUID id = command.id();
+    /** Returns the id of the event at {@code index} among the events of a command. */
+    public static UUID derive(UUID commandId, String stream, int keyHash, int index) {
         byte[] name = Utf8.bytes(stream);
         ByteBuffer source = ByteBuffer.allocate(2 * Long.BYTES + Integer.BYTES + name.length);
-        source.putLong(id.getMostSignificantBits()).putLong(id.getLeastSignificantBits());
+        source.putLong(commandId.getMostSignificantBits())
+                .putLong(commandId.getLeastSignificantBits());
         source.putInt(index).put(name);
         return EventId.derive(sha256(source.array()), keyHash).toUuid();
     }

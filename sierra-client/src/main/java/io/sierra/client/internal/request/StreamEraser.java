@@ -34,7 +34,8 @@ public final class StreamEraser {
         words.addAll(
                 List.of(
                         "EVENT_ID",
-                        EventIds.derive(command, TOMBSTONE_ID_PREFIX + stream, key.hash(), 0)));
+                        EventIds.derive(
+                                command.id(), TOMBSTONE_ID_PREFIX + stream, key.hash(), 0)));
         return dispatcher.call(
                 new RemoteCall<>(RespConnection.encode(words), key.hash(), in -> read(stream, in)));
     }

@@ -45,7 +45,7 @@ public final class StreamTrimmer {
         words.addAll(
                 List.of(
                         "EVENT_ID",
-                        EventIds.derive(id, TOMBSTONE_ID_PREFIX + stream, key.hash(), 0)));
+                        EventIds.derive(id.id(), TOMBSTONE_ID_PREFIX + stream, key.hash(), 0)));
         return dispatcher.start(
                 new RemoteCall<>(RespConnection.encode(words), key.hash(), this::read));
     }
