@@ -56,14 +56,17 @@ public record StoreOptions(
                     "segments of %d bytes are too small for %d partitions in a bucket: use larger segments or more buckets"
                             .formatted(segmentSizeBytes, perBucket));
         }
-        if (eraseDelayMillis < 0) {
+        requireAtLeast(0, eraseDelayMillis, "eraseDelayMillis");
+        requireAtLeast(0, cacheBytes, "cacheBytes");
+        requireAtLeast(1, indexBytes, "indexBytes");
+        requireAtLeast(1, maxMappings, "maxMappings");
+        requireAtLeast(0, maxRebuildBytesAtOpen, "maxRebuildBytesAtOpen");
+    }
+
+    private static void requireAtLeast(long min, long value, String name) {
+        if (value < min) {
             throw new IllegalArgumentException(
-                    "the erase delay must not be negative, but got " + eraseDelayMillis + " ms");
-        }
-        if (cacheBytes < 0 || indexBytes < 1 || maxMappings < 1 || maxRebuildBytesAtOpen < 0) {
-            throw new IllegalArgumentException(
-                    "invalid limits: cache %d bytes, indexes %d bytes, %d mappings, rebuild at startup %d bytes; indexes and mappings must be at least 1, and the other limits must not be negative"
-                            .formatted(cacheBytes, indexBytes, maxMappings, maxRebuildBytesAtOpen));
+                    "%s must be at least %d, but got %d".formatted(name, min, value));
         }
     }
 

@@ -187,7 +187,7 @@ public final class Groups implements AutoCloseable {
         for (ClusterStatus.Member other : cluster.nodes()) {
             if (other.protocol() == 0) {
                 throw new GroupException(
-                        "TRYAGAIN MAXDELIVERIES cannot be used until the release of node %d is known: start that node"
+                        "TRYAGAIN MAXDELIVERIES needs support from every node, but the software version of node %d is unknown: start that node"
                                 .formatted(other.index()));
             }
             if (!other.release().has(Capability.SET_ASIDE)) {

@@ -118,7 +118,7 @@ final class GroupParkingTest {
                                 + " 0.2.0");
         assertThatThrownBy(
                         () -> Groups.requireOnAllNodes(clusterWith(ClusterStatus.Member.unseen(1))))
-                .hasMessageContaining("until the release of node 1 is known");
+                .hasMessageContaining("the software version of node 1 is unknown");
     }
 
     private static ClusterStatus.Member downWith(int protocol) {

@@ -98,7 +98,8 @@ public final class SqlCheckpointStore implements CheckpointStore {
                     == 0) {
                 throw new SQLException(
                         "the transaction was rolled back within the handler: a handler must not"
-                                + " roll back its connection, or ignore an SQLException that did",
+                            + " call rollback(), and must rethrow any SQLException that aborts the"
+                            + " transaction",
                         "40000");
             }
         }
