@@ -7,7 +7,7 @@
 # C1 alone a start takes a fifth less, and everything after it more. The AOT cache of JDK 27 has the
 # methods' profiles for ZGC too, but C2 has nearly as much to do: the first appends cost 6 % less.
 #
-# make_class_archive JAVA OPTIONS_FILE JAR ARCHIVE runs io.sierra.server.cli.TrainingRun in a directory
+# make_class_archive JAVA OPTIONS_FILE JAR ARCHIVE runs io.sierra.server.cli.CdsTrainingRun in a directory
 # that it deletes, and writes what classes that has loaded. Without the archive, or with one of another
 # jar, everything works as well, only slower to start: so a failure here is none.
 # A caller that does not wait for the result sets archive_priority=nice.
@@ -19,7 +19,7 @@ make_class_archive() {
   # archive may not be whole. The heap is small, since a server may be starting beside it.
   if JAVA_TOOL_OPTIONS='' JDK_JAVA_OPTIONS='' ${archive_priority:-} "$1" "@$2" -Xms32m -Xmx96m \
     "-XX:ArchiveClassesAtExit=$4.$$" "-XX:ErrorFile=$training/error" -Xlog:disable \
-    -cp "$3" io.sierra.server.cli.TrainingRun "$training/db" >"$training/log" 2>&1 && [ -f "$4.$$" ]; then
+    -cp "$3" io.sierra.server.cli.CdsTrainingRun "$training/db" >"$training/log" 2>&1 && [ -f "$4.$$" ]; then
     mv "$4.$$" "$4"
   fi
   rm -f "$4.$$"

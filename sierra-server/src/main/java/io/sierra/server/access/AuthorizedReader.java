@@ -161,7 +161,7 @@ public final class AuthorizedReader implements EventReader {
                     range.selecting(selection.containing("")),
                     Long.MAX_VALUE,
                     watermark,
-                    new AuthorizedSearch(user, selection.text(), count, visitor));
+                    new AuthorizedEventSearch(user, selection.text(), count, visitor));
         }
         FilteredScan scan = new FilteredScan(count, visitor);
         long next =

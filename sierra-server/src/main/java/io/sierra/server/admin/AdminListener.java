@@ -86,7 +86,7 @@ public final class AdminListener implements AutoCloseable {
             throws IOException {
         ConsoleOriginPolicy originPolicy = new ConsoleOriginPolicy(names);
         MetricsEndpoint metrics = new MetricsEndpoint(node, frontEnd, workers);
-        TabKeyStore keys = new TabKeyStore(System::nanoTime);
+        BrowserTabKeyStore keys = new BrowserTabKeyStore(System::nanoTime);
         AdminListener listener =
                 new AdminListener(
                         address,

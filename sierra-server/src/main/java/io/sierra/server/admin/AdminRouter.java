@@ -12,13 +12,13 @@ final class AdminRouter {
     private final Node node;
     private final MetricsEndpoint metrics;
     private final ConsoleOriginPolicy originPolicy;
-    private final TabKeyStore keys;
+    private final BrowserTabKeyStore keys;
 
     AdminRouter(
             Node node,
             MetricsEndpoint metrics,
             ConsoleOriginPolicy originPolicy,
-            TabKeyStore keys) {
+            BrowserTabKeyStore keys) {
         this.node = node;
         this.metrics = metrics;
         this.originPolicy = originPolicy;
@@ -37,7 +37,7 @@ final class AdminRouter {
                         : AdminResponse.text(HttpResponseStatus.SERVICE_UNAVAILABLE, reason);
             }
             case "/metrics" -> metrics.page(accept);
-            case TabKeyStore.PATH -> key(headers);
+            case BrowserTabKeyStore.PATH -> key(headers);
             case "/" -> accept.contains(HttpHeaderValues.TEXT_HTML) ? console(headers) : notFound();
             default -> {
                 AdminResponse file = ConsoleFiles.at(path);
@@ -58,7 +58,7 @@ final class AdminRouter {
         if (refusal != null) {
             return AdminResponse.text(HttpResponseStatus.FORBIDDEN, refusal);
         }
-        byte[] key = keys.find(headers.get(TabKeyStore.HEADER, ""));
+        byte[] key = keys.find(headers.get(BrowserTabKeyStore.HEADER, ""));
         return key == null
                 ? AdminResponse.text(HttpResponseStatus.NOT_FOUND, "the saved login has expired")
                 : new AdminResponse(HttpResponseStatus.OK, "application/octet-stream", key);

@@ -43,10 +43,10 @@ final class ConsoleWebSocketUpgrader {
 
     private final ConsoleOriginPolicy originPolicy;
     private final ClientEntrance entrance;
-    private final TabKeyStore keys;
+    private final BrowserTabKeyStore keys;
 
     ConsoleWebSocketUpgrader(
-            ConsoleOriginPolicy originPolicy, ClientEntrance entrance, TabKeyStore keys) {
+            ConsoleOriginPolicy originPolicy, ClientEntrance entrance, BrowserTabKeyStore keys) {
         this.originPolicy = originPolicy;
         this.entrance = entrance;
         this.keys = keys;

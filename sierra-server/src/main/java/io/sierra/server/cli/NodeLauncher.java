@@ -102,7 +102,10 @@ final class NodeLauncher implements ServerLauncher {
     private static RunningNode start(Settings settings, LocalNode node, SierraServer server) {
         try {
             return new RunningNode(
-                    settings, node, server, AdminPort.open(settings.admin(), node, server));
+                    settings,
+                    node,
+                    server,
+                    AdminListenerLauncher.open(settings.admin(), node, server));
         } catch (RuntimeException | Error e) {
             server.close();
             throw e;

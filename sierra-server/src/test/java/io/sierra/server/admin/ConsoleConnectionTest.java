@@ -212,19 +212,19 @@ final class ConsoleConnectionTest {
     @Test
     void tabKey_requiresTheTabIdAndAnAllowedHost() throws IOException {
         String id = "0123456789abcdef".repeat(2);
-        String tab = TabKeyStore.HEADER + ": " + id + "\r\n";
+        String tab = BrowserTabKeyStore.HEADER + ": " + id + "\r\n";
         String own = "Host: " + host + "\r\n";
-        assertThat(headersOf(TabKeyStore.PATH, own, tab)).startsWith("HTTP/1.1 404 ");
+        assertThat(headersOf(BrowserTabKeyStore.PATH, own, tab)).startsWith("HTTP/1.1 404 ");
         String origin = "Origin: http://" + host + "\r\n";
         assertThat(headersOf(ConsoleWebSocketUpgrader.PATH + "?tab=" + id, own, origin, UPGRADE))
                 .contains("HTTP/1.1 101 ");
 
         try (Socket _ = socket) {
             connect();
-            assertThat(headersOf(TabKeyStore.PATH, own)).startsWith("HTTP/1.1 404 ");
-            assertThat(headersOf(TabKeyStore.PATH, "Host: other.example\r\n", tab))
+            assertThat(headersOf(BrowserTabKeyStore.PATH, own)).startsWith("HTTP/1.1 404 ");
+            assertThat(headersOf(BrowserTabKeyStore.PATH, "Host: other.example\r\n", tab))
                     .contains("HTTP/1.1 403 ");
-            assertThat(headersOf(TabKeyStore.PATH, own, tab))
+            assertThat(headersOf(BrowserTabKeyStore.PATH, own, tab))
                     .contains("HTTP/1.1 200 ", "cache-control: no-store")
                     .doesNotContainIgnoringCase("access-control");
         }

@@ -31,7 +31,7 @@ final class MetricNamesTest {
 
     @Test
     void referencedMetrics_areExported() throws Exception {
-        Set<String> exported = namesIn(AllMetrics.scrape(directory));
+        Set<String> exported = namesIn(MetricCoverageFixture.scrape(directory));
         for (String reader : REFERENCING_FILES) {
             Set<String> referenced = namesIn(Files.readString(Path.of(reader)));
             // Names such as sierradb_0… are package file names, not metrics.

@@ -14,7 +14,7 @@ final class LogControlTest {
     /** Standard output must stay clean, because export writes its events there. */
     @Test
     void subcommand_logsOnStandardError(@TempDir Path directory) {
-        CommandRun.onStore(directory, directory.toString(), "stats");
+        CommandLineResult.onStore(directory, directory.toString(), "stats");
 
         LoggerContext context = (LoggerContext) LoggerFactory.getILoggerFactory();
         assertThat(context.getLogger(Logger.ROOT_LOGGER_NAME).iteratorForAppenders())

@@ -58,9 +58,9 @@ final class ServerCommandTest {
 
     @Test
     void start_signal_stopsTheServerAndExitsWith0() {
-        CommandRun run = run("--dir", "d", "--client-address", "127.0.0.1:0");
+        CommandLineResult run = run("--dir", "d", "--client-address", "127.0.0.1:0");
 
-        assertThat(run).isEqualTo(new CommandRun(0, "", ""));
+        assertThat(run).isEqualTo(new CommandLineResult(0, "", ""));
         assertThat(calls).containsExactly("launch", "close");
         assertThat(lines()).hasSize(3);
         assertThat(lines().getFirst())
@@ -96,8 +96,8 @@ final class ServerCommandTest {
     void start_flags_overrideFileAndEnvironment() throws Exception {
         Files.writeString(home.resolve("my.toml"), "sync.policy = \"os\"\ndir = \"f\"");
 
-        CommandRun run =
-                CommandRun.of(
+        CommandLineResult run =
+                CommandLineResult.of(
                         home,
                         Map.of("SIERRA_BUCKET_COUNT", "8"),
                         this::launch,
@@ -135,7 +135,7 @@ final class ServerCommandTest {
 
     @Test
     void start_invalidSettings_exitsWith1AndListsThemAll() {
-        CommandRun run = run("--client-address", "x", "--node-count", "3");
+        CommandLineResult run = run("--client-address", "x", "--node-count", "3");
 
         assertThat(run.exitCode()).isEqualTo(1);
         assertThat(run.err())
@@ -152,11 +152,12 @@ final class ServerCommandTest {
                     throw new CommandFailedException("cannot listen on 0.0.0.0:9090: in use");
                 };
 
-        CommandRun run = CommandRun.of(home, Map.of(), busy, stopSignal);
+        CommandLineResult run = CommandLineResult.of(home, Map.of(), busy, stopSignal);
 
         assertThat(run)
                 .isEqualTo(
-                        new CommandRun(1, "", "sierradb: cannot listen on 0.0.0.0:9090: in use\n"));
+                        new CommandLineResult(
+                                1, "", "sierradb: cannot listen on 0.0.0.0:9090: in use\n"));
     }
 
     @Test
@@ -165,7 +166,7 @@ final class ServerCommandTest {
         assertThat(run("extra").exitCode()).isEqualTo(2);
         assertThat(run("--mdns").exitCode()).isEqualTo(2);
         assertThat(run("import").exitCode()).isEqualTo(2);
-        CommandRun level = run("--log", "loud");
+        CommandLineResult level = run("--log", "loud");
         assertThat(level.exitCode()).isEqualTo(2);
         assertThat(level.err()).contains("'loud' must be a level or target=level");
         assertThat(calls).isEmpty();
@@ -195,7 +196,7 @@ final class ServerCommandTest {
 
     @Test
     void helpAndVersion_exitWith0() {
-        CommandRun help = run("--help");
+        CommandLineResult help = run("--help");
         assertThat(help.exitCode()).isZero();
         assertThat(help.out())
                 .contains("--dir", "--client-address", "--cluster-address", "--config", "--log")
@@ -236,8 +237,8 @@ final class ServerCommandTest {
         assertThat(lines()).isEmpty();
     }
 
-    private CommandRun run(String... arguments) {
-        return CommandRun.of(home, Map.of(), this::launch, stopSignal, arguments);
+    private CommandLineResult run(String... arguments) {
+        return CommandLineResult.of(home, Map.of(), this::launch, stopSignal, arguments);
     }
 
     private ServerLauncher.RunningServer launch(ServerConfig config) {

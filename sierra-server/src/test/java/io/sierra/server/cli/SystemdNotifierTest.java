@@ -22,7 +22,8 @@ final class SystemdNotifierTest {
                 _ -> {
                     throw new CommandFailedException("it cannot start", failure);
                 };
-        return CommandRun.of(home, environment, launcher, new StopSignal(), arguments).exitCode();
+        return CommandLineResult.of(home, environment, launcher, new StopSignal(), arguments)
+                .exitCode();
     }
 
     @Test

@@ -2,7 +2,7 @@ package io.sierra.server.contract;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.sierra.server.cli.CommandRun;
+import io.sierra.server.cli.CommandLineResult;
 import io.sierra.server.testing.AbstractServerTest;
 import io.sierra.server.testing.RealServer;
 import io.sierra.server.testing.Reply;
@@ -164,8 +164,9 @@ class HashTagTest extends AbstractServerTest<RealServer> {
         Path file = Files.write(home.resolve("events.jsonl"), List.of(lines));
         String address = "127.0.0.1:" + server.address().getPort();
 
-        CommandRun run =
-                CommandRun.of(home, "import", file.toString(), "--address", address, "--skip-bad");
+        CommandLineResult run =
+                CommandLineResult.of(
+                        home, "import", file.toString(), "--address", address, "--skip-bad");
         assertThat(run.out()).contains("4 new, 0 already there, 1 failed");
         assertThat(run.err()).contains("line 5: partition_key differs from earlier lines");
         assertThat(Reply.parse(client.call("EPSCAN", KEY, "-", "+")).events())
@@ -174,8 +175,11 @@ class HashTagTest extends AbstractServerTest<RealServer> {
         assertThat(client.call("ESVER", "order-1", "PARTITION_KEY", OTHER_KEY)).isEqualTo(":0\r\n");
 
         Path exported = home.resolve("exported.jsonl");
-        CommandRun.of(home, "export", "--address", address, "-o", exported.toString());
-        assertThat(CommandRun.of(home, "import", exported.toString(), "--address", address).out())
+        CommandLineResult.of(home, "export", "--address", address, "-o", exported.toString());
+        assertThat(
+                        CommandLineResult.of(
+                                        home, "import", exported.toString(), "--address", address)
+                                .out())
                 .contains("0 new, 4 already there, 0 failed");
     }
 

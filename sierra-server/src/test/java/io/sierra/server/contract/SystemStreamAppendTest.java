@@ -7,7 +7,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.sierra.protocol.id.OwnStreams;
 import io.sierra.protocol.id.PartitionKey;
 import io.sierra.protocol.id.StreamId;
-import io.sierra.server.cli.CommandRun;
+import io.sierra.server.cli.CommandLineResult;
 import io.sierra.server.testing.RealServer;
 import io.sierra.server.testing.Reply;
 import io.sierra.server.testing.RespClient;
@@ -209,7 +209,7 @@ class SystemStreamAppendTest {
         succeed("ACL SETUSER ann on");
         assertThat(run("backup", "target").exitCode()).isZero();
 
-        assertThat(CommandRun.of(directory, "restore", "target", "--dir", "copy").exitCode())
+        assertThat(CommandLineResult.of(directory, "restore", "target", "--dir", "copy").exitCode())
                 .isZero();
         assertThat(EventStore.meta(directory.resolve("copy")).orElseThrow().features())
                 .contains(Features.TAKEOVERS);
@@ -290,7 +290,7 @@ class SystemStreamAppendTest {
         stop();
         start(STORE, "other");
 
-        CommandRun run = run("import", "--users", "--erase", "--unfinished=END", file);
+        CommandLineResult run = run("import", "--users", "--erase", "--unfinished=END", file);
 
         assertThat(run.exitCode()).as(run.err()).isZero();
         assertThat(run.err()).contains("4 lines that clients had appended");
@@ -304,9 +304,9 @@ class SystemStreamAppendTest {
                 .containsExactly("{g}");
     }
 
-    private CommandRun run(String... arguments) {
+    private CommandLineResult run(String... arguments) {
         String address = "--address=127.0.0.1:" + server.address().getPort();
-        return CommandRun.of(
+        return CommandLineResult.of(
                 directory,
                 Stream.concat(Stream.of(arguments), Stream.of(address)).toArray(String[]::new));
     }

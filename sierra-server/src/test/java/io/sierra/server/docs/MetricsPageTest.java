@@ -5,7 +5,7 @@ import static io.sierra.server.docs.ReferencePage.markUp;
 import static java.util.stream.Collectors.joining;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.sierra.server.admin.AllMetrics;
+import io.sierra.server.admin.MetricCoverageFixture;
 import io.sierra.testing.IntegrationTest;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -106,7 +106,7 @@ final class MetricsPageTest {
 
     @Test
     void pageIsCurrent() throws Exception {
-        String scrape = AllMetrics.scrape(directory);
+        String scrape = MetricCoverageFixture.scrape(directory);
         List<MatchResult> alerts =
                 ALERT.matcher(Files.readString(Path.of("../deploy/prometheus/sierradb.rules.yml")))
                         .results()
@@ -116,7 +116,7 @@ final class MetricsPageTest {
         assertThat(
                         families.keySet().stream()
                                 .map(name -> name.replaceAll("^" + PREFIX + "|_(total|info)$", "")))
-                .as("AllMetrics must make the server report every metric")
+                .as("MetricCoverageFixture must make the server report every metric")
                 .containsExactlyInAnyOrderElementsOf(declaredNames());
 
         ReferencePage page = new ReferencePage("Metrics reference");

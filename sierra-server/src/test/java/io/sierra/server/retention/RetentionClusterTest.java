@@ -4,7 +4,7 @@ import static io.sierra.server.testing.RealCluster.await;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.sierra.cluster.Node;
-import io.sierra.server.cli.CommandRun;
+import io.sierra.server.cli.CommandLineResult;
 import io.sierra.server.testing.RealCluster;
 import io.sierra.testing.SystemTest;
 import java.nio.file.Path;
@@ -145,7 +145,7 @@ class RetentionClusterTest {
 
             var _ = RetentionTestClient.ages(cluster.node(next)).look();
             assertThat(
-                            CommandRun.of(
+                            CommandLineResult.of(
                                             home,
                                             "cluster",
                                             "status",

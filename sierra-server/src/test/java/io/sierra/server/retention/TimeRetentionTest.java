@@ -3,7 +3,7 @@ package io.sierra.server.retention;
 import static io.sierra.server.testing.RealCluster.await;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.sierra.server.cli.CommandRun;
+import io.sierra.server.cli.CommandLineResult;
 import io.sierra.server.testing.Reply;
 import io.sierra.storage.segment.SegmentId;
 import io.sierra.testing.IntegrationTest;
@@ -190,12 +190,12 @@ class TimeRetentionTest extends AbstractSingleNodeTest {
         assertThat(policies.getFirst().get("warning").text())
                 .contains("720 hours", "ERETAIN CLOCK");
         assertThat(policies.getLast().get("warning").isNull()).isTrue();
-        assertThat(CommandRun.of(home, "cluster", "status", "--address", address).out())
+        assertThat(CommandLineResult.of(home, "cluster", "status", "--address", address).out())
                 .contains("paused on this server", "ERETAIN CLOCK");
 
         calls.ok(confirmation());
         assertThat(calls.ok("ERETAIN").elements().getFirst().get("warning").isNull()).isTrue();
-        assertThat(CommandRun.of(home, "cluster", "status", "--address", address).out())
+        assertThat(CommandLineResult.of(home, "cluster", "status", "--address", address).out())
                 .doesNotContain("paused");
     }
 
@@ -205,9 +205,12 @@ class TimeRetentionTest extends AbstractSingleNodeTest {
         calls.append("t-1", 2);
         endDay();
         stop();
-        assertThat(CommandRun.of(home, "backup", "target", "--dir", "" + directory).exitCode())
+        assertThat(
+                        CommandLineResult.of(home, "backup", "target", "--dir", "" + directory)
+                                .exitCode())
                 .isZero();
-        assertThat(CommandRun.of(home, "restore", "target", "--dir", "new").exitCode()).isZero();
+        assertThat(CommandLineResult.of(home, "restore", "target", "--dir", "new").exitCode())
+                .isZero();
         directory = home.resolve("new");
         clock.shift(Duration.ofDays(30));
         start();

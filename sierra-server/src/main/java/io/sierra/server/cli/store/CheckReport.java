@@ -111,7 +111,9 @@ final class CheckReport implements CheckListener {
             out.println(summary(counts, seconds));
         }
         out.flush();
-        return findingCount == 0 ? CheckCommands.EXIT_CLEAN : CheckCommands.EXIT_CORRUPT;
+        return findingCount == 0
+                ? IntegrityCheckCommands.EXIT_CLEAN
+                : IntegrityCheckCommands.EXIT_CORRUPT;
     }
 
     private String summary(CheckCounts counts, double seconds) {

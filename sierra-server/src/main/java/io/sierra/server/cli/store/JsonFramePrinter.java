@@ -1,13 +1,13 @@
 package io.sierra.server.cli.store;
 
-import static io.sierra.server.cli.store.FrameFields.eventId;
-import static io.sierra.server.cli.store.FrameFields.metadata;
-import static io.sierra.server.cli.store.FrameFields.name;
-import static io.sierra.server.cli.store.FrameFields.partitionKey;
-import static io.sierra.server.cli.store.FrameFields.payload;
-import static io.sierra.server.cli.store.FrameFields.time;
-import static io.sierra.server.cli.store.FrameFields.transactionId;
-import static io.sierra.server.cli.store.FrameFields.writeData;
+import static io.sierra.server.cli.store.FrameFieldFormatter.eventId;
+import static io.sierra.server.cli.store.FrameFieldFormatter.metadata;
+import static io.sierra.server.cli.store.FrameFieldFormatter.name;
+import static io.sierra.server.cli.store.FrameFieldFormatter.partitionKey;
+import static io.sierra.server.cli.store.FrameFieldFormatter.payload;
+import static io.sierra.server.cli.store.FrameFieldFormatter.time;
+import static io.sierra.server.cli.store.FrameFieldFormatter.transactionId;
+import static io.sierra.server.cli.store.FrameFieldFormatter.writeData;
 
 import com.fasterxml.jackson.core.JsonGenerator;
 import io.sierra.server.cli.tool.JsonText;

@@ -11,8 +11,8 @@ public final class StoreCommands {
     /** Creates the subcommands in the order in which the help lists them. */
     public static List<ToolCommand> create(Host host) {
         return List.of(
-                new CheckCommands.VerifyCommand(host),
-                new CheckCommands.ScrubCommand(host),
+                new IntegrityCheckCommands.VerifyCommand(host),
+                new IntegrityCheckCommands.ScrubCommand(host),
                 new BackupCommand(host),
                 new RestoreCommand(host),
                 new RepairCommand(host),

@@ -45,7 +45,7 @@ final class EventFile implements AutoCloseable {
         lines = new LineReader(text, MAX_LINE_BYTES);
     }
 
-    /** Opens a file; throws CommandFailedException if it has an {@link UnsupportedFormat}. */
+    /** Opens a file; throws CommandFailedException if it has an {@link UnsupportedImportFormat}. */
     static EventFile open(Path file) throws IOException {
         return validateFormat(
                 new EventFile(
@@ -76,7 +76,7 @@ final class EventFile implements AutoCloseable {
 
     private static EventFile validateFormat(EventFile file) throws IOException {
         try {
-            UnsupportedFormat.of(file.head())
+            UnsupportedImportFormat.of(file.head())
                     .ifPresent(format -> {
                         throw new CommandFailedException(file.name + " " + format.problem());
                     });
@@ -89,7 +89,7 @@ final class EventFile implements AutoCloseable {
 
     private byte[] head() throws IOException {
         try {
-            return lines.peek(UnsupportedFormat.HEAD_BYTES);
+            return lines.peek(UnsupportedImportFormat.HEAD_BYTES);
         } catch (IOException e) {
             throw unreadable(e);
         }

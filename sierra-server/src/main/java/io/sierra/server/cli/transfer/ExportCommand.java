@@ -80,7 +80,7 @@ final class ExportCommand extends RemoteCommand {
         checkSelection();
         Progress progress = progress(Progress.Unit.EVENTS);
         try (ReconnectingClient link = new ReconnectingClient(server(), RECONNECT_TIMEOUT)) {
-            List<ExportScan> scans = scans(link);
+            List<ExportScanSpec> scans = scans(link);
             if (output == null) {
                 long written =
                         export(link, scans, new FileOutputStream(FileDescriptor.out), progress);
@@ -115,23 +115,23 @@ final class ExportCommand extends RemoteCommand {
         }
     }
 
-    private List<ExportScan> scans(ReconnectingClient link) throws IOException {
+    private List<ExportScanSpec> scans(ReconnectingClient link) throws IOException {
         if (stream != null) {
             filter.onNamedStream();
-            ExportScan scan = ExportScan.ofStream(link, stream, partitionKey);
+            ExportScanSpec scan = ExportScanSpec.ofStream(link, stream, partitionKey);
             if (scan.events() == 0) {
                 err().println(noSuchStream(stream));
             }
-            ExportScan snapshots = snapshotsOf(StreamId.of(stream), link);
+            ExportScanSpec snapshots = snapshotsOf(StreamId.of(stream), link);
             return snapshots == null ? List.of(scan) : List.of(scan, snapshots);
         }
         return partition == null
-                ? ExportScan.ofStore(link)
-                : List.of(ExportScan.ofPartition(link, partition));
+                ? ExportScanSpec.ofStore(link)
+                : List.of(ExportScanSpec.ofPartition(link, partition));
     }
 
     /** Scans only the stream's current snapshots: later ones could cover unexported events. */
-    private @Nullable ExportScan snapshotsOf(StreamId base, ReconnectingClient link)
+    private @Nullable ExportScanSpec snapshotsOf(StreamId base, ReconnectingClient link)
             throws IOException {
         StreamId snapshots = SnapshotStreams.of(base);
         if (snapshots == null || base.toString().startsWith("$")) {
@@ -141,7 +141,7 @@ final class ExportCommand extends RemoteCommand {
                 partitionKey == null
                         ? link.ask(PartitionKeyMapper::detectKeyRule).keyOf(base).toString()
                         : partitionKey;
-        ExportScan scan = ExportScan.ofStream(link, snapshots.toString(), key);
+        ExportScanSpec scan = ExportScanSpec.ofStream(link, snapshots.toString(), key);
         return scan.events() == 0 ? null : scan.bounded();
     }
 
@@ -158,7 +158,7 @@ final class ExportCommand extends RemoteCommand {
 
     /** Exports to a temporary file and renames it to {@code file} once it is complete. */
     private long exportTo(
-            Path file, ReconnectingClient link, List<ExportScan> scans, Progress progress)
+            Path file, ReconnectingClient link, List<ExportScanSpec> scans, Progress progress)
             throws IOException {
         Path partialFile = file.resolveSibling(file.getFileName() + ".part");
         try {
@@ -171,7 +171,10 @@ final class ExportCommand extends RemoteCommand {
     }
 
     private long export(
-            ReconnectingClient link, List<ExportScan> scans, OutputStream out, Progress progress)
+            ReconnectingClient link,
+            List<ExportScanSpec> scans,
+            OutputStream out,
+            Progress progress)
             throws IOException {
         try (EventLineWriter writer = new EventLineWriter(withCompression(out))) {
             return new Exporter(link, filter, writer, progress).export(scans);

@@ -30,15 +30,15 @@ final class Exporter {
     }
 
     /** Writes the events of each scan in order, and returns how many were written. */
-    long export(List<ExportScan> scans) throws IOException {
-        long expected = scans.stream().mapToLong(ExportScan::events).sum();
-        for (ExportScan scan : scans) {
+    long export(List<ExportScanSpec> scans) throws IOException {
+        long expected = scans.stream().mapToLong(ExportScanSpec::events).sum();
+        for (ExportScanSpec scan : scans) {
             export(scan, expected);
         }
         return written;
     }
 
-    private void export(ExportScan scan, long expected) throws IOException {
+    private void export(ExportScanSpec scan, long expected) throws IOException {
         long next = 0;
         boolean more = true;
         while (more) {

@@ -145,7 +145,7 @@ final class ImportBatch {
         List<List<Object>> commands = new ArrayList<>();
         for (Item item : items) {
             if (probed.get(commands.size())) {
-                commands.add(append(item.event(), IdProbe.IMPOSSIBLE_VERSION));
+                commands.add(append(item.event(), ExistingEventIdProbe.IMPOSSIBLE_VERSION));
                 continue;
             }
             long version = Objects.requireNonNull(versions.get(StreamRef.of(item.event())));
@@ -249,7 +249,7 @@ final class ImportBatch {
             return false;
         }
         if (error.code().equals(ID_CONFLICT) && mayDiffer(item)) {
-            long version = IdProbe.versionOfId(item.event(), link);
+            long version = ExistingEventIdProbe.versionOfId(item.event(), link);
             if (version >= 0) {
                 onStored.accept(item.event(), version);
             }

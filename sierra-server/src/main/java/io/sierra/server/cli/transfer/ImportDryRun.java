@@ -42,10 +42,14 @@ final class ImportDryRun {
                 probed.add(item.event());
             }
         }
-        var versions = IdProbe.versionsOf(probed, link, new RetryBackoff(timeout)).iterator();
+        var versions =
+                ExistingEventIdProbe.versionsOf(probed, link, new RetryBackoff(timeout)).iterator();
         for (ImportBatch.Item item : items) {
             StreamBounds streamBounds = boundsOf(item, bounds);
-            record(item, streamBounds.exists() ? versions.next() : IdProbe.MISSING, streamBounds);
+            record(
+                    item,
+                    streamBounds.exists() ? versions.next() : ExistingEventIdProbe.MISSING,
+                    streamBounds);
         }
         reimports.checkAges(link);
     }
@@ -64,7 +68,7 @@ final class ImportDryRun {
     private void record(ImportBatch.Item item, long version, StreamBounds bounds) {
         EventLine line = item.event();
         boolean hasSnapshots = prescan.hasSnapshotsOf(StreamRef.of(line));
-        if (version == IdProbe.MISSING) {
+        if (version == ExistingEventIdProbe.MISSING) {
             reimports.onMissing(item, bounds);
             if (hasSnapshots) {
                 predictor.onMissing(line, bounds);
@@ -77,7 +81,7 @@ final class ImportDryRun {
         }
         SnapshotLine snapshot = SnapshotLine.of(line);
         if (snapshot != null) {
-            predictor.onSnapshot(snapshot, /* isStored= */ version != IdProbe.MISSING);
+            predictor.onSnapshot(snapshot, /* isStored= */ version != ExistingEventIdProbe.MISSING);
         }
     }
 

@@ -55,7 +55,7 @@ final class ImportPrescan {
             snapshots.add(snapshot.base());
         } else if ((ErasureImporter.isErasureTombstone(event)
                         || ErasureImporter.isExpiryTombstone(event))
-                && !StrayLineDetector.isStray(event)) {
+                && !ForgedSystemEventDetector.isStray(event)) {
             tombstones.add(location, event, keyMapper);
         }
     }

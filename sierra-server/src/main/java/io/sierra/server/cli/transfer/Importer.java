@@ -29,7 +29,7 @@ final class Importer implements AutoCloseable {
     private final ImportPrescan prescan = new ImportPrescan();
     private final ReimportDetector reimports;
     private final SnapshotImporter snapshots;
-    private final LineSelector selector;
+    private final ImportLineSelector selector;
     private final Map<Integer, Long> ends = new HashMap<>();
     private long renumbered;
     private long skipped;
@@ -78,8 +78,9 @@ final class Importer implements AutoCloseable {
         this.selector = newSelector(this::warn);
     }
 
-    private LineSelector newSelector(Consumer<String> warn) {
-        return new LineSelector(link, options, retryTimeout, keyRule, prescan.tombstones(), warn);
+    private ImportLineSelector newSelector(Consumer<String> warn) {
+        return new ImportLineSelector(
+                link, options, retryTimeout, keyRule, prescan.tombstones(), warn);
     }
 
     /** Returns true if a batch with these lines and bytes can take another line. */
@@ -106,7 +107,7 @@ final class Importer implements AutoCloseable {
         if (!canExpire && !prescan.hasSnapshots() && !validatesCheckpoints) {
             return;
         }
-        LineSelector lines = newSelector(_ -> {});
+        ImportLineSelector lines = newSelector(_ -> {});
         ImportDryRun dryRun = new ImportDryRun(link, retryTimeout, prescan, reimports, canExpire);
         try (EventFile file = input.open()) {
             dryRun(file, lines, dryRun);
@@ -120,7 +121,7 @@ final class Importer implements AutoCloseable {
         snapshots.expectMismatches(dryRun.mismatchedSnapshots());
     }
 
-    private static void dryRun(EventFile file, LineSelector lines, ImportDryRun dryRun)
+    private static void dryRun(EventFile file, ImportLineSelector lines, ImportDryRun dryRun)
             throws IOException {
         List<ImportBatch.Item> items = new ArrayList<>();
         long bytes = 0;

@@ -57,7 +57,7 @@ public final class RetainCommand implements ServerCommand {
         }
         Rule.requireValid(pattern);
         User limits = client.access().limits();
-        PolicyPermissions.requireAppend(limits, pattern);
+        RetentionPolicyAuthorizer.requireAppend(limits, pattern);
         boolean isForAll = words.takeKeyword("ALL");
         Rule rule = words.takeKeyword("REMOVE") ? null : takePolicy(pattern, words);
         boolean isDryRun = words.takeKeyword("DRYRUN");
@@ -66,7 +66,7 @@ public final class RetainCommand implements ServerCommand {
         words.requireEnd();
         // REMOVE can delete, too: it exposes the streams to a shorter pattern.
         if (rule == null || rule.keep() != Rule.Keep.FOREVER) {
-            PolicyPermissions.requireTrim(limits, pattern);
+            RetentionPolicyAuthorizer.requireTrim(limits, pattern);
         }
         PolicyVisibility visibility = new PolicyVisibility(limits);
         if (isDryRun) {
@@ -75,7 +75,7 @@ public final class RetainCommand implements ServerCommand {
                         rule == null
                                 ? retention.previewRemove(pattern, visibility)
                                 : retention.previewSet(rule, visibility);
-                return () -> PolicyReplies.writePreview(preview, client.reply());
+                return () -> RetentionPolicyReplies.writePreview(preview, client.reply());
             };
         }
         if (rule != null && pattern.equals(Rule.EVERYTHING) && !isForAll) {
@@ -108,7 +108,7 @@ public final class RetainCommand implements ServerCommand {
         boolean wasWrong = words.takeKeyword("CORRECTED");
         words.requireEnd();
         // Confirming the time resumes the DAYS policies of all streams.
-        PolicyPermissions.requireTrim(client.access().limits(), Rule.EVERYTHING);
+        RetentionPolicyAuthorizer.requireTrim(client.access().limits(), Rule.EVERYTHING);
         return retention -> {
             retention.confirmTime(millis, wasWrong);
             return client::replyOk;
@@ -157,7 +157,8 @@ public final class RetainCommand implements ServerCommand {
             boolean hasDays =
                     reports.stream().anyMatch(report -> report.rule().keep() == Rule.Keep.DAYS);
             String warning = hasDays ? ClockWarning.ofAll(node.clockJumps(), node.index()) : null;
-            return () -> PolicyReplies.writeList(reports, visibility, warning, client.reply());
+            return () ->
+                    RetentionPolicyReplies.writeList(reports, visibility, warning, client.reply());
         };
     }
 }

@@ -99,7 +99,7 @@ public final class ClientSubscription implements Subscriber {
 
     /** Returns the name of the subscription's consumer group, or null. */
     @Nullable String groupName() {
-        return feed instanceof GroupFeed member ? member.groupName() : null;
+        return feed instanceof ConsumerGroupMemberFeed member ? member.groupName() : null;
     }
 
     /** Ends the subscription and discards its queued chunks. May be called from any thread. */
@@ -209,7 +209,7 @@ public final class ClientSubscription implements Subscriber {
         nextCapacity = Math.max(FIRST_CAPACITY, encoded.bytes().readableBytes());
         PushBlock pushes = PushBlock.of(encoded, pushFlow);
         CompletionQueue completions = connection().completions();
-        completions.completed(new PushCompletion(this, pushes, events, isLastChunk));
+        completions.completed(new PushChunk(this, pushes, events, isLastChunk));
         sentEvents.addAndGet(events);
         events = 0;
         completions.flush();

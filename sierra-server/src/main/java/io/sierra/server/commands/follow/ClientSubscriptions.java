@@ -101,8 +101,8 @@ public final class ClientSubscriptions implements ClientState {
         ClientSubscription subscription =
                 new ClientSubscription(
                         client.connection(), PushFormat.of(command.options()), this::forget);
-        GroupFeed feed =
-                new GroupFeed(
+        ConsumerGroupMemberFeed feed =
+                new ConsumerGroupMemberFeed(
                         group,
                         client.session().name(),
                         client.commands().groups(),

@@ -28,10 +28,10 @@ public final class SubscribeCommand extends FollowCommand {
         }
         if (command instanceof SubscribePartitions all
                 && all.partitions() instanceof PartitionSet.All) {
-            if (all.window() > GroupFeed.MAX_WINDOW) {
+            if (all.window() > ConsumerGroupMemberFeed.MAX_WINDOW) {
                 throw Words.invalidArgument(
                         "WINDOW of a consumer group member must be at most "
-                                + GroupFeed.MAX_WINDOW);
+                                + ConsumerGroupMemberFeed.MAX_WINDOW);
             }
             return ClientSubscriptions.request(group, all, client);
         }

@@ -31,7 +31,7 @@ final class AddArguments {
     private final StreamId streamId;
     private final PartitionKey key;
     private final @Nullable TrimArguments trimArguments;
-    private final NewEntryId id;
+    private final RequestedEntryId id;
     private boolean mayCreateStream = true;
 
     /** The event id derived from IDMP, or null without IDMP. */
@@ -50,7 +50,7 @@ final class AddArguments {
         if (words.atEnd()) {
             throw Words.wrongCount("xadd");
         }
-        this.id = NewEntryId.take(words);
+        this.id = RequestedEntryId.take(words);
         this.trimArguments = trim.build();
     }
 
@@ -58,7 +58,7 @@ final class AddArguments {
         return key;
     }
 
-    NewEntryId id() {
+    RequestedEntryId id() {
         return id;
     }
 

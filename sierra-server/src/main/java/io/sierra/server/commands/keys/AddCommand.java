@@ -34,7 +34,7 @@ public final class AddCommand implements ServerCommand {
         words.requireCount();
         AddArguments add = new AddArguments(words);
         NewEvent event = add.takeEvent();
-        if (words.options().strictVersioning() && add.id().version() == NewEntryId.ANY) {
+        if (words.options().strictVersioning() && add.id().version() == RequestedEntryId.ANY) {
             throw Words.invalidArgument(
                     "strict versioning mode rejects XADD without a version: give the id as"
                             + " 0-<version>");
@@ -55,7 +55,7 @@ public final class AddCommand implements ServerCommand {
     /** Replies with the entry's id, or with Redis's error if the requested id is not available. */
     private record AddReply(
             NewEvent event,
-            NewEntryId id,
+            RequestedEntryId id,
             boolean mayCreateStream,
             @Nullable TrimArguments trimArguments,
             Client client)

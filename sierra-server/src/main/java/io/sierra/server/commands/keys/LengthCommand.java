@@ -11,7 +11,7 @@ public final class LengthCommand extends KeyCommand {
     public Request parse(Words words, Client client) {
         StreamId streamId = words.takeStreamId("stream id");
         words.requireEnd();
-        return new StreamRead(
+        return new RedisStreamRead(
                 streamId,
                 (stream, context, out) -> out.integer(stream == null ? 0 : stream.length(context)));
     }

@@ -30,7 +30,7 @@ public final class RangeCommand extends KeyCommand {
         RangeBound first = isBackwards ? to : from;
         RangeBound last = isBackwards ? from : to;
         EventSelection times = new EventSelection(first.fromMillis(), last.toMillis());
-        return new StreamRead(
+        return new RedisStreamRead(
                 streamId,
                 (stream, context, out) -> {
                     if (stream == null) {

@@ -94,7 +94,7 @@ public final class ReadCommand extends KeyCommand {
             return null;
         }
         if (words.takeKeyword("+")) {
-            return new ReadStartSearches.AtLastEntry();
+            return new XReadStartResolver.AtLastEntry();
         }
         if (words.isKeyword(">")) {
             throw new RefusedException(
@@ -102,6 +102,6 @@ public final class ReadCommand extends KeyCommand {
                             + " <group> <consumer> option.");
         }
         EntryId id = EntryId.take(words);
-        return id.equals(EntryId.MIN) ? null : new ReadStartSearches.AfterId(id);
+        return id.equals(EntryId.MIN) ? null : new XReadStartResolver.AfterId(id);
     }
 }

@@ -55,7 +55,7 @@ public final class StreamInfoCommand extends KeyCommand {
                                 ? takeGroup(words, groups)
                                 : takeStreamDetail(words, groups);
         words.requireEnd();
-        return new StreamRead(
+        return new RedisStreamRead(
                 streamId,
                 (stream, context, out) -> {
                     if (stream == null) {

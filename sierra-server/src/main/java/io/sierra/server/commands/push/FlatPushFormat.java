@@ -45,23 +45,23 @@ final class FlatPushFormat implements PushFormat {
 
     @Override
     public void caughtUp(UUID subscriptionId, Positions positions, RespWriter out) {
-        positions(PushFields.CAUGHTUP, subscriptionId, positions, out);
+        positions(PushFieldEncoding.CAUGHTUP, subscriptionId, positions, out);
     }
 
     @Override
     public void heartbeat(UUID subscriptionId, Positions positions, RespWriter out) {
-        positions(PushFields.HEARTBEAT, subscriptionId, positions, out);
+        positions(PushFieldEncoding.HEARTBEAT, subscriptionId, positions, out);
     }
 
     @Override
     public void assigned(UUID subscriptionId, Positions positions, RespWriter out) {
-        positions(PushFields.ASSIGNED, subscriptionId, positions, out);
+        positions(PushFieldEncoding.ASSIGNED, subscriptionId, positions, out);
     }
 
     @Override
     public void error(UUID subscriptionId, String text, RespWriter out) {
         RespWriter flat = begin(subscriptionId, out);
-        flat.key(PushFields.ERROR);
+        flat.key(PushFieldEncoding.ERROR);
         flat.bulk(text);
     }
 
@@ -69,7 +69,7 @@ final class FlatPushFormat implements PushFormat {
             ReplyKey what, UUID subscriptionId, Positions positions, RespWriter out) {
         RespWriter flat = begin(subscriptionId, out);
         flat.key(what);
-        PushFields.positions(positions, flat);
+        PushFieldEncoding.positions(positions, flat);
     }
 
     /** Writes the header, kind and id, and returns the writer for the remaining two elements. */

@@ -59,25 +59,25 @@ public final class NativePushFormat implements PushFormat {
 
     @Override
     public void caughtUp(UUID subscriptionId, Positions positions, RespWriter out) {
-        begin(3, PushFields.CAUGHTUP, subscriptionId, out);
-        PushFields.positions(positions, out);
+        begin(3, PushFieldEncoding.CAUGHTUP, subscriptionId, out);
+        PushFieldEncoding.positions(positions, out);
     }
 
     @Override
     public void heartbeat(UUID subscriptionId, Positions positions, RespWriter out) {
-        begin(3, PushFields.HEARTBEAT, subscriptionId, out);
-        PushFields.positions(positions, out);
+        begin(3, PushFieldEncoding.HEARTBEAT, subscriptionId, out);
+        PushFieldEncoding.positions(positions, out);
     }
 
     @Override
     public void assigned(UUID subscriptionId, Positions positions, RespWriter out) {
-        begin(3, PushFields.ASSIGNED, subscriptionId, out);
-        PushFields.positions(positions, out);
+        begin(3, PushFieldEncoding.ASSIGNED, subscriptionId, out);
+        PushFieldEncoding.positions(positions, out);
     }
 
     @Override
     public void error(UUID subscriptionId, String text, RespWriter out) {
-        begin(3, PushFields.ERROR, subscriptionId, out);
+        begin(3, PushFieldEncoding.ERROR, subscriptionId, out);
         out.bulk(text);
     }
 

@@ -3,7 +3,7 @@ package io.sierra.server.cli.cluster;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.sierra.server.access.AccessOptions;
-import io.sierra.server.cli.CommandRun;
+import io.sierra.server.cli.CommandLineResult;
 import io.sierra.server.testing.RealCluster;
 import io.sierra.server.testing.RealServer;
 import io.sierra.server.testing.RespClient;
@@ -36,8 +36,8 @@ final class ClusterToolsTest {
     private final List<Throwable> problems = new CopyOnWriteArrayList<>();
     private volatile boolean stopped;
 
-    private CommandRun run(String... arguments) {
-        CommandRun run = CommandRun.of(home, arguments);
+    private CommandLineResult run(String... arguments) {
+        CommandLineResult run = CommandLineResult.of(home, arguments);
         assertThat(run.exitCode())
                 .as("%s: %s%s", List.of(arguments), run.out(), run.err())
                 .isZero();
@@ -94,10 +94,13 @@ final class ClusterToolsTest {
 
     private void assertMethodsCannotBeMixed(RealCluster cluster) {
         String data = cluster.data(0).toString();
-        assertThat(CommandRun.of(home, "backup", "target", "--dir", data).err())
+        assertThat(CommandLineResult.of(home, "backup", "target", "--dir", data).err())
                 .contains("contains backups made with --address");
         run("backup", "files", "--dir", data);
-        assertThat(CommandRun.of(home, "backup", "files", "--address", cluster.address(0)).err())
+        assertThat(
+                        CommandLineResult.of(
+                                        home, "backup", "files", "--address", cluster.address(0))
+                                .err())
                 .contains("contains backups made with --dir");
     }
 
@@ -126,14 +129,14 @@ final class ClusterToolsTest {
                     .isEqualTo(
                             "resizing the cluster to 2 nodes: stop node 2 when `sierradb cluster"
                                     + " status` reports that it can be stopped\n");
-            assertThat(CommandRun.of(home, "cluster", "resize", "1", address[0], address[1]))
+            assertThat(CommandLineResult.of(home, "cluster", "resize", "1", address[0], address[1]))
                     .isEqualTo(
-                            new CommandRun(
+                            new CommandLineResult(
                                     1,
                                     "",
                                     "sierradb: the node count N must be between 2 and 1024, but got"
                                             + " 1\n"));
-            assertThat(CommandRun.of(home, "cluster", "resize", "x").err()).contains("(N)");
+            assertThat(CommandLineResult.of(home, "cluster", "resize", "x").err()).contains("(N)");
         }
     }
 
@@ -143,7 +146,10 @@ final class ClusterToolsTest {
                 new RealServer(s -> s.access = new AccessOptions("secret", null, null, true))) {
             String address = "127.0.0.1:" + server.address().getPort();
 
-            assertThat(CommandRun.of(home, "cluster", "resize", "3", "--address", address).err())
+            assertThat(
+                            CommandLineResult.of(
+                                            home, "cluster", "resize", "3", "--address", address)
+                                    .err())
                     .startsWith(
                             "sierradb: "
                                     + address
@@ -262,7 +268,7 @@ final class ClusterToolsTest {
 
             String report = run("cluster", "recover", "--dir", survivor, "--yes").out();
             assertThat(report).contains("node 1 has", ": start this node as before");
-            assertThat(CommandRun.of(home, "cluster", "recover", "--dir", survivor).err())
+            assertThat(CommandLineResult.of(home, "cluster", "recover", "--dir", survivor).err())
                     .contains("is not the data directory of a cluster node");
 
             cluster.startAll();

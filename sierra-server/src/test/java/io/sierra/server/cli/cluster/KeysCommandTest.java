@@ -2,7 +2,7 @@ package io.sierra.server.cli.cluster;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.sierra.server.cli.CommandRun;
+import io.sierra.server.cli.CommandLineResult;
 import io.sierra.testing.IntegrationTest;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -18,11 +18,11 @@ final class KeysCommandTest {
     void keys_createsFileAndPrintsInstructions() {
         Path file = home.resolve("cluster.keys");
 
-        CommandRun run = CommandRun.of(home, "cluster", "keys", file.toString());
+        CommandLineResult run = CommandLineResult.of(home, "cluster", "keys", file.toString());
 
         assertThat(run)
                 .isEqualTo(
-                        new CommandRun(
+                        new CommandLineResult(
                                 0,
                                 "created "
                                         + file
@@ -36,7 +36,7 @@ final class KeysCommandTest {
     void keys_existingFile_isNotOverwritten() throws IOException {
         Path file = Files.writeString(home.resolve("cluster.keys"), "in use");
 
-        CommandRun run = CommandRun.of(home, "cluster", "keys", file.toString());
+        CommandLineResult run = CommandLineResult.of(home, "cluster", "keys", file.toString());
 
         assertThat(run.exitCode()).isEqualTo(1);
         assertThat(run.err())
@@ -48,11 +48,11 @@ final class KeysCommandTest {
     void keys_missingDirectory_failsWithOneLineError() {
         Path file = home.resolve("none/cluster.keys");
 
-        CommandRun run = CommandRun.of(home, "cluster", "keys", file.toString());
+        CommandLineResult run = CommandLineResult.of(home, "cluster", "keys", file.toString());
 
         assertThat(run)
                 .isEqualTo(
-                        new CommandRun(
+                        new CommandLineResult(
                                 1,
                                 "",
                                 "sierradb: directory "
@@ -62,15 +62,15 @@ final class KeysCommandTest {
 
     @Test
     void cluster_withoutSubcommand_isUsageError() {
-        assertThat(CommandRun.of(home, "cluster"))
+        assertThat(CommandLineResult.of(home, "cluster"))
                 .isEqualTo(
-                        new CommandRun(
+                        new CommandLineResult(
                                 2,
                                 "",
                                 """
                                 sierradb: cluster requires a subcommand
                                 see sierradb cluster --help
                                 """));
-        assertThat(CommandRun.of(home, "cluster", "keys").exitCode()).isEqualTo(2);
+        assertThat(CommandLineResult.of(home, "cluster", "keys").exitCode()).isEqualTo(2);
     }
 }

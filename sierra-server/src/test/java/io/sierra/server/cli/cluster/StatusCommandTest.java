@@ -8,7 +8,7 @@ import com.fasterxml.jackson.databind.json.JsonMapper;
 import io.sierra.cluster.ClusterStatus;
 import io.sierra.cluster.ClusterStatus.Conflict;
 import io.sierra.server.access.AccessOptions;
-import io.sierra.server.cli.CommandRun;
+import io.sierra.server.cli.CommandLineResult;
 import io.sierra.server.cli.transfer.Credentials;
 import io.sierra.server.cli.transfer.RemoteServer;
 import io.sierra.server.config.HostAndPort;
@@ -55,9 +55,9 @@ final class StatusCommandTest {
         return "127.0.0.1:" + server.address().getPort();
     }
 
-    private CommandRun status(String... options) {
+    private CommandLineResult status(String... options) {
         seed.node.join(cluster.status());
-        return CommandRun.of(
+        return CommandLineResult.of(
                 home,
                 Stream.concat(
                                 Stream.of("cluster", "status", "--address", addressOf(seed)),
@@ -81,7 +81,7 @@ final class StatusCommandTest {
     void status_healthyCluster_printsSummaryAndExitsWith0() {
         otherAnswers(80);
 
-        CommandRun run = status();
+        CommandLineResult run = status();
 
         assertThat(run.exitCode()).isZero();
         assertThat(run.err()).isEmpty();
@@ -130,7 +130,7 @@ final class StatusCommandTest {
                 "warning: a password is set on node 1 but not on node 0: set the same"
                         + " access.password on all nodes\n";
 
-        CommandRun waited = status("--wait=0");
+        CommandLineResult waited = status("--wait=0");
         assertThat(waited.exitCode()).isEqualTo(1);
         assertThat(waited.out())
                 .startsWith(
@@ -155,7 +155,7 @@ final class StatusCommandTest {
         cluster.down = Set.of(1, 2);
         cluster.leaderChanges = 1_000_000;
 
-        CommandRun run = status();
+        CommandLineResult run = status();
 
         assertThat(run.exitCode()).isEqualTo(1);
         assertThat(run.out())
@@ -170,7 +170,7 @@ final class StatusCommandTest {
     void status_conflictingEvents_areListed() {
         cluster.conflicts = List.of(new Conflict(3, 18, 20), new Conflict(5, 7, 7));
 
-        CommandRun run = status();
+        CommandLineResult run = status();
 
         assertThat(run.exitCode()).isZero();
         assertThat(run.out())
@@ -185,7 +185,7 @@ final class StatusCommandTest {
     void status_underReplicatedPartitions_areListed() {
         cluster.voters = List.of(0, 1);
 
-        CommandRun run = status();
+        CommandLineResult run = status();
 
         assertThat(run.exitCode()).isZero();
         assertThat(run.out()).contains("\nfewer than 3 replicas: partition 0, 1, 2, 3, 4, 5\n");
@@ -248,7 +248,7 @@ final class StatusCommandTest {
     void status_incompatibleNode_isReportedWithMismatchedSetting() {
         cluster.refusals = List.of("", "its segment.size_bytes is 1048576 and not 268435456", "");
 
-        CommandRun run = status();
+        CommandLineResult run = status();
 
         assertThat(run.out())
                 .contains(
@@ -272,14 +272,15 @@ final class StatusCommandTest {
     void status_watch_endsWhenPartitionMovesComplete() throws Exception {
         cluster.clientAddresses = List.of(addressOf(seed), "", "");
         cluster.voters = List.of(0, 1);
-        CompletableFuture<CommandRun> run = CompletableFuture.supplyAsync(() -> status("--watch"));
+        CompletableFuture<CommandLineResult> run =
+                CompletableFuture.supplyAsync(() -> status("--watch"));
         assertThatThrownBy(() -> run.get(1_500, TimeUnit.MILLISECONDS))
                 .isInstanceOf(TimeoutException.class);
 
         cluster.voters = List.of(0, 1, 2);
         seed.node.join(cluster.status());
 
-        CommandRun ended = run.get(10, TimeUnit.SECONDS);
+        CommandLineResult ended = run.get(10, TimeUnit.SECONDS);
         assertThat(ended.exitCode()).isZero();
         assertThat(ended.out())
                 .contains("6 partitions are moving")
@@ -293,8 +294,8 @@ final class StatusCommandTest {
             otherAnswers(100);
             third.node.join(viewOf(2, 40).status());
             assertThat(status("--wait=0"))
-                    .isEqualTo(new CommandRun(1, "restart: wait, node 2 lags\n", ""));
-            CompletableFuture<CommandRun> run =
+                    .isEqualTo(new CommandLineResult(1, "restart: wait, node 2 lags\n", ""));
+            CompletableFuture<CommandLineResult> run =
                     CompletableFuture.supplyAsync(() -> status("--wait", "60"));
             third.node.join(viewOf(2, 100).status());
 
@@ -314,10 +315,10 @@ final class StatusCommandTest {
         assertThat(status("--wait", "--json").exitCode()).isEqualTo(2);
         assertThat(status("--wait=-1").err()).contains("--wait must be 0 seconds or more, not -1");
         assertThat(
-                        CommandRun.of(
+                        CommandLineResult.of(
                                 home, "cluster", "status", "--wait", "--address", addressOf(other)))
                 .isEqualTo(
-                        new CommandRun(
+                        new CommandLineResult(
                                 1,
                                 "restart: interrupts, the server at %s is not part of a cluster: node.count is 1\n"
                                         .formatted(addressOf(other)),
@@ -328,7 +329,7 @@ final class StatusCommandTest {
     void status_clusterNotFormed_listsAwaitedNodes() {
         cluster.waitsFor = List.of(1, 2);
 
-        CommandRun run = status();
+        CommandLineResult run = status();
 
         assertThat(run.exitCode()).isEqualTo(1);
         assertThat(run.out())
@@ -339,7 +340,7 @@ final class StatusCommandTest {
     void status_json_containsAllFields() throws IOException {
         otherAnswers(99);
 
-        CommandRun run = status("--json");
+        CommandLineResult run = status("--json");
 
         JsonNode json = JsonMapper.builder().build().readTree(run.out());
         assertThat(run.exitCode()).isZero();
@@ -363,9 +364,9 @@ final class StatusCommandTest {
 
     @Test
     void status_standaloneServer_exitsWith0() {
-        assertThat(CommandRun.of(home, "cluster", "status", "--address", addressOf(seed)))
+        assertThat(CommandLineResult.of(home, "cluster", "status", "--address", addressOf(seed)))
                 .isEqualTo(
-                        new CommandRun(
+                        new CommandLineResult(
                                 0,
                                 "the server at %s is not part of a cluster: node.count is 1\n"
                                         .formatted(addressOf(seed)),
@@ -386,7 +387,8 @@ final class StatusCommandTest {
                         }
                     });
 
-            CommandRun run = CommandRun.of(home, "cluster", "status", "--address", address);
+            CommandLineResult run =
+                    CommandLineResult.of(home, "cluster", "status", "--address", address);
 
             assertThat(run.exitCode()).isEqualTo(1);
             assertThat(run.err())

@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.sierra.server.SierraServer;
 import io.sierra.server.access.AccessOptions;
-import io.sierra.server.cli.CommandRun;
+import io.sierra.server.cli.CommandLineResult;
 import io.sierra.server.connection.TlsEntrance;
 import io.sierra.server.testing.ClusterStatusFixture;
 import io.sierra.server.testing.FakeNode;
@@ -71,17 +71,17 @@ final class StatusCommandTlsTest {
         SERVERS.forEach(SierraServer::close);
     }
 
-    private CommandRun status(String... options) {
+    private CommandLineResult status(String... options) {
         for (int i = 0; i < NODES.size(); i++) {
             cluster.nodeIndex = i;
             NODES.get(i).join(cluster.status());
         }
         List<String> arguments = new ArrayList<>(List.of("cluster", "status"));
         arguments.addAll(List.of(options));
-        return CommandRun.of(home, arguments.toArray(String[]::new));
+        return CommandLineResult.of(home, arguments.toArray(String[]::new));
     }
 
-    private CommandRun byTls(String option) {
+    private CommandLineResult byTls(String option) {
         return status(
                 "--address",
                 TLS.getFirst(),
@@ -91,7 +91,7 @@ final class StatusCommandTlsTest {
                 option);
     }
 
-    private static void assertEnd(CommandRun run, int exitCode, String lastLine) {
+    private static void assertEnd(CommandLineResult run, int exitCode, String lastLine) {
         assertThat(run.out()).endsWith(lastLine + "\n");
         assertThat(run.exitCode()).isEqualTo(exitCode);
     }

@@ -2,7 +2,7 @@ package io.sierra.server.cli.store;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.sierra.server.cli.CommandRun;
+import io.sierra.server.cli.CommandLineResult;
 import io.sierra.server.testing.RealServer;
 import io.sierra.storage.backup.LastBackup;
 import io.sierra.testing.IntegrationTest;
@@ -26,8 +26,8 @@ final class BackupCommandsTest {
         filled = FilledStoreFixture.in(home.resolve("data"));
     }
 
-    private CommandRun run(String... arguments) {
-        return CommandRun.of(home, arguments);
+    private CommandLineResult run(String... arguments) {
+        return CommandLineResult.of(home, arguments);
     }
 
     @Test
@@ -39,12 +39,12 @@ final class BackupCommandsTest {
         FilledStoreFixture.flip(
                 filled.segment(0, last), 100); // in the checkpoint of the open segment
 
-        CommandRun made = run("backup", "target", "--dir", "data");
+        CommandLineResult made = run("backup", "target", "--dir", "data");
         assertThat(made.exitCode()).isEqualTo(1);
         assertThat(LastBackup.of(home.resolve("data"))).isEmpty();
         assertThat(made.err()).contains("corrupt: " + filled.segment(0, last) + " at offset 64");
         assertThat(run("backup", "--list", "target").out()).contains(", DAMAGED");
-        CommandRun restored = run("restore", "target", "--dir", "drill");
+        CommandLineResult restored = run("restore", "target", "--dir", "drill");
         assertThat(restored.exitCode()).isEqualTo(1);
         assertThat(restored.err()).contains("corrupt: " + filled.segment(0, last));
     }
@@ -56,7 +56,7 @@ final class BackupCommandsTest {
             assertThat(run("backup", "files", "--dir", "live").exitCode()).isZero();
             assertThat(run("backup", "events", "--address", address).exitCode()).isZero();
 
-            CommandRun mixed = run("backup", "files", "--address", address);
+            CommandLineResult mixed = run("backup", "files", "--address", address);
             assertThat(mixed.exitCode()).isEqualTo(1);
             assertThat(mixed.err()).contains("contains backups made with --dir: use a separate");
             assertThat(run("backup", "events", "--dir", "live").err())
@@ -80,7 +80,7 @@ final class BackupCommandsTest {
         Files.delete(blocked);
         Files.createDirectories(blocked.resolveSibling(blocked.getFileName() + ".tmp/in-the-way"));
 
-        CommandRun failed = run("backup", "target", "--dir", "data");
+        CommandLineResult failed = run("backup", "target", "--dir", "data");
 
         assertThat(failed.exitCode()).isEqualTo(1);
         assertThat(failed.err()).doesNotContain("Exception");
@@ -106,7 +106,7 @@ final class BackupCommandsTest {
                 .contains("none: no such directory");
         assertThat(run("restore", "target", "--dir", "data").err())
                 .contains("target: no such directory");
-        CommandRun nowhere = run("restore", "target");
+        CommandLineResult nowhere = run("restore", "target");
         assertThat(nowhere.exitCode()).isEqualTo(2);
         assertThat(nowhere.err()).contains("--dir is required");
         assertThat(run("backup", "target", "--dir", "data").exitCode()).isZero();

@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
-import io.sierra.server.cli.CommandRun;
+import io.sierra.server.cli.CommandLineResult;
 import io.sierra.server.cli.tool.Progress;
 import io.sierra.storage.EventStore;
 import io.sierra.storage.check.SegmentFile;
@@ -34,7 +34,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 final class DumpCommandTest extends FilledStoreTestBase {
     private static final ObjectMapper JSON = new ObjectMapper();
 
-    private CommandRun run(String... options) {
+    private CommandLineResult run(String... options) {
         return runOnStore("dump", options);
     }
 
@@ -42,7 +42,7 @@ final class DumpCommandTest extends FilledStoreTestBase {
     private List<JsonNode> lines(int exitCode, String... options) throws IOException {
         List<String> arguments = new ArrayList<>(List.of("--json"));
         arguments.addAll(List.of(options));
-        CommandRun run = run(arguments.toArray(new String[0]));
+        CommandLineResult run = run(arguments.toArray(new String[0]));
         assertThat(run.exitCode()).as(run.err()).isEqualTo(exitCode);
         List<JsonNode> objects = new ArrayList<>();
         for (String line : run.out().lines().toList()) {
@@ -335,7 +335,7 @@ final class DumpCommandTest extends FilledStoreTestBase {
                     --bucket 0 --from 5 --to 4      | --to must be 5 or more, not 4
                     """)
     void invalidArguments_areReported(String options, String message) {
-        CommandRun run = run(options.split(" "));
+        CommandLineResult run = run(options.split(" "));
 
         assertThat(run.exitCode()).isEqualTo(2);
         assertThat(run.err()).contains(message);

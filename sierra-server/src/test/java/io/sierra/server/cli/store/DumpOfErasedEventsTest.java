@@ -8,7 +8,7 @@ import io.sierra.protocol.id.PartitionKey;
 import io.sierra.protocol.id.StreamId;
 import io.sierra.protocol.reply.AppendResult;
 import io.sierra.protocol.version.ExpectedVersion;
-import io.sierra.server.cli.CommandRun;
+import io.sierra.server.cli.CommandLineResult;
 import io.sierra.storage.EventStore;
 import io.sierra.storage.StoreOptions;
 import io.sierra.storage.archive.ArchiveOptions;
@@ -100,7 +100,8 @@ final class DumpOfErasedEventsTest {
         }
 
         for (String what : List.of(FILE, "--bucket=0", "--partition=0", "--stream=user-1")) {
-            CommandRun run = CommandRun.of(home, "dump", what, "--events", "--dir=data");
+            CommandLineResult run =
+                    CommandLineResult.of(home, "dump", what, "--events", "--dir=data");
             assertThat(run.exitCode()).as(run.err()).isZero();
             assertThat(run.out()).as(what).doesNotContain("secret");
             if (!isSealed || !what.equals(FILE)) {
@@ -134,7 +135,7 @@ final class DumpOfErasedEventsTest {
         }
         Path archived = Files.readSymbolicLink(home.resolve(FILE));
 
-        CommandRun run = CommandRun.of(home, "dump", archived.toString(), "--events");
+        CommandLineResult run = CommandLineResult.of(home, "dump", archived.toString(), "--events");
 
         assertThat(run.out()).contains("user-1 version 0").doesNotContain("secret");
         assertThat(run.err()).isEmpty();
@@ -150,7 +151,8 @@ final class DumpOfErasedEventsTest {
         }
         Files.copy(home.resolve(FILE), home.resolve("copy.evts"));
 
-        CommandRun run = CommandRun.of(home, "dump", "copy.evts", "--events", "--dir", directory);
+        CommandLineResult run =
+                CommandLineResult.of(home, "dump", "copy.evts", "--events", "--dir", directory);
 
         assertThat(run.exitCode()).isEqualTo(1);
         assertThat(run.out()).isEmpty();

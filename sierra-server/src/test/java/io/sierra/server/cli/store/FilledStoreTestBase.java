@@ -2,7 +2,7 @@ package io.sierra.server.cli.store;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.sierra.server.cli.CommandRun;
+import io.sierra.server.cli.CommandLineResult;
 import java.io.IOException;
 import java.nio.file.Path;
 import org.junit.jupiter.api.BeforeAll;
@@ -32,7 +32,7 @@ abstract class FilledStoreTestBase {
         assertThat(runOnStore("reindex").exitCode()).isZero();
     }
 
-    final CommandRun runOnStore(String command, String... options) {
-        return CommandRun.onStore(home, filled.directory(), command, options);
+    final CommandLineResult runOnStore(String command, String... options) {
+        return CommandLineResult.onStore(home, filled.directory(), command, options);
     }
 }

@@ -2,7 +2,7 @@ package io.sierra.server.cli.store;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.sierra.server.cli.CommandRun;
+import io.sierra.server.cli.CommandLineResult;
 import io.sierra.storage.EventStore;
 import io.sierra.testing.IntegrationTest;
 import java.io.IOException;
@@ -14,7 +14,7 @@ import org.junit.jupiter.api.Test;
 @IntegrationTest
 final class ReindexCommandTest extends FilledStoreTestBase {
     private void assertIndexesAreIntact() throws IOException {
-        CommandRun verified = runOnStore("verify");
+        CommandLineResult verified = runOnStore("verify");
         assertThat(verified.exitCode()).as(verified.out()).isZero();
         try (EventStore store = filled.open()) {
             for (int bucket = 0; bucket < 2; bucket++) {
@@ -34,7 +34,7 @@ final class ReindexCommandTest extends FilledStoreTestBase {
                 StandardCopyOption.REPLACE_EXISTING);
         assertThat(runOnStore("verify").exitCode()).isEqualTo(1);
 
-        CommandRun reindexed = runOnStore("reindex");
+        CommandLineResult reindexed = runOnStore("reindex");
         assertThat(reindexed.exitCode()).as(reindexed.err()).isZero();
         assertThat(reindexed.out()).containsPattern("^rebuilt the indexes of \\d+ segments in ");
         assertIndexesAreIntact();
@@ -60,7 +60,7 @@ final class ReindexCommandTest extends FilledStoreTestBase {
     void storeInUse_isRejected() throws IOException {
         try (EventStore store = filled.open()) {
             filled.append(store);
-            CommandRun reindexed = runOnStore("reindex");
+            CommandLineResult reindexed = runOnStore("reindex");
             assertThat(reindexed.exitCode()).isEqualTo(1);
             assertThat(reindexed.err())
                     .contains("is in use by process " + ProcessHandle.current().pid())
@@ -74,7 +74,7 @@ final class ReindexCommandTest extends FilledStoreTestBase {
         FilledStoreFixture.flip(filled.segment(0, 2), 5_000);
         byte[] damaged = Files.readAllBytes(filled.segment(0, 2));
 
-        CommandRun reindexed = runOnStore("reindex");
+        CommandLineResult reindexed = runOnStore("reindex");
         assertThat(reindexed.exitCode()).isEqualTo(1);
         assertThat(reindexed.err())
                 .containsPattern("(?m)^partition \\d is offline: .*0000000002/data.evts");
@@ -91,7 +91,7 @@ final class ReindexCommandTest extends FilledStoreTestBase {
         Files.delete(filled.segment(1, 2));
         byte[] before = Files.readAllBytes(filled.indexOf(0, 1).getFirst());
 
-        CommandRun reindexed = runOnStore("reindex");
+        CommandLineResult reindexed = runOnStore("reindex");
         assertThat(reindexed.exitCode()).isEqualTo(1);
         assertThat(reindexed.err())
                 .contains(filled.segment(1, 2) + " is missing: restore it from a backup");

@@ -2,7 +2,7 @@ package io.sierra.server.cli.store;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.sierra.server.cli.CommandRun;
+import io.sierra.server.cli.CommandLineResult;
 import io.sierra.storage.EventStore;
 import io.sierra.testing.IntegrationTest;
 import java.io.IOException;
@@ -31,8 +31,8 @@ final class RepairCommandTest {
         assertThat(run("backup", target).exitCode()).isZero();
     }
 
-    private CommandRun run(String command, String... arguments) {
-        return CommandRun.onStore(home, small.directory().toString(), command, arguments);
+    private CommandLineResult run(String command, String... arguments) {
+        return CommandLineResult.onStore(home, small.directory().toString(), command, arguments);
     }
 
     private List<Path> repairDirectories() throws IOException {
@@ -46,7 +46,7 @@ final class RepairCommandTest {
     void withoutYes_printsPlanAndChangesNothing() throws IOException {
         small.corrupt();
         byte[] damaged = Files.readAllBytes(small.firstSegment());
-        CommandRun repair = run("repair", "--from", target);
+        CommandLineResult repair = run("repair", "--from", target);
 
         assertThat(repair.exitCode()).isEqualTo(1);
         assertThat(repair.out())
@@ -64,7 +64,7 @@ final class RepairCommandTest {
     void withYes_repairsStoreAndKeepsReplacedFiles() throws IOException {
         small.corrupt();
         byte[] damaged = Files.readAllBytes(small.firstSegment());
-        CommandRun repair = run("repair", "--from", target, "--yes");
+        CommandLineResult repair = run("repair", "--from", target, "--yes");
 
         assertThat(repair.out()).contains("no damage: 2 buckets, ", " 60 events, 7 streams, ");
         assertThat(repair.exitCode()).isZero();
@@ -79,7 +79,7 @@ final class RepairCommandTest {
         try (EventStore store = small.open()) {
             SmallStoreFixture.append(store, 1);
         }
-        CommandRun again = run("repair", "--from", target);
+        CommandLineResult again = run("repair", "--from", target);
         assertThat(again.exitCode()).isZero();
         assertThat(again.out()).isEqualTo("there is nothing to repair\n");
     }
@@ -97,13 +97,13 @@ final class RepairCommandTest {
             default -> Files.writeString(meta, state);
         }
         small.corrupt();
-        CommandRun plan = run("repair", "--from", target);
+        CommandLineResult plan = run("repair", "--from", target);
         assertThat(plan.exitCode()).isEqualTo(1);
         assertThat(plan.out())
                 .startsWith("repair plan (add --yes to apply it):\nrestored: " + meta + ", from ")
                 .contains("restored: " + small.firstSegment(), "nothing is lost\n");
         assertThat(run("verify").exitCode()).isNotZero();
-        CommandRun repair = run("repair", "--from", target, "--yes");
+        CommandLineResult repair = run("repair", "--from", target, "--yes");
 
         assertThat(repair.out()).contains("no damage: 2 buckets, ", " 60 events, 7 streams, ");
         assertThat(repair.exitCode()).isZero();
@@ -124,7 +124,7 @@ final class RepairCommandTest {
         Files.delete(meta);
         Path segment = small.firstSegment();
         Files.write(segment, Arrays.copyOf(Files.readAllBytes(segment), 100));
-        CommandRun repair = run("repair", "--from", target, "--yes");
+        CommandLineResult repair = run("repair", "--from", target, "--yes");
 
         assertThat(repair.exitCode()).isEqualTo(1);
         assertThat(repair.err()).contains("restore again into another directory");
@@ -137,8 +137,8 @@ final class RepairCommandTest {
         Files.delete(meta);
         SmallStoreFixture other = SmallStoreFixture.in(home.resolve("other"));
         String otherTarget = home.resolve("other-target").toString();
-        CommandRun.onStore(home, other.directory().toString(), "backup", otherTarget);
-        CommandRun repair = run("repair", "--from", otherTarget, "--yes");
+        CommandLineResult.onStore(home, other.directory().toString(), "backup", otherTarget);
+        CommandLineResult repair = run("repair", "--from", otherTarget, "--yes");
 
         assertThat(repair.exitCode()).isEqualTo(1);
         assertThat(repair.err()).contains("meta.json is missing");
@@ -148,7 +148,7 @@ final class RepairCommandTest {
     @Test
     void withoutBackup_reportsLostEvents() throws IOException {
         small.corrupt();
-        CommandRun repair = run("repair", "--yes");
+        CommandLineResult repair = run("repair", "--yes");
 
         assertThat(repair.exitCode()).isEqualTo(1);
         assertThat(repair.out())
@@ -163,7 +163,7 @@ final class RepairCommandTest {
     void storeInUse_isRejected() throws IOException {
         try (EventStore store = small.open()) {
             SmallStoreFixture.append(store, 1);
-            CommandRun repair = run("repair", "--from", target, "--yes");
+            CommandLineResult repair = run("repair", "--from", target, "--yes");
             assertThat(repair.exitCode()).isEqualTo(1);
             assertThat(repair.err()).contains("in use").contains("stop the server first");
         }
@@ -171,7 +171,7 @@ final class RepairCommandTest {
 
     @Test
     void directoryWithoutBackups_isRejected() {
-        CommandRun repair = run("repair", "--from", small.directory().toString());
+        CommandLineResult repair = run("repair", "--from", small.directory().toString());
         assertThat(repair.exitCode()).isEqualTo(1);
         assertThat(repair.err()).contains("is not a backup target");
     }

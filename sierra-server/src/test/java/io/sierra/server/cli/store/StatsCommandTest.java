@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
-import io.sierra.server.cli.CommandRun;
+import io.sierra.server.cli.CommandLineResult;
 import io.sierra.storage.EventStore;
 import io.sierra.testing.IntegrationTest;
 import java.io.IOException;
@@ -19,14 +19,14 @@ import org.junit.jupiter.api.Test;
 
 @IntegrationTest
 final class StatsCommandTest extends FilledStoreTestBase {
-    private CommandRun run(String... options) {
+    private CommandLineResult run(String... options) {
         return runOnStore("stats", options);
     }
 
     private JsonNode json(String... options) throws IOException {
         List<String> arguments = new ArrayList<>(List.of("--json"));
         arguments.addAll(List.of(options));
-        CommandRun run = run(arguments.toArray(new String[0]));
+        CommandLineResult run = run(arguments.toArray(new String[0]));
         assertThat(run.exitCode()).as(run.err()).isZero();
         return new ObjectMapper().readTree(run.out());
     }
@@ -77,14 +77,14 @@ final class StatsCommandTest extends FilledStoreTestBase {
         Path settings =
                 Files.writeString(
                         home.resolve("other.toml"), "dir = '" + filled.directory() + "'\n");
-        CommandRun expected = run("--json");
+        CommandLineResult expected = run("--json");
 
-        assertThat(CommandRun.of(home, "--dir", filled.directory(), "stats", "--json"))
+        assertThat(CommandLineResult.of(home, "--dir", filled.directory(), "stats", "--json"))
                 .isEqualTo(expected);
-        assertThat(CommandRun.of(home, "-c", settings.toString(), "stats", "--json"))
+        assertThat(CommandLineResult.of(home, "-c", settings.toString(), "stats", "--json"))
                 .isEqualTo(expected);
         assertThat(
-                        CommandRun.of(
+                        CommandLineResult.of(
                                 home,
                                 "-d",
                                 "elsewhere",
@@ -94,7 +94,13 @@ final class StatsCommandTest extends FilledStoreTestBase {
                                 filled.directory()))
                 .isEqualTo(expected);
         assertThat(
-                        CommandRun.of(home, "-d", filled.directory(), "--node-count", "3", "stats")
+                        CommandLineResult.of(
+                                        home,
+                                        "-d",
+                                        filled.directory(),
+                                        "--node-count",
+                                        "3",
+                                        "stats")
                                 .err())
                 .isEqualTo(
                         "sierradb: ignoring --node-count before stats: this flag applies only to"

@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.ObjectMapper;
 import io.sierra.protocol.id.StreamId;
-import io.sierra.server.cli.CommandRun;
+import io.sierra.server.cli.CommandLineResult;
 import io.sierra.storage.EventStore;
 import io.sierra.testing.IntegrationTest;
 import java.io.IOException;
@@ -29,7 +29,7 @@ final class StoreCommandsExpiryTest {
     }
 
     private String run(String... arguments) {
-        CommandRun run = CommandRun.of(home, arguments);
+        CommandLineResult run = CommandLineResult.of(home, arguments);
         assertThat(run.exitCode()).as(run.out() + run.err()).isZero();
         return run.out();
     }
@@ -114,7 +114,8 @@ final class StoreCommandsExpiryTest {
         Path elsewhere = Files.copy(small.firstSegment(), home.resolve("copy.evts"));
         List<String> inStore = eventsInFile(small.firstSegment());
         assertThat(eventsInFile(elsewhere)).isNotEqualTo(inStore);
-        assertThat(CommandRun.of(home, "dump", "copy.evts", "--events").err()).contains("--dir");
+        assertThat(CommandLineResult.of(home, "dump", "copy.evts", "--events").err())
+                .contains("--dir");
 
         small.awaitCompaction();
 

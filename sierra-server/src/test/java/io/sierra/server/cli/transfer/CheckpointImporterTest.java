@@ -5,7 +5,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.sierra.protocol.id.StreamId;
-import io.sierra.server.cli.CommandRun;
+import io.sierra.server.cli.CommandLineResult;
 import io.sierra.server.groups.Group;
 import io.sierra.server.groups.GroupText;
 import io.sierra.server.testing.RealServer;
@@ -48,12 +48,12 @@ final class CheckpointImporterTest {
         server.close();
     }
 
-    private CommandRun run(String command, String... options) {
+    private CommandLineResult run(String command, String... options) {
         List<String> arguments = new ArrayList<>(List.of(command));
         arguments.add("--address=127.0.0.1:" + server.address().getPort());
         arguments.addAll(List.of(options));
         arguments.add(command.equals("export") ? "--output=" + file : file.toString());
-        return CommandRun.of(directory, arguments.toArray(new String[0]));
+        return CommandLineResult.of(directory, arguments.toArray(new String[0]));
     }
 
     private void exportAndResetServer() throws IOException {
@@ -93,7 +93,7 @@ final class CheckpointImporterTest {
         append(PROCESSOR, "ProcessorChanged", "position.9=0\nselections=r\\n* Paid\\:1");
         append(ORDER, "Placed", "");
         exportAndResetServer();
-        CommandRun run = run("import");
+        CommandLineResult run = run("import");
         assertThat(run.exitCode()).as(run.err()).isZero();
         assertThat(states(PROCESSOR).getLast()).contains("selections=r");
     }
@@ -114,7 +114,7 @@ final class CheckpointImporterTest {
         ask("EAPPEND", PROCESSOR, "ProcessorChanged", "PAYLOAD", old, "EVENT_ID", state);
 
         for (int i = 0; i < 2; i++) {
-            CommandRun run = run("import", "--erase");
+            CommandLineResult run = run("import", "--erase");
             assertThat(run.exitCode()).as(run.err()).isZero();
             assertThat(run.err()).contains("imported the consumer checkpoints in " + PROCESSOR);
         }
@@ -132,7 +132,7 @@ final class CheckpointImporterTest {
         append(PROCESSOR, "ProcessorChanged", "position.%d=0".formatted(partition));
         exportAndResetServer();
 
-        CommandRun refused = run("import");
+        CommandLineResult refused = run("import");
         assertThat(refused.exitCode()).isEqualTo(1);
         assertThat(refused.err())
                 .contains(PROCESSOR + " (up to 1 events: Placed)", "--unfinished=START");
@@ -145,7 +145,7 @@ final class CheckpointImporterTest {
         assertThat(states(PROCESSOR).getLast().lines()).contains(position + 0);
 
         append(PROCESSOR, "ProcessorChanged", "used");
-        CommandRun again = run("import");
+        CommandLineResult again = run("import");
         assertThat(again.exitCode()).as(again.err()).isZero();
         assertThat(again.err())
                 .contains(PROCESSOR + " already has checkpoints in this store, which are kept");
@@ -170,7 +170,7 @@ final class CheckpointImporterTest {
         append("user-{a}", "Placed", "");
         exportAndResetServer();
 
-        CommandRun run = run("import");
+        CommandLineResult run = run("import");
         assertThat(run.exitCode()).as(run.err()).isZero();
         Reply groups = ask("ESUBS", "GROUPS");
         assertThat(groups.elements()).hasSize(1);

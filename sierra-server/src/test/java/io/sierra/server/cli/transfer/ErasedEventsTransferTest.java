@@ -3,7 +3,7 @@ package io.sierra.server.cli.transfer;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.sierra.protocol.id.StreamId;
-import io.sierra.server.cli.CommandRun;
+import io.sierra.server.cli.CommandLineResult;
 import io.sierra.server.config.HostAndPort;
 import io.sierra.server.testing.RealServer;
 import io.sierra.server.testing.RespClient;
@@ -43,12 +43,12 @@ final class ErasedEventsTransferTest {
         server = new RealServer();
     }
 
-    private CommandRun run(String command, Path file, String... options) {
+    private CommandLineResult run(String command, Path file, String... options) {
         List<String> arguments = new ArrayList<>(List.of(command));
         arguments.add("--address=127.0.0.1:" + server.address().getPort());
         arguments.addAll(List.of(options));
         arguments.add(command.equals("export") ? "--output=" + file : file.toString());
-        CommandRun run = CommandRun.of(directory, arguments.toArray(new String[0]));
+        CommandLineResult run = CommandLineResult.of(directory, arguments.toArray(new String[0]));
         assertThat(run.exitCode()).as(run.err()).isZero();
         return run;
     }
@@ -110,7 +110,7 @@ final class ErasedEventsTransferTest {
         resetServer();
         Files.write(old, Files.readAllLines(old).subList(0, 4));
         run("import", old);
-        CommandRun leftOut = run("import", tombstones);
+        CommandLineResult leftOut = run("import", tombstones);
         assertThat(leftOut.out()).startsWith("0 events in ");
         assertThat(leftOut.err()).contains("skipped 2 StreamErased lines", "--erase");
         assertThat(ask("ESCAN", STREAM, "-", "+")).contains("Ann0", "Ann1", "Ann2", "Ann3");
@@ -147,7 +147,7 @@ final class ErasedEventsTransferTest {
         Path file = directory.resolve("trimmed.jsonl");
         Files.write(file, lines.stream().map(line -> line.replace('\'', '"')).toList());
 
-        CommandRun run = run("import", file, "--erase");
+        CommandLineResult run = run("import", file, "--erase");
 
         assertThat(run.out()).contains("4 new, 0 already there, 0 failed, 1 erased");
         assertThat(run.err())
@@ -170,7 +170,8 @@ final class ErasedEventsTransferTest {
         ask("ETRIM", STREAM, "BEFORE", "6");
         run("backup", target);
 
-        assertThat(CommandRun.of(directory, "restore", "target", "--dir", "new").err()).isEmpty();
+        assertThat(CommandLineResult.of(directory, "restore", "target", "--dir", "new").err())
+                .isEmpty();
         Path restored = directory.resolve("new");
         MetaFile meta = EventStore.meta(restored).orElseThrow();
         StoreOptions options =

@@ -3,7 +3,7 @@ package io.sierra.server.cli.transfer;
 import static io.sierra.server.cli.transfer.TransferServerFixture.START_MILLIS;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.sierra.server.cli.CommandRun;
+import io.sierra.server.cli.CommandLineResult;
 import io.sierra.testing.IntegrationTest;
 import java.io.IOException;
 import java.io.InputStream;
@@ -46,7 +46,7 @@ final class ImportAfterTrimTest {
         succeeds(importFrom(write("prices", 0, 600), isPipe));
         trimTarget(2);
 
-        CommandRun run = succeeds(importFrom(write("prices", 0, 601), isPipe));
+        CommandLineResult run = succeeds(importFrom(write("prices", 0, 601), isPipe));
 
         assertThat(run.out()).contains("1 new, 2 already there, 0 failed, 598 skipped");
         assertThat(target.payloads("s")).containsExactly("598", "599", "600");
@@ -295,7 +295,8 @@ final class ImportAfterTrimTest {
                         .toList());
     }
 
-    private CommandRun importFrom(Path file, boolean isPipe, String... options) throws IOException {
+    private CommandLineResult importFrom(Path file, boolean isPipe, String... options)
+            throws IOException {
         if (!isPipe) {
             return target.importFrom(file, options);
         }
@@ -308,12 +309,12 @@ final class ImportAfterTrimTest {
         }
     }
 
-    private static CommandRun succeeds(CommandRun run) {
+    private static CommandLineResult succeeds(CommandLineResult run) {
         assertThat(run.exitCode()).as(run.err()).isZero();
         return run;
     }
 
-    private static void assertRejected(CommandRun run, String option) {
+    private static void assertRejected(CommandLineResult run, String option) {
         assertThat(run.exitCode()).isOne();
         assertThat(run.err()).contains("%n  s%n".formatted(), option);
     }

@@ -3,7 +3,7 @@ package io.sierra.server.cli.transfer;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.sierra.protocol.id.OwnStreams;
-import io.sierra.server.cli.CommandRun;
+import io.sierra.server.cli.CommandLineResult;
 import io.sierra.testing.IntegrationTest;
 import java.io.IOException;
 import java.io.InputStream;
@@ -51,7 +51,7 @@ final class ImportExportTest {
                                 + "\"payload\":{\"b\": 1.50, \"a\":[ 1e3,\"\\u00e9é\"] },"
                                 + "\"metadata\":{\"x\":12345678901234567890}}");
 
-        CommandRun run = importFile(file);
+        CommandLineResult run = importFile(file);
 
         assertThat(run.exitCode()).as(run.err()).isZero();
         FakeServer.StoredEvent event = server.events().getFirst();
@@ -117,11 +117,11 @@ final class ImportExportTest {
         String id = "f606dfb5-d8a4-82b0-a5cb-0fc2436d0947";
         importFile(write(line.replace("}", ",\"event_id\":\"" + id + "\"}")));
 
-        CommandRun run = importFile(write(line("first", 0), line, line));
+        CommandLineResult run = importFile(write(line("first", 0), line, line));
 
         assertThat(run.out()).contains("3 new");
         importFile(write(line, line));
-        CommandRun again = importFile(write(line, line));
+        CommandLineResult again = importFile(write(line, line));
         assertThat(again.out()).contains("0 new, 2 already there");
         assertThat(again.err()).contains("older release", "--source WORD");
         assertThat(server.events().getLast().id())
@@ -132,7 +132,7 @@ final class ImportExportTest {
     void usersStream_isSkippedWithoutUsersOption() throws Exception {
         Path file = write(line("a", 0), "{\"stream\":\"$users\",\"name\":\"UserSet\"}");
 
-        CommandRun run = importFile(file);
+        CommandLineResult run = importFile(file);
         assertThat(run.exitCode()).isZero();
         assertThat(run.out()).contains("1 new, 0 already there, 0 failed");
         assertThat(run.err()).contains("1 lines of the stream $users", "--users");
@@ -151,7 +151,7 @@ final class ImportExportTest {
                         start + "}",
                         start + ",\"partition_key\":\"" + OwnStreams.KEY_OF_RULES + "\"}");
 
-        CommandRun run = importFile(file);
+        CommandLineResult run = importFile(file);
         assertThat(run.out()).contains("1 new, 0 already there, 0 failed");
         assertThat(run.err()).contains("1 lines of the stream $retention", "ERETAIN");
     }
@@ -205,7 +205,7 @@ final class ImportExportTest {
     void import_serverStaysOverloaded_timesOutWithServerError() throws Exception {
         server.rejectAppends = _ -> true;
 
-        CommandRun run = importFile(write(manyLines(3)), "--retry-seconds", "0");
+        CommandLineResult run = importFile(write(manyLines(3)), "--retry-seconds", "0");
 
         assertThat(run.exitCode()).isEqualTo(1);
         assertThat(run.err()).contains("was rejecting appends: MAILBOXFULL queue of bucket 0");
@@ -218,7 +218,7 @@ final class ImportExportTest {
         server.rejectAppends = _ -> appends.incrementAndGet() == 1;
         server.error = "DBOPFAILED database operation failed: disk full, 0 bytes are left";
 
-        CommandRun run =
+        CommandLineResult run =
                 importFile(write(line("a", 0), line("a", 1), line("a", 2)), "--retry-seconds", "0");
 
         assertThat(run.exitCode()).isEqualTo(1);
@@ -229,7 +229,7 @@ final class ImportExportTest {
     void import_invalidLine_stopsAtThatLine() throws Exception {
         Path file = write(line("a", 0), "{\"stream\":\"a\"}", line("a", 1));
 
-        CommandRun run = importFile(file);
+        CommandLineResult run = importFile(file);
 
         assertThat(run.exitCode()).isEqualTo(1);
         assertThat(run.err()).isEqualToIgnoringNewLines(file + ", line 2: name is missing");
@@ -241,7 +241,7 @@ final class ImportExportTest {
     void import_skipBad_continuesAfterInvalidLines() throws Exception {
         Path file = write(line("a", 0), "oops", "{}", line("a", 1));
 
-        CommandRun run = importFile(file, "--skip-bad");
+        CommandLineResult run = importFile(file, "--skip-bad");
 
         assertThat(run.exitCode()).isZero();
         assertThat(run.err()).contains("line 2: not JSON: ", "line 3: ");
@@ -255,7 +255,7 @@ final class ImportExportTest {
                         .formatted(line("a", 0), line("a", 1), line("a", 2));
         Path file = Files.writeString(directory.resolve("EVENTS.JSONL"), text);
 
-        CommandRun run = importFile(file);
+        CommandLineResult run = importFile(file);
         assertThat(run.err()).isEmpty();
         assertThat(run.out()).startsWith("3 events in ").contains(": 3 new, ");
         assertOrderIsThatOf(line("a", 0), line("a", 1), line("a", 2));
@@ -270,7 +270,7 @@ final class ImportExportTest {
         Path file = directory.resolve("events.jsonl");
         Files.write(file, ("\ufeff" + line("a", 0)).getBytes(StandardCharsets.UTF_16LE));
 
-        CommandRun run = importFile(file);
+        CommandLineResult run = importFile(file);
         assertThat(run.exitCode()).isEqualTo(1);
         assertThat(run.err())
                 .startsWith("sierradb: " + file + " is UTF-16, but import reads only UTF-8");
@@ -285,7 +285,7 @@ final class ImportExportTest {
         long offset = Files.size(file);
         Files.writeString(file, line("a", 1) + "\n", StandardOpenOption.APPEND);
 
-        CommandRun run = importFile(file);
+        CommandLineResult run = importFile(file);
         assertThat(run.exitCode()).isEqualTo(1);
         assertThat(run.err())
                 .startsWith("sierradb: %s cannot be read from line 2 on: ".formatted(file))
@@ -299,7 +299,7 @@ final class ImportExportTest {
         server.rejectAppends = "bad"::equals;
         server.error = "ERR argument of 33554433 bytes is larger than the limit of 33554432";
 
-        CommandRun run = importFile(write(line("bad", 0), line("a", 0)), "--skip-bad");
+        CommandLineResult run = importFile(write(line("bad", 0), line("a", 0)), "--skip-bad");
         assertThat(run.exitCode()).isZero();
         assertThat(run.err()).contains("line 1: ERR argument of 33554433 bytes is larger");
         assertThat(run.out()).contains("1 new, 0 already there, 1 failed");
@@ -311,11 +311,11 @@ final class ImportExportTest {
         server.error = "INVALIDARG no";
         Path file = write(line("a", 0), line("bad", 0), line("a", 1));
 
-        CommandRun stopped = importFile(file);
+        CommandLineResult stopped = importFile(file);
         assertThat(stopped.exitCode()).isEqualTo(1);
         assertThat(stopped.err()).contains("line 2: INVALIDARG no");
 
-        CommandRun skipped = importFile(file, "--skip-bad");
+        CommandLineResult skipped = importFile(file, "--skip-bad");
         assertThat(skipped.exitCode()).isZero();
         assertThat(skipped.err()).contains("line 2: INVALIDARG no");
         assertOrderIsThatOf(line("a", 0), line("a", 1));
@@ -325,7 +325,7 @@ final class ImportExportTest {
     void import_unreachableServer_fails() throws Exception {
         server.close();
 
-        CommandRun run = importFile(write(line("a", 0)));
+        CommandLineResult run = importFile(write(line("a", 0)));
 
         assertThat(run.exitCode()).isEqualTo(1);
         assertThat(run.err()).startsWith("sierradb: no SierraDB server at " + server.address());
@@ -333,7 +333,7 @@ final class ImportExportTest {
 
     @Test
     void import_missingFile_fails() {
-        CommandRun run = importFile(directory.resolve("none"));
+        CommandLineResult run = importFile(directory.resolve("none"));
 
         assertThat(run.exitCode()).isEqualTo(1);
         assertThat(run.err()).startsWith("sierradb: cannot read ").endsWith("none\n");
@@ -345,7 +345,7 @@ final class ImportExportTest {
         List<FakeServer.StoredEvent> before = server.events();
         Path exported = directory.resolve("out.jsonl.gz");
 
-        CommandRun run = export("--output", exported.toString());
+        CommandLineResult run = export("--output", exported.toString());
         assertThat(run.exitCode()).as(run.err()).isZero();
         assertThat(importFile(exported).out())
                 .contains("0 new, %d already".formatted(before.size()));
@@ -475,7 +475,7 @@ final class ImportExportTest {
         "2024-05-01T00:00, the time must have an offset"
     })
     void export_invalidTime_isUsageError(String time, String reason) {
-        CommandRun run = export("--from-time", time);
+        CommandLineResult run = export("--from-time", time);
         assertThat(run.exitCode()).isEqualTo(2);
         assertThat(run.err()).contains("'--from-time'", reason.replace("\\", ""));
     }
@@ -484,7 +484,7 @@ final class ImportExportTest {
     void export_missingStream_writesEmptyFileAndWarns() throws Exception {
         Path file = Files.writeString(directory.resolve("out.jsonl"), "of yesterday");
 
-        CommandRun run = export("--stream", "größe", "-o", file.toString());
+        CommandLineResult run = export("--stream", "größe", "-o", file.toString());
         assertThat(run.exitCode()).isZero();
         assertThat(run.err()).startsWith("stream 'größe' does not exist; if it was written with");
         assertThat(file).isEmptyFile();
@@ -506,7 +506,7 @@ final class ImportExportTest {
         importFile(write(line("a", 0)));
         Path file = directory.resolve("EVENTS.JSONL.GZ");
 
-        CommandRun run = export("-o", file.toString());
+        CommandLineResult run = export("-o", file.toString());
         assertThat(run.err()).isEmpty();
         assertThat(run.out()).startsWith("1 events in ");
         try (InputStream in = new GZIPInputStream(Files.newInputStream(file))) {
@@ -566,7 +566,7 @@ final class ImportExportTest {
         server.error = "READERR read error: data.evts at offset 64: checksum";
         server.rejectsReads = true;
 
-        CommandRun run = export("--output", directory.resolve("out.jsonl").toString());
+        CommandLineResult run = export("--output", directory.resolve("out.jsonl").toString());
         assertThat(run.exitCode()).isEqualTo(1);
         assertThat(run.err())
                 .isEqualTo("sierradb: the server returned an error: " + server.error + "\n");
@@ -580,7 +580,7 @@ final class ImportExportTest {
 
     private List<String> exported(String... options) throws IOException {
         Path file = directory.resolve("out.jsonl");
-        CommandRun run = run("export", options, "-o", file.toString());
+        CommandLineResult run = run("export", options, "-o", file.toString());
         assertThat(run.exitCode()).as(run.err()).isZero();
         return Files.readAllLines(file);
     }
@@ -656,19 +656,19 @@ final class ImportExportTest {
         return Files.write(directory.resolve("events.jsonl"), List.of(lines));
     }
 
-    private CommandRun importFile(Path file, String... options) {
+    private CommandLineResult importFile(Path file, String... options) {
         return run("import", options, file.toString());
     }
 
-    private CommandRun export(String... options) {
+    private CommandLineResult export(String... options) {
         return run("export", options);
     }
 
-    private CommandRun run(String command, String[] options, String... more) {
+    private CommandLineResult run(String command, String[] options, String... more) {
         List<String> arguments = new ArrayList<>(List.of(command, "--address"));
         arguments.add(server.address().toString());
         arguments.addAll(List.of(options));
         arguments.addAll(List.of(more));
-        return CommandRun.of(directory, arguments.toArray(new String[0]));
+        return CommandLineResult.of(directory, arguments.toArray(new String[0]));
     }
 }

@@ -2,7 +2,7 @@ package io.sierra.server.cli.transfer;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.sierra.server.cli.CommandRun;
+import io.sierra.server.cli.CommandLineResult;
 import io.sierra.storage.SimulationTrace;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -83,7 +83,8 @@ final class RepeatedImportScenario {
         if (end < lines.size()) {
             lines.add(end, "interrupted");
         }
-        CommandRun run = store.importFrom(Files.write(directory.resolve(file + ".jsonl"), lines));
+        CommandLineResult run =
+                store.importFrom(Files.write(directory.resolve(file + ".jsonl"), lines));
         trace.note(
                 "import %d of %d lines of file %d: %s%s",
                 end, events.size(), file, run.out(), run.err());

@@ -6,7 +6,7 @@ import io.sierra.cluster.LocalNode;
 import io.sierra.cluster.NodeOptions;
 import io.sierra.server.SierraServer;
 import io.sierra.server.access.AccessOptions;
-import io.sierra.server.cli.CommandRun;
+import io.sierra.server.cli.CommandLineResult;
 import io.sierra.server.connection.TlsEntrance;
 import io.sierra.server.testing.TestIdentity;
 import io.sierra.server.testing.TestServer;
@@ -57,15 +57,15 @@ final class ServerOptionsTest {
         node.close();
     }
 
-    private static CommandRun run(List<String> command, String... options) {
+    private static CommandLineResult run(List<String> command, String... options) {
         List<String> arguments = new ArrayList<>(command);
         arguments.addAll(List.of("--address", "127.0.0.1:" + server.localAddress().getPort()));
         arguments.addAll(List.of(options));
-        return CommandRun.of(home, arguments.toArray(String[]::new));
+        return CommandLineResult.of(home, arguments.toArray(String[]::new));
     }
 
     private static String runSuccessfully(String... command) {
-        CommandRun run =
+        CommandLineResult run =
                 run(
                         List.of(command),
                         "--tls",
@@ -93,7 +93,7 @@ final class ServerOptionsTest {
     }
 
     private static String errorOf(String... options) {
-        CommandRun run = run(List.of("cluster", "status"), options);
+        CommandLineResult run = run(List.of("cluster", "status"), options);
         assertThat(run.exitCode()).isNotZero();
         return run.err();
     }

@@ -2,7 +2,7 @@ package io.sierra.server.cli.transfer;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.sierra.server.cli.CommandRun;
+import io.sierra.server.cli.CommandLineResult;
 import io.sierra.storage.SimulationTrace;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -57,7 +57,7 @@ final class StoreMigrationScenario {
             interrupted.add(random.nextInt(lines.size() + 1), "interrupted");
             assertThat(importRenumberingIfRequired(interrupted, options).exitCode()).isOne();
         }
-        CommandRun run = importRenumberingIfRequired(lines, options);
+        CommandLineResult run = importRenumberingIfRequired(lines, options);
         assertThat(run.exitCode()).as(run.err()).isZero();
         for (String stream : STREAMS) {
             assertThat(target.payloads(stream)).as(stream).isEqualTo(source.payloads(stream));
@@ -149,10 +149,10 @@ final class StoreMigrationScenario {
     }
 
     /** Imports the lines, and adds {@code --renumber} to the options if the import asks for it. */
-    private CommandRun importRenumberingIfRequired(List<String> lines, List<String> options)
+    private CommandLineResult importRenumberingIfRequired(List<String> lines, List<String> options)
             throws IOException {
         List<Object> before = contentsOfTarget();
-        CommandRun run = importLines(lines, options);
+        CommandLineResult run = importLines(lines, options);
         if (!run.err().contains("--renumber")) {
             return run;
         }
@@ -184,16 +184,17 @@ final class StoreMigrationScenario {
             target.awaitCompaction();
         }
         List<Object> before = contentsOfTarget();
-        CommandRun run = importLines(lines, options);
+        CommandLineResult run = importLines(lines, options);
         if (run.exitCode() != 0) {
             assertThat(run.err()).contains("nothing was imported", "--append-older");
         }
         assertThat(contentsOfTarget()).as("after a repeated import").isEqualTo(before);
     }
 
-    private CommandRun importLines(List<String> lines, List<String> options) throws IOException {
+    private CommandLineResult importLines(List<String> lines, List<String> options)
+            throws IOException {
         Path file = Files.write(directory.resolve("import.jsonl"), lines);
-        CommandRun run = target.importFrom(file, options.toArray(String[]::new));
+        CommandLineResult run = target.importFrom(file, options.toArray(String[]::new));
         trace.note("import %s: %s%s", options, run.out(), run.err());
         return run;
     }

@@ -3,7 +3,7 @@ package io.sierra.server.cli.transfer;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.sierra.protocol.id.StreamId;
-import io.sierra.server.cli.CommandRun;
+import io.sierra.server.cli.CommandLineResult;
 import io.sierra.server.testing.RealServer;
 import io.sierra.server.testing.Reply;
 import io.sierra.server.testing.RespClient;
@@ -54,21 +54,21 @@ final class TransferServerFixture implements AutoCloseable {
         return reply;
     }
 
-    CommandRun importFrom(Object file, String... options) {
+    CommandLineResult importFrom(Object file, String... options) {
         return run("import", file.toString(), options);
     }
 
     Path exportTo(Path file, String... options) {
-        CommandRun run = run("export", "--output=" + file, options);
+        CommandLineResult run = run("export", "--output=" + file, options);
         assertThat(run.exitCode()).as(run.err()).isZero();
         return file;
     }
 
-    private CommandRun run(String command, String file, String... options) {
+    private CommandLineResult run(String command, String file, String... options) {
         List<String> arguments = new ArrayList<>(List.of(command, file));
         arguments.add("--address=127.0.0.1:" + server.address().getPort());
         arguments.addAll(List.of(options));
-        return CommandRun.of(directory, arguments.toArray(String[]::new));
+        return CommandLineResult.of(directory, arguments.toArray(String[]::new));
     }
 
     void append(String stream, String payload, long millis) throws IOException {

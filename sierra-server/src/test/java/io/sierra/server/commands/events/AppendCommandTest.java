@@ -26,7 +26,9 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Tests the parsing of EAPPEND and EMAPPEND. WireVectorTest covers further errors. */
+/**
+ * Tests the parsing of EAPPEND and EMAPPEND. RustProtocolCompatibilityTest covers further errors.
+ */
 class AppendCommandTest {
     private static final String SOME_UUID = "550e8400-e29b-41d4-a716-446655440000";
     private static final UUID UUID_VALUE = UUID.fromString(SOME_UUID);

@@ -18,7 +18,10 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** Tests the parsing of ESCAN, EPSCAN and ESVER. WireVectorTest covers further errors. */
+/**
+ * Tests the parsing of ESCAN, EPSCAN and ESVER. RustProtocolCompatibilityTest covers further
+ * errors.
+ */
 class ScanCommandTest {
     private static final String SOME_UUID = "550e8400-e29b-41d4-a716-446655440000";
     private static final PartitionKey SOME_KEY = PartitionKey.of(UUID.fromString(SOME_UUID));

@@ -27,7 +27,9 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Tests the parsing of subscription commands. WireVectorTest covers further errors. */
+/**
+ * Tests the parsing of subscription commands. RustProtocolCompatibilityTest covers further errors.
+ */
 class SubscribeArgumentsTest {
     private static final String KEY = "550e8400-e29b-41d4-a716-446655440000";
     private static final String TOO_LARGE = "18446744073709551615";

@@ -37,7 +37,8 @@ class CommandRepliesTest {
     @ParameterizedTest
     @EnumSource
     void docs_useTheRespTypesThatRedisCliRequires(RespVersion version) {
-        ReplyNode docs = ReplyNode.of(writer -> replies.docs(List.of(), writer), version);
+        ParsedRespReply docs =
+                ParsedRespReply.of(writer -> replies.docs(List.of(), writer), version);
 
         assertThat(docs.entries()).hasSize(table.all().size());
         assertCommands(docs, version);
@@ -45,15 +46,16 @@ class CommandRepliesTest {
 
     @Test
     void docs_forEappend_listItsOptions() {
-        ReplyNode docs =
-                ReplyNode.of(writer -> replies.docs(List.of("EAppend"), writer), RespVersion.RESP3);
-        ReplyNode append = Objects.requireNonNull(docs.entries().get("eappend"));
-        ReplyNode arguments = Objects.requireNonNull(append.entries().get("arguments"));
+        ParsedRespReply docs =
+                ParsedRespReply.of(
+                        writer -> replies.docs(List.of("EAppend"), writer), RespVersion.RESP3);
+        ParsedRespReply append = Objects.requireNonNull(docs.entries().get("eappend"));
+        ParsedRespReply arguments = Objects.requireNonNull(append.entries().get("arguments"));
 
         assertThat(arguments.children())
                 .map(argument -> argument.entries().get("token"))
                 .filteredOn(Objects::nonNull)
-                .map(ReplyNode::text)
+                .map(ParsedRespReply::text)
                 .containsExactlyInAnyOrder(
                         "PAYLOAD",
                         "METADATA",
@@ -66,11 +68,12 @@ class CommandRepliesTest {
     @ParameterizedTest
     @CsvSource({"eappend, 0.1.0", "client|kill, 0.1.0", "etrim, 0.2.0", "xgroup|create, 0.2.0"})
     void docs_nameTheReleaseThatAddedTheCommand(String name, String release) {
-        ReplyNode docs =
-                ReplyNode.of(writer -> replies.docs(List.of(name), writer), RespVersion.RESP3);
+        ParsedRespReply docs =
+                ParsedRespReply.of(
+                        writer -> replies.docs(List.of(name), writer), RespVersion.RESP3);
 
         assertThat(docs.children().getLast().entries())
-                .containsEntry("since", new ReplyNode('$', release, List.of()));
+                .containsEntry("since", new ParsedRespReply('$', release, List.of()));
     }
 
     @Test
@@ -83,21 +86,21 @@ class CommandRepliesTest {
     @Test
     void docs_ofUnknownCommand_areEmpty() {
         assertThat(
-                        ReplyNode.of(
+                        ParsedRespReply.of(
                                 writer -> replies.docs(List.of("nosuch"), writer),
                                 RespVersion.RESP2))
-                .isEqualTo(new ReplyNode('*', "", List.of()));
+                .isEqualTo(new ParsedRespReply('*', "", List.of()));
         assertThat(
-                        ReplyNode.of(
+                        ParsedRespReply.of(
                                 writer -> replies.docs(List.of("nosuch"), writer),
                                 RespVersion.RESP3))
-                .isEqualTo(new ReplyNode('%', "", List.of()));
+                .isEqualTo(new ParsedRespReply('%', "", List.of()));
     }
 
     @ParameterizedTest
     @EnumSource
     void commandInfo_hasTenElementsOfTheExpectedTypes(RespVersion version) {
-        ReplyNode commands = ReplyNode.of(replies::commands, version);
+        ParsedRespReply commands = ParsedRespReply.of(replies::commands, version);
 
         assertThat(commands.children()).hasSize(table.all().size());
         commands.children().forEach(command -> assertInfo(command, version));
@@ -105,8 +108,8 @@ class CommandRepliesTest {
 
     @Test
     void info_describesASubcommandAndReturnsNullForAnUnknownCommand() {
-        ReplyNode info =
-                ReplyNode.of(
+        ParsedRespReply info =
+                ParsedRespReply.of(
                         writer -> replies.info(List.of("CLIENT|ID", "nosuch"), writer),
                         RespVersion.RESP3);
 
@@ -117,12 +120,13 @@ class CommandRepliesTest {
 
     @Test
     void countAndList_agreeWithTheTable() {
-        ReplyNode list = ReplyNode.of(replies::list, RespVersion.RESP3);
+        ParsedRespReply list = ParsedRespReply.of(replies::list, RespVersion.RESP3);
 
-        assertThat(ReplyNode.of(replies::count, RespVersion.RESP3))
-                .isEqualTo(new ReplyNode(':', Integer.toString(table.all().size()), List.of()));
+        assertThat(ParsedRespReply.of(replies::count, RespVersion.RESP3))
+                .isEqualTo(
+                        new ParsedRespReply(':', Integer.toString(table.all().size()), List.of()));
         assertThat(list.children())
-                .map(ReplyNode::text)
+                .map(ParsedRespReply::text)
                 .containsExactlyElementsOf(table.all().stream().map(CommandSpec::name).toList());
     }
 
@@ -137,7 +141,7 @@ class CommandRepliesTest {
         assertThat(table.find("nosuch|id")).isNull();
     }
 
-    private static void assertCommands(ReplyNode commands, RespVersion version) {
+    private static void assertCommands(ParsedRespReply commands, RespVersion version) {
         assertMap(commands, version);
         commands.entries()
                 .forEach((name, docs) -> {
@@ -146,7 +150,7 @@ class CommandRepliesTest {
                 });
     }
 
-    private static void assertDocs(Map<String, ReplyNode> docs, RespVersion version) {
+    private static void assertDocs(Map<String, ParsedRespReply> docs, RespVersion version) {
         assertThat(docs).containsKeys("summary", "since", "group", "complexity");
         docs.forEach((key, value) -> {
             switch (key) {
@@ -160,11 +164,11 @@ class CommandRepliesTest {
         });
     }
 
-    private static void assertArguments(ReplyNode arguments, RespVersion version) {
+    private static void assertArguments(ParsedRespReply arguments, RespVersion version) {
         assertThat(arguments.kind()).isEqualTo('*');
-        for (ReplyNode argument : arguments.children()) {
+        for (ParsedRespReply argument : arguments.children()) {
             assertMap(argument, version);
-            Map<String, ReplyNode> entries = argument.entries();
+            Map<String, ParsedRespReply> entries = argument.entries();
             assertThat(entries).containsKeys("name", "type");
             entries.forEach((key, value) -> {
                 switch (key) {
@@ -177,7 +181,7 @@ class CommandRepliesTest {
         }
     }
 
-    private static void assertFlags(ReplyNode flags, RespVersion version) {
+    private static void assertFlags(ParsedRespReply flags, RespVersion version) {
         assertThat(flags.kind()).isEqualTo(version == RespVersion.RESP3 ? '~' : '*');
         assertThat(flags.children())
                 .isNotEmpty()
@@ -185,14 +189,14 @@ class CommandRepliesTest {
                 .allSatisfy(flag -> assertThat(flag.text()).isIn(ARGUMENT_FLAGS));
     }
 
-    private static void assertMap(ReplyNode map, RespVersion version) {
+    private static void assertMap(ParsedRespReply map, RespVersion version) {
         assertThat(map.kind()).isEqualTo(version == RespVersion.RESP3 ? '%' : '*');
         for (int i = 0; i < map.children().size(); i += 2) {
             assertThat(map.children().get(i).kind()).isEqualTo('$');
         }
     }
 
-    private static void assertInfo(ReplyNode command, RespVersion version) {
+    private static void assertInfo(ParsedRespReply command, RespVersion version) {
         String set = version == RespVersion.RESP3 ? "~" : "*";
         StringBuilder kinds = new StringBuilder();
         command.children().forEach(child -> kinds.append(child.kind()));

@@ -5,13 +5,13 @@ import io.sierra.server.resp.ReplyKey;
 import io.sierra.server.resp.RespWriter;
 
 /** The push kinds and position encoding that several push formats share. */
-final class PushFields {
+final class PushFieldEncoding {
     static final ReplyKey CAUGHTUP = ReplyKey.of("caughtup");
     static final ReplyKey HEARTBEAT = ReplyKey.of("heartbeat");
     static final ReplyKey ASSIGNED = ReplyKey.of("assigned");
     static final ReplyKey ERROR = ReplyKey.of("error");
 
-    private PushFields() {}
+    private PushFieldEncoding() {}
 
     /** Writes a map from partition id (integer) or stream id (bulk string) to the next position. */
     static void positions(Positions positions, RespWriter out) {

@@ -8,7 +8,7 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 
 /** The intended differences from the Rust server, SierraDB 0.3.1, each with its reason. */
-final class WireDifferences {
+final class KnownRustDifferences {
     /** The number of vectors per command that are skipped: server commands and unknown commands. */
     static final SortedMap<String, Long> NOT_PARSED_HERE = new TreeMap<>();
 
@@ -289,14 +289,14 @@ final class WireDifferences {
         }
     }
 
-    private WireDifferences() {}
+    private KnownRustDifferences() {}
 
     static Set<String> names() {
         return DIFFERENCES.keySet();
     }
 
     /** Returns the result that this server must produce for a vector. */
-    static String expected(WireVector vector) {
+    static String expected(ProtocolTestVector vector) {
         Difference difference = DIFFERENCES.get(vector.name());
         if (difference != null) {
             return difference.ours();
@@ -308,7 +308,7 @@ final class WireDifferences {
     }
 
     /** Returns the reason for a vector's difference, or an empty string. */
-    static String reason(WireVector vector) {
+    static String reason(ProtocolTestVector vector) {
         Difference difference = DIFFERENCES.get(vector.name());
         return difference == null ? "" : difference.reason();
     }

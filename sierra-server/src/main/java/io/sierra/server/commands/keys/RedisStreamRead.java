@@ -11,7 +11,7 @@ import java.io.IOException;
 import org.jspecify.annotations.Nullable;
 
 /** A read of a stream that is addressed as a Redis key: by id only, without a partition key. */
-record StreamRead(StreamId streamId, ReplyWriter answer) implements Read.Listing {
+record RedisStreamRead(StreamId streamId, ReplyWriter answer) implements Read.Listing {
     /** Writes the reply. {@code stream} is null if the stream does not exist. */
     interface ReplyWriter {
         void write(@Nullable ResolvedStream stream, ReadContext context, RespWriter out)
@@ -25,7 +25,7 @@ record StreamRead(StreamId streamId, ReplyWriter answer) implements Read.Listing
 
     @Override
     public Read seenBy(User user, HiddenStreams hidden) {
-        return new StreamRead(hidden.seenBy(user, streamId), answer);
+        return new RedisStreamRead(hidden.seenBy(user, streamId), answer);
     }
 
     @Override

@@ -24,55 +24,57 @@ import org.junit.jupiter.params.provider.MethodSource;
 
 /**
  * Compares the decoder and parser with the Rust server, SierraDB 0.3.1, on 354 recorded inputs and
- * two derived from its grammar. {@link WireDifferences} lists the intended differences.
+ * two derived from its grammar. {@link KnownRustDifferences} lists the intended differences.
  */
-class WireVectorTest {
+class RustProtocolCompatibilityTest {
     private static final String NOT_PARSED_HERE = "not parsed here";
 
     private final CommandTable table = CommandTable.load();
 
     @ParameterizedTest(name = "{0}")
-    @MethodSource("io.sierra.server.commands.WireVector#ofArguments")
-    void parser_matchesTheRecordedResult(WireVector vector) throws ProtocolException {
+    @MethodSource("io.sierra.server.commands.ProtocolTestVector#ofArguments")
+    void parser_matchesTheRecordedResult(ProtocolTestVector vector) throws ProtocolException {
         String ours = parseOutcome(vector);
         if (!ours.equals(NOT_PARSED_HERE)) {
             assertThat(ours)
-                    .as(WireDifferences.reason(vector))
-                    .isEqualTo(WireDifferences.expected(vector));
+                    .as(KnownRustDifferences.reason(vector))
+                    .isEqualTo(KnownRustDifferences.expected(vector));
         }
     }
 
     @ParameterizedTest(name = "{0}")
-    @MethodSource("io.sierra.server.commands.WireVector#ofBytes")
-    void decoder_matchesTheRecordedResult(WireVector vector) {
+    @MethodSource("io.sierra.server.commands.ProtocolTestVector#ofBytes")
+    void decoder_matchesTheRecordedResult(ProtocolTestVector vector) {
         assertThat(decodeAll(vector))
-                .as(WireDifferences.reason(vector))
-                .isEqualTo(WireDifferences.expected(vector));
+                .as(KnownRustDifferences.reason(vector))
+                .isEqualTo(KnownRustDifferences.expected(vector));
     }
 
     @Test
     void onlyTheListedCommandsAreSkipped() {
         Map<String, Long> names =
-                WireVector.ofArguments()
+                ProtocolTestVector.ofArguments()
                         .filter(vector -> parseOutcome(vector).equals(NOT_PARSED_HERE))
                         .map(vector -> decode(vector.bytes()).upperCaseName())
                         .collect(
                                 Collectors.groupingBy(
                                         name -> name, TreeMap::new, Collectors.counting()));
 
-        assertThat(names).isEqualTo(WireDifferences.NOT_PARSED_HERE);
+        assertThat(names).isEqualTo(KnownRustDifferences.NOT_PARSED_HERE);
     }
 
     @Test
     void everyListedDifference_refersToAnExistingVector() {
         Set<String> names =
-                WireVector.ofArguments().map(WireVector::name).collect(Collectors.toSet());
-        WireVector.ofBytes().map(WireVector::name).forEach(names::add);
+                ProtocolTestVector.ofArguments()
+                        .map(ProtocolTestVector::name)
+                        .collect(Collectors.toSet());
+        ProtocolTestVector.ofBytes().map(ProtocolTestVector::name).forEach(names::add);
 
-        assertThat(names).containsAll(WireDifferences.names());
+        assertThat(names).containsAll(KnownRustDifferences.names());
     }
 
-    private String parseOutcome(WireVector vector) {
+    private String parseOutcome(ProtocolTestVector vector) {
         Arguments request = decode(vector.bytes());
         String refusal = request.refusal();
         if (refusal != null) {
@@ -120,7 +122,7 @@ class WireVectorTest {
     }
 
     /** Decodes a vector and describes the outcome in the notation of the vector file. */
-    private static String decodeAll(WireVector vector) {
+    private static String decodeAll(ProtocolTestVector vector) {
         RequestDecoder decoder = new RequestDecoder(RespLimits.DEFAULT);
         ByteBuf bytes = vector.bytes();
         List<String> outcomes = new ArrayList<>();

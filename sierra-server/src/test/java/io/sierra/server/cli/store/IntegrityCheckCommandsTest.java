@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
-import io.sierra.server.cli.CommandRun;
+import io.sierra.server.cli.CommandLineResult;
 import io.sierra.storage.EventStore;
 import io.sierra.testing.IntegrationTest;
 import java.io.IOException;
@@ -17,7 +17,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 @IntegrationTest
-final class CheckCommandsTest {
+final class IntegrityCheckCommandsTest {
     @TempDir private Path home;
     private SmallStoreFixture small;
 
@@ -26,13 +26,13 @@ final class CheckCommandsTest {
         small = SmallStoreFixture.in(home.resolve("data"));
     }
 
-    private CommandRun run(String command, String... options) {
-        return CommandRun.onStore(home, small.directory().toString(), command, options);
+    private CommandLineResult run(String command, String... options) {
+        return CommandLineResult.onStore(home, small.directory().toString(), command, options);
     }
 
     @Test
     void intactStore_passesVerifyAndScrub() {
-        CommandRun verified = run("verify");
+        CommandLineResult verified = run("verify");
 
         assertThat(verified.exitCode()).isZero();
         assertThat(verified.out()).contains("no damage: 2 buckets, ", " 60 events, 7 streams, ");
@@ -41,8 +41,9 @@ final class CheckCommandsTest {
 
     @Test
     void dataDirectory_defaultsToServerSetting() {
-        CommandRun verified =
-                CommandRun.of(home, Map.of("SIERRA_DIR", small.directory().toString()), "verify");
+        CommandLineResult verified =
+                CommandLineResult.of(
+                        home, Map.of("SIERRA_DIR", small.directory().toString()), "verify");
 
         assertThat(verified.exitCode()).isZero();
     }
@@ -59,7 +60,7 @@ final class CheckCommandsTest {
     @ValueSource(strings = {"verify", "scrub"})
     void corruption_isReportedWithFileAndLostEvents(String command) throws IOException {
         small.corrupt();
-        CommandRun verified = run(command);
+        CommandLineResult verified = run(command);
 
         assertThat(verified.exitCode()).isEqualTo(1);
         assertThat(verified.out())
@@ -80,7 +81,7 @@ final class CheckCommandsTest {
     @Test
     void jsonOutput_describesFindings() throws IOException {
         small.corrupt();
-        CommandRun verified = run("verify", "--json");
+        CommandLineResult verified = run("verify", "--json");
         JsonNode report = new ObjectMapper().readTree(verified.out());
 
         assertThat(verified.exitCode()).isEqualTo(1);
@@ -96,7 +97,7 @@ final class CheckCommandsTest {
     @Test
     void missingDirectoryOrInvalidUsage_hasDistinctExitCode() {
         Path none = home.resolve("none");
-        CommandRun verified = CommandRun.of(home, "verify", "--dir", none.toString());
+        CommandLineResult verified = CommandLineResult.of(home, "verify", "--dir", none.toString());
 
         assertThat(verified.exitCode()).isEqualTo(3);
         assertThat(verified.err()).isEqualTo("sierradb: " + none + ": no such directory\n");
@@ -109,7 +110,7 @@ final class CheckCommandsTest {
     @Test
     void scrub_respectsRateLimit() {
         long start = System.nanoTime();
-        CommandRun scrubbed = run("scrub", "--bytes-per-second", "1MB");
+        CommandLineResult scrubbed = run("scrub", "--bytes-per-second", "1MB");
 
         assertThat(scrubbed.exitCode()).isZero();
         assertThat(System.nanoTime() - start).isGreaterThan(300_000_000L);

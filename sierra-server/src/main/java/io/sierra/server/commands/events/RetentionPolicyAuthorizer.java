@@ -13,10 +13,10 @@ import org.jspecify.annotations.Nullable;
  * checks never look at the store, so a rejection reveals nothing about it. A null user has no
  * restrictions.
  */
-final class PolicyPermissions {
+final class RetentionPolicyAuthorizer {
     private static final String TRIM_COMMAND = "etrim";
 
-    private PolicyPermissions() {}
+    private RetentionPolicyAuthorizer() {}
 
     /** Rejects a user who may not append to every stream that matches the pattern. */
     static void requireAppend(@Nullable User user, String pattern) {

@@ -10,7 +10,7 @@ import java.util.List;
  * impossible expected version. It stores nothing, and unlike {@code EGET} it also finds expired
  * events that are not yet compacted.
  */
-final class IdProbe {
+final class ExistingEventIdProbe {
     static final long IMPOSSIBLE_VERSION = Long.MAX_VALUE;
 
     /** The result for an event that is not stored. */
@@ -19,7 +19,7 @@ final class IdProbe {
     /** The result for an id that is stored with different contents but cannot be read. */
     static final long UNKNOWN_VERSION = -1;
 
-    private IdProbe() {}
+    private ExistingEventIdProbe() {}
 
     static boolean isStored(EventLine event, ReconnectingClient link, RetryBackoff backoff)
             throws IOException {

@@ -31,8 +31,8 @@ import java.util.Set;
 import java.util.UUID;
 
 /** Puts nodes into the states that make them report every metric, including conditional metrics. */
-public final class AllMetrics {
-    private AllMetrics() {}
+public final class MetricCoverageFixture {
+    private MetricCoverageFixture() {}
 
     /** Scrapes a fake cluster node and a real standalone node, and concatenates the results. */
     public static String scrape(Path directory) throws Exception {

@@ -16,7 +16,7 @@ import java.util.List;
  * server and repeats with the stored data. {@code bin/class-archive.sh} archives the loaded classes
  * to speed up startup.
  */
-final class TrainingRun implements ServerLauncher {
+final class CdsTrainingRun implements ServerLauncher {
     /** Enough events in one bucket that shutdown seals the open segment. */
     private static final int EVENTS = 150;
 
@@ -26,14 +26,14 @@ final class TrainingRun implements ServerLauncher {
     private final ServerLauncher server = new NodeLauncher();
     private final StopSignal stopSignal = new StopSignal();
 
-    private TrainingRun() {}
+    private CdsTrainingRun() {}
 
     /** Runs the workload in the data directory {@code arguments[0]}, which must not exist yet. */
     public static void main(String[] arguments) {
         Path directory = Path.of(arguments[0]);
         boolean succeeded = true;
         for (int start = 0; start < 2; start++) {
-            succeeded &= new TrainingRun().runOnce(directory);
+            succeeded &= new CdsTrainingRun().runOnce(directory);
         }
         System.exit(succeeded ? 0 : 1);
     }

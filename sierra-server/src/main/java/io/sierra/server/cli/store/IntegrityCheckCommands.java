@@ -13,7 +13,7 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 
 /** {@code sierradb verify} and {@code sierradb scrub}: read-only checks for corruption. */
-final class CheckCommands {
+final class IntegrityCheckCommands {
     static final int EXIT_CLEAN = 0;
     static final int EXIT_CORRUPT = 1;
     static final int EXIT_NOT_RUN = 3;
@@ -23,7 +23,7 @@ final class CheckCommands {
     private static final String INVALID_USAGE = "2:Invalid usage.";
     private static final String NOT_RUN = "3:The check could not run.";
 
-    private CheckCommands() {}
+    private IntegrityCheckCommands() {}
 
     private abstract static class CheckCommand extends StoreCommand {
         @Option(names = "--json", description = "Print the result as one JSON object.")

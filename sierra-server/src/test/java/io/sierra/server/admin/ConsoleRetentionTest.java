@@ -23,7 +23,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** Tests trimming and retention policies in the console. */
 @SystemTest
-final class ExpiryConsoleTest {
+final class ConsoleRetentionTest {
     private static final String STREAM = "<b>größe";
 
     private static Browser browser;

@@ -21,19 +21,19 @@ import java.util.stream.IntStream;
  * @param text the value of a string or number
  * @param children the elements; for a map, alternating keys and values
  */
-record ReplyNode(char kind, String text, List<ReplyNode> children) {
+record ParsedRespReply(char kind, String text, List<ParsedRespReply> children) {
 
     /** Parses the output of {@code reply}, which must be exactly one frame. */
-    static ReplyNode of(Consumer<RespWriter> reply, RespVersion version) {
+    static ParsedRespReply of(Consumer<RespWriter> reply, RespVersion version) {
         ByteBuf out = Unpooled.buffer();
         reply.accept(new RespWriter(out, version));
-        ReplyNode node = read(out);
+        ParsedRespReply node = read(out);
         assertThat(out.isReadable()).isFalse();
         return node;
     }
 
     /** Returns the entries of a map, or of the flat array that represents a map in RESP2. */
-    Map<String, ReplyNode> entries() {
+    Map<String, ParsedRespReply> entries() {
         return IntStream.range(0, children.size() / 2)
                 .boxed()
                 .collect(
@@ -41,20 +41,20 @@ record ReplyNode(char kind, String text, List<ReplyNode> children) {
                                 i -> children.get(2 * i).text(), i -> children.get(2 * i + 1)));
     }
 
-    private static ReplyNode read(ByteBuf in) {
+    private static ParsedRespReply read(ByteBuf in) {
         char kind = (char) in.readByte();
         String line = line(in);
         return switch (kind) {
-            case '+', '-', ':', '_', '#', ',' -> new ReplyNode(kind, line, List.of());
-            case '$' -> new ReplyNode(kind, string(in, Integer.parseInt(line)), List.of());
-            case '*', '~' -> new ReplyNode(kind, "", children(in, Integer.parseInt(line)));
-            case '%' -> new ReplyNode(kind, "", children(in, 2 * Integer.parseInt(line)));
+            case '+', '-', ':', '_', '#', ',' -> new ParsedRespReply(kind, line, List.of());
+            case '$' -> new ParsedRespReply(kind, string(in, Integer.parseInt(line)), List.of());
+            case '*', '~' -> new ParsedRespReply(kind, "", children(in, Integer.parseInt(line)));
+            case '%' -> new ParsedRespReply(kind, "", children(in, 2 * Integer.parseInt(line)));
             default -> throw new AssertionError("no frame begins with " + kind);
         };
     }
 
-    private static List<ReplyNode> children(ByteBuf in, int count) {
-        List<ReplyNode> children = new ArrayList<>();
+    private static List<ParsedRespReply> children(ByteBuf in, int count) {
+        List<ParsedRespReply> children = new ArrayList<>();
         for (int i = 0; i < count; i++) {
             children.add(read(in));
         }

@@ -9,15 +9,15 @@ import java.util.Map;
 import java.util.stream.Stream;
 
 /** Runs a command line in this process, and holds its exit code and its output without the log. */
-public record CommandRun(int exitCode, String out, String err) {
+public record CommandLineResult(int exitCode, String out, String err) {
 
     /** Runs a command that starts no server. */
-    public static CommandRun of(Path home, String... arguments) {
+    public static CommandLineResult of(Path home, String... arguments) {
         return of(home, Map.of(), arguments);
     }
 
     /** Runs a subcommand with {@code --dir}. */
-    public static CommandRun onStore(
+    public static CommandLineResult onStore(
             Path home, String directory, String command, String... options) {
         return of(
                 home,
@@ -26,7 +26,8 @@ public record CommandRun(int exitCode, String out, String err) {
     }
 
     /** Runs a command that starts no server, with the given environment variables. */
-    public static CommandRun of(Path home, Map<String, String> environment, String... arguments) {
+    public static CommandLineResult of(
+            Path home, Map<String, String> environment, String... arguments) {
         ServerLauncher none =
                 config -> {
                     throw new CommandFailedException(
@@ -35,7 +36,7 @@ public record CommandRun(int exitCode, String out, String err) {
         return of(home, environment, none, new StopSignal(), arguments);
     }
 
-    static CommandRun of(
+    static CommandLineResult of(
             Path home,
             Map<String, String> environment,
             ServerLauncher launcher,
@@ -51,6 +52,6 @@ public record CommandRun(int exitCode, String out, String err) {
                         new PrintWriter(out),
                         new PrintWriter(err));
         int exitCode = program.run(arguments);
-        return new CommandRun(exitCode, out.toString(), err.toString());
+        return new CommandLineResult(exitCode, out.toString(), err.toString());
     }
 }

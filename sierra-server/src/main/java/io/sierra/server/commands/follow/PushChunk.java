@@ -10,7 +10,7 @@ import io.sierra.server.connection.PushBlock;
  * @param events the number of events in the chunk
  * @param last true if the subscription ends with this chunk
  */
-record PushCompletion(ClientSubscription subscription, PushBlock pushes, int events, boolean last)
+record PushChunk(ClientSubscription subscription, PushBlock pushes, int events, boolean last)
         implements Completion {
     @Override
     public void onEventLoop() {

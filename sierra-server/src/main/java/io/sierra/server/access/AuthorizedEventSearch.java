@@ -9,7 +9,7 @@ import io.sierra.storage.read.TextSearch;
  * Searches the visible events in one page of a partition for a text. Hidden events are never
  * searched, because the page's end or the search time would reveal their contents.
  */
-final class AuthorizedSearch implements EventVisitor {
+final class AuthorizedEventSearch implements EventVisitor {
     private final StreamNameBuffer name = new StreamNameBuffer();
     private final User user;
     private final TextSearch search;
@@ -18,7 +18,7 @@ final class AuthorizedSearch implements EventVisitor {
     private long scanBudget = ScanRange.MAX_LOOKED_AT;
 
     /** Creates a search that passes at most {@code count} matching events to the visitor. */
-    AuthorizedSearch(User user, String text, long count, EventVisitor visitor) {
+    AuthorizedEventSearch(User user, String text, long count, EventVisitor visitor) {
         this.user = user;
         this.search = new TextSearch(text);
         this.remaining = count;

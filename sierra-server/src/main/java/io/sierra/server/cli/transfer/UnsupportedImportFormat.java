@@ -6,7 +6,7 @@ import java.util.Optional;
 import java.util.stream.Stream;
 
 /** File formats that users pass to import by mistake, with their magic bytes and a converter. */
-enum UnsupportedFormat {
+enum UnsupportedImportFormat {
     UTF_32_LITTLE("fffe0000", "is UTF-32", "iconv -f UTF-32 -t UTF-8"),
     UTF_32_BIG("0000feff", "is UTF-32", "iconv -f UTF-32 -t UTF-8"),
     UTF_16_LITTLE("fffe", "is UTF-16", "iconv -f UTF-16 -t UTF-8"),
@@ -27,14 +27,14 @@ enum UnsupportedFormat {
     private final String description;
     private final String converter;
 
-    UnsupportedFormat(String magic, String description, String converter) {
+    UnsupportedImportFormat(String magic, String description, String converter) {
         this.magic = HexFormat.of().parseHex(magic);
         this.description = description;
         this.converter = converter;
     }
 
     /** Detects the format from a file's first bytes; returns empty if none matches. */
-    static Optional<UnsupportedFormat> of(byte[] head) {
+    static Optional<UnsupportedImportFormat> of(byte[] head) {
         return Stream.of(values()).filter(format -> format.matches(head)).findFirst();
     }
 

@@ -11,10 +11,10 @@ import java.util.Optional;
 import java.util.UUID;
 
 /** Converts frame and event fields to printable types. */
-final class FrameFields {
+final class FrameFieldFormatter {
     private static final long NANOS_PER_SECOND = 1_000_000_000;
 
-    private FrameFields() {}
+    private FrameFieldFormatter() {}
 
     static UUID transactionId(FrameReader frame) {
         return new UUID(

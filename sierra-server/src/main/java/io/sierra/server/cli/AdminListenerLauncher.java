@@ -12,10 +12,10 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /** Opens the HTTP port that serves metrics, health checks and the console. */
-final class AdminPort {
-    private static final Logger LOG = LoggerFactory.getLogger(AdminPort.class);
+final class AdminListenerLauncher {
+    private static final Logger LOG = LoggerFactory.getLogger(AdminListenerLauncher.class);
 
-    private AdminPort() {}
+    private AdminListenerLauncher() {}
 
     /**
      * Starts the admin listener, or returns null if it is disabled or its default address cannot be

@@ -11,11 +11,11 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /** Writes the replies of {@code ERETAIN}. */
-final class PolicyReplies {
+final class RetentionPolicyReplies {
     private static final int POLICY_FIELDS = 6;
     private static final int PREVIEW_FIELDS = 7;
 
-    private PolicyReplies() {}
+    private RetentionPolicyReplies() {}
 
     /** Writes the policies. {@code clockWarning} is null unless a node awaits ERETAIN CLOCK. */
     static void writeList(

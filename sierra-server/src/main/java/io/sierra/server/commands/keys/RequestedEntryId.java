@@ -15,16 +15,16 @@ import java.util.Arrays;
  * @param time an {@link OrderedTime}
  * @param version the version that the entry must get, or {@link #ANY}
  */
-record NewEntryId(long time, long version) {
+record RequestedEntryId(long time, long version) {
     static final long ANY = -1;
 
-    private static final NewEntryId NEXT = new NewEntryId(OrderedTime.NOW, ANY);
+    private static final RequestedEntryId NEXT = new RequestedEntryId(OrderedTime.NOW, ANY);
     private static final ExpectedVersion NO_EXPECTATION = ExpectedVersion.any();
 
     /** An expected version that no stream has: 2^64 - 1. */
     private static final ExpectedVersion NEVER = ExpectedVersion.at(-1);
 
-    static NewEntryId take(Words words) {
+    static RequestedEntryId take(Words words) {
         if (words.takeKeyword("*")) {
             return NEXT;
         }
@@ -43,7 +43,7 @@ record NewEntryId(long time, long version) {
                     "ERR The ID specified in XADD " + TimeText.outOfRange(millis + " ms"));
         }
         words.skip();
-        return new NewEntryId(millis > 0 ? OrderedTime.at(millis) : OrderedTime.NOW, version);
+        return new RequestedEntryId(millis > 0 ? OrderedTime.at(millis) : OrderedTime.NOW, version);
     }
 
     private static long halfIn(byte[] word, int start, int end) {

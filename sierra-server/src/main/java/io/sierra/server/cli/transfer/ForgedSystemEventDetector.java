@@ -12,8 +12,8 @@ import java.util.UUID;
  * releases still allowed it. Such events had no effect in the source store, so they must not erase
  * events or set checkpoints in the target.
  */
-final class StrayLineDetector {
-    private StrayLineDetector() {}
+final class ForgedSystemEventDetector {
+    private ForgedSystemEventDetector() {}
 
     static boolean isStray(EventLine line) {
         if (!line.stream().startsWith("$")

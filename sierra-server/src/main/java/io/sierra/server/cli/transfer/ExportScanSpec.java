@@ -16,16 +16,16 @@ import org.jspecify.annotations.Nullable;
  * @param events the number of events when the export started
  * @param isBounded true to exclude events that are appended during the export
  */
-record ExportScan(
+record ExportScanSpec(
         List<Object> command,
         List<Object> options,
         String position,
         long events,
         boolean isBounded) {
 
-    static List<ExportScan> ofStore(ReconnectingClient link) throws IOException {
+    static List<ExportScanSpec> ofStore(ReconnectingClient link) throws IOException {
         int partitions = link.ask(RespClient::partitionCount);
-        List<ExportScan> scans = new ArrayList<>();
+        List<ExportScanSpec> scans = new ArrayList<>();
         for (String id : IntStream.range(0, partitions).mapToObj(Integer::toString).toList()) {
             scans.add(ofPartition(link, id));
         }
@@ -33,9 +33,9 @@ record ExportScan(
     }
 
     /** Creates the scan of a partition, given its id or one of its partition keys. */
-    static ExportScan ofPartition(ReconnectingClient link, String selector) throws IOException {
+    static ExportScanSpec ofPartition(ReconnectingClient link, String selector) throws IOException {
         RespValue last = link.ask(client -> client.call("EPSEQ", selector));
-        return new ExportScan(
+        return new ExportScanSpec(
                 List.of("EPSCAN", selector),
                 List.of(),
                 "partition_sequence",
@@ -44,7 +44,7 @@ record ExportScan(
     }
 
     /** Creates the scan of a stream, which may be empty. A null key means the default key. */
-    static ExportScan ofStream(
+    static ExportScanSpec ofStream(
             ReconnectingClient link, String stream, @Nullable String partitionKey)
             throws IOException {
         List<Object> options =
@@ -52,7 +52,7 @@ record ExportScan(
         List<Object> version = new ArrayList<>(List.of("ESVER", stream));
         version.addAll(options);
         long events = countUpTo(link.ask(client -> client.call(version.toArray())));
-        return new ExportScan(
+        return new ExportScanSpec(
                 List.of("ESCAN", stream),
                 options,
                 "stream_version",
@@ -61,8 +61,8 @@ record ExportScan(
     }
 
     /** Returns this scan, limited to the events that existed when it was created. */
-    ExportScan bounded() {
-        return new ExportScan(command, options, position, events, /* isBounded= */ true);
+    ExportScanSpec bounded() {
+        return new ExportScanSpec(command, options, position, events, /* isBounded= */ true);
     }
 
     /** Returns the inclusive end of the range, as a command argument. */

@@ -40,7 +40,7 @@ import org.jspecify.annotations.Nullable;
  * {@link Subscription} writes to the client, so assignment changes are applied there, between
  * events.
  */
-final class GroupFeed implements Feed, GroupMember {
+final class ConsumerGroupMemberFeed implements Feed, GroupMember {
     /** The maximum window, limited because the position of each unacknowledged event is stored. */
     static final long MAX_WINDOW = 100_000;
 
@@ -79,7 +79,7 @@ final class GroupFeed implements Feed, GroupMember {
     /** The value of {@link Snapshot#moved} when checkpoints were last stored. */
     private long storedProgress;
 
-    GroupFeed(
+    ConsumerGroupMemberFeed(
             String groupName,
             String clientName,
             Groups groups,

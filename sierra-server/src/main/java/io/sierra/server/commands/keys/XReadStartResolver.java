@@ -10,8 +10,8 @@ import java.io.IOException;
 import org.jspecify.annotations.Nullable;
 
 /** Searches for the XREAD start positions that have to be looked up in the stream. */
-final class ReadStartSearches {
-    private ReadStartSearches() {}
+final class XReadStartResolver {
+    private XReadStartResolver() {}
 
     /** Finds the position after an id, as defined by {@link EntryPosition}. */
     static final class AfterId implements StartSearch {

@@ -5,9 +5,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 import java.util.HexFormat;
 import org.junit.jupiter.api.Test;
 
-final class TabKeyStoreTest {
+final class BrowserTabKeyStoreTest {
     private long nanos;
-    private final TabKeyStore keys = new TabKeyStore(() -> nanos);
+    private final BrowserTabKeyStore keys = new BrowserTabKeyStore(() -> nanos);
 
     private static String id(int number) {
         return HexFormat.of().toHexDigits(number).repeat(4);
@@ -17,10 +17,10 @@ final class TabKeyStoreTest {
     void key_lastsWhileConnected_andForTheGracePeriod() {
         assertThat(keys.create(id(1))).isTrue();
         byte[] key = keys.find(id(1));
-        nanos += 100 * TabKeyStore.GRACE.toNanos();
+        nanos += 100 * BrowserTabKeyStore.GRACE.toNanos();
 
         keys.release(id(1));
-        nanos += TabKeyStore.GRACE.toNanos() - 1;
+        nanos += BrowserTabKeyStore.GRACE.toNanos() - 1;
         assertThat(keys.find(id(1))).isNotNull().isEqualTo(key);
         assertThat(keys.create(id(1))).as("a second connection extends nothing").isFalse();
 
@@ -39,13 +39,13 @@ final class TabKeyStoreTest {
 
     @Test
     void numberOfKeys_isLimited() {
-        for (int i = 0; i < TabKeyStore.MAX_KEYS; i++) {
+        for (int i = 0; i < BrowserTabKeyStore.MAX_KEYS; i++) {
             assertThat(keys.create(id(i))).isTrue();
         }
         assertThat(keys.create(id(-1))).isFalse();
 
         keys.release(id(0));
-        nanos += TabKeyStore.GRACE.toNanos();
+        nanos += BrowserTabKeyStore.GRACE.toNanos();
         assertThat(keys.create(id(-1))).isTrue();
     }
 }

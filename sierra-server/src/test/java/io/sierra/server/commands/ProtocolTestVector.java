@@ -20,17 +20,17 @@ import java.util.stream.StreamSupport;
  * @param request the encoded request
  * @param upstream {@code parses} or the error text; for raw input, what the Rust server did
  */
-record WireVector(String name, byte[] request, String upstream) {
+record ProtocolTestVector(String name, byte[] request, String upstream) {
     private static final String RESOURCE = "wire-vectors.json";
 
     private static final String SOME_UUID = "550e8400-e29b-41d4-a716-446655440000";
 
-    static Stream<WireVector> ofArguments() {
-        return all().filter(node -> node.has("args")).map(WireVector::ofArguments);
+    static Stream<ProtocolTestVector> ofArguments() {
+        return all().filter(node -> node.has("args")).map(ProtocolTestVector::ofArguments);
     }
 
-    static Stream<WireVector> ofBytes() {
-        return all().filter(node -> node.has("raw_input")).map(WireVector::ofBytes);
+    static Stream<ProtocolTestVector> ofBytes() {
+        return all().filter(node -> node.has("raw_input")).map(ProtocolTestVector::ofBytes);
     }
 
     ByteBuf bytes() {
@@ -43,7 +43,7 @@ record WireVector(String name, byte[] request, String upstream) {
     }
 
     private static Stream<JsonNode> all() {
-        try (InputStream resource = WireVector.class.getResourceAsStream(RESOURCE)) {
+        try (InputStream resource = ProtocolTestVector.class.getResourceAsStream(RESOURCE)) {
             JsonNode root = new ObjectMapper().readTree(Objects.requireNonNull(resource));
             return StreamSupport.stream(root.get("vectors").spliterator(), false);
         } catch (IOException e) {
@@ -51,7 +51,7 @@ record WireVector(String name, byte[] request, String upstream) {
         }
     }
 
-    private static WireVector ofArguments(JsonNode vector) {
+    private static ProtocolTestVector ofArguments(JsonNode vector) {
         JsonNode args = vector.get("args");
         ByteBuf request = Unpooled.buffer();
         request.writeCharSequence("*" + args.size() + "\r\n", StandardCharsets.US_ASCII);
@@ -59,14 +59,14 @@ record WireVector(String name, byte[] request, String upstream) {
         String upstream = vector.has("error") ? vector.get("error").asText() : "parses";
         String words =
                 StreamSupport.stream(args.spliterator(), false)
-                        .map(WireVector::word)
+                        .map(ProtocolTestVector::word)
                         .collect(Collectors.joining(" "));
-        return new WireVector(readable(words), copyOf(request), upstream);
+        return new ProtocolTestVector(readable(words), copyOf(request), upstream);
     }
 
-    private static WireVector ofBytes(JsonNode vector) {
+    private static ProtocolTestVector ofBytes(JsonNode vector) {
         String input = vector.get("raw_input").asText();
-        return new WireVector(
+        return new ProtocolTestVector(
                 readable(input),
                 input.getBytes(StandardCharsets.UTF_8),
                 vector.get("upstream").asText());

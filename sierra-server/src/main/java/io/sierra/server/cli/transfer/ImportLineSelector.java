@@ -14,7 +14,7 @@ import org.jspecify.annotations.Nullable;
  * Decides which lines to append during one pass over a file, and assigns their event ids and
  * partition keys. Consumer checkpoints and tombstones are collected instead of appended.
  */
-final class LineSelector {
+final class ImportLineSelector {
     private final ReconnectingClient link;
     private final ImportOptions options;
     private final Duration timeout;
@@ -35,7 +35,7 @@ final class LineSelector {
     private long skippedStrayLines;
     private long deleted;
 
-    LineSelector(
+    ImportLineSelector(
             ReconnectingClient link,
             ImportOptions options,
             Duration timeout,
@@ -59,7 +59,7 @@ final class LineSelector {
             return null;
         }
         EventLine read = EventLineReader.read(line, options.timestampUnit());
-        if (StrayLineDetector.isStray(read)) {
+        if (ForgedSystemEventDetector.isStray(read)) {
             skippedStrayLines++;
             return null;
         }
@@ -122,7 +122,7 @@ final class LineSelector {
         }
         UUID oldId = new EventIdGenerator("", keyRule).of(first, line);
         if (options.source() == null
-                && IdProbe.isStored(
+                && ExistingEventIdProbe.isStored(
                         first.with(oldId, first.partitionKey()), link, new RetryBackoff(timeout))) {
             warn.accept(
                     file.location()

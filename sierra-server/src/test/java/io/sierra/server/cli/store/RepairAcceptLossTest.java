@@ -3,7 +3,7 @@ package io.sierra.server.cli.store;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.sierra.protocol.id.StreamId;
-import io.sierra.server.cli.CommandRun;
+import io.sierra.server.cli.CommandLineResult;
 import io.sierra.server.testing.RealServer;
 import io.sierra.server.testing.Reply;
 import io.sierra.server.testing.RespClient;
@@ -24,7 +24,7 @@ import org.junit.jupiter.api.io.TempDir;
 /** Tests how clients see a corrupt partition before and after {@code repair --accept-loss}. */
 @Timeout(120)
 @IntegrationTest
-final class AcceptLossTest {
+final class RepairAcceptLossTest {
     private static final int EVENTS = 300;
     private static final int BUCKETS = 4;
     private static final int PARTITIONS = 32;
@@ -51,17 +51,17 @@ final class AcceptLossTest {
             assertThat(append(client, "s").text()).contains("is offline");
             assertThat(call(client, "EGET", UUID.randomUUID().toString()).isError()).isTrue();
         }
-        CommandRun plan = run("repair", "--accept-loss");
+        CommandLineResult plan = run("repair", "--accept-loss");
         assertThat(plan.exitCode()).isEqualTo(1);
         assertThat(plan.out())
                 .startsWith("repair plan (add --yes to apply it):\n")
                 .contains("discarded: " + directory.resolve(SEGMENT + "data.evts") + ", offsets ")
                 .contains("accepted as lost: ", "partition " + PARTITION + ", sequences ")
                 .contains("nothing else is lost\nnothing was changed\n");
-        CommandRun repair = run("repair", "--accept-loss", "--yes");
+        CommandLineResult repair = run("repair", "--accept-loss", "--yes");
         assertThat(repair.out()).contains("no damage: 4 buckets");
         assertThat(repair.exitCode()).isZero();
-        CommandRun verify = run("verify");
+        CommandLineResult verify = run("verify");
         assertThat(verify.exitCode()).isZero();
         assertThat(verify.out()).contains("note: ", "accepted data loss: partition ");
         assertThat(run("stats").exitCode()).isZero();
@@ -190,7 +190,7 @@ final class AcceptLossTest {
         return Integer.toString(PARTITION);
     }
 
-    private CommandRun run(String command, String... arguments) {
-        return CommandRun.onStore(directory, directory.toString(), command, arguments);
+    private CommandLineResult run(String command, String... arguments) {
+        return CommandLineResult.onStore(directory, directory.toString(), command, arguments);
     }
 }

@@ -15,7 +15,7 @@ import org.jspecify.annotations.Nullable;
  * only ciphertext there. The key exists only here, while the tab's connection is open and for
  * {@link #GRACE} afterward. A key grants no access by itself. Thread-safe.
  */
-final class TabKeyStore {
+final class BrowserTabKeyStore {
     static final String PATH = "/console/key";
 
     /** Request header with the tab's id. Browsers do not let other sites send it. */
@@ -48,7 +48,7 @@ final class TabKeyStore {
         }
     }
 
-    TabKeyStore(LongSupplier nanoClock) {
+    BrowserTabKeyStore(LongSupplier nanoClock) {
         this.nanoClock = nanoClock;
     }
 

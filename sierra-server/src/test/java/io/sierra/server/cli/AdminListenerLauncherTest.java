@@ -26,7 +26,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** An unavailable admin port prevents startup only if it was configured explicitly. */
-final class AdminPortTest {
+final class AdminListenerLauncherTest {
     private static final int ADMIN_PORT_OFFSET = 10_000;
 
     @TempDir Path directory;
