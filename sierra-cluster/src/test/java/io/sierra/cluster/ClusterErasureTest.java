@@ -9,7 +9,7 @@ import io.sierra.protocol.id.EventId;
 import io.sierra.protocol.id.StreamId;
 import io.sierra.protocol.reply.AppendResult;
 import io.sierra.protocol.version.ExpectedVersion;
-import io.sierra.storage.DiskSearch;
+import io.sierra.storage.DiskContentSearcher;
 import io.sierra.storage.StoreOptions;
 import io.sierra.storage.bucket.EraseStatus;
 import io.sierra.storage.io.MemoryDevice;
@@ -205,7 +205,7 @@ final class ClusterErasureTest {
                     .contains("has not caught up on that node");
             disk.setUsableBytes(Long.MAX_VALUE);
             TestCluster.await("all are done", () -> countDone(cluster.node(2)) == NODES);
-            assertThat(DiskSearch.in(disk, SECRET)).isEmpty();
+            assertThat(DiskContentSearcher.in(disk, SECRET)).isEmpty();
         }
     }
 

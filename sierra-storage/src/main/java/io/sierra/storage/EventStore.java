@@ -31,7 +31,7 @@ import io.sierra.storage.read.PartitionLoadingException;
 import io.sierra.storage.read.ScanRange;
 import io.sierra.storage.read.StoreReader;
 import io.sierra.storage.read.Watermark;
-import io.sierra.storage.read.internal.StreamTrim;
+import io.sierra.storage.read.internal.StreamTrimOperation;
 import io.sierra.storage.segment.Salts;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -606,7 +606,7 @@ public final class EventStore implements AutoCloseable {
      * @throws IllegalArgumentException if the stream is reserved for the server
      */
     public long trim(StreamId streamId, long beforeVersion) throws IOException {
-        StreamTrim trim = trimOf(streamId);
+        StreamTrimOperation trim = trimOf(streamId);
         int partitionId = partitioning.partitionOf(trim.key());
         return appendTombstone(
                 () ->
@@ -628,7 +628,7 @@ public final class EventStore implements AutoCloseable {
      *     checkpoint
      */
     public long trimAll(StreamId streamId) throws IOException {
-        StreamTrim trim = trimOf(streamId);
+        StreamTrimOperation trim = trimOf(streamId);
         int partitionId = partitioning.partitionOf(trim.key());
         return appendTombstone(
                 () ->
@@ -640,21 +640,21 @@ public final class EventStore implements AutoCloseable {
                 "trimmed");
     }
 
-    private StreamTrim trimOf(StreamId streamId) throws IOException {
+    private StreamTrimOperation trimOf(StreamId streamId) throws IOException {
         PartitionKey key = partitionKeyOf(streamId);
-        if (StreamTrim.isReserved(streamId, key)) {
+        if (StreamTrimOperation.isReserved(streamId, key)) {
             throw new IllegalArgumentException(
                     "stream " + streamId + " is reserved for the server");
         }
         requireOnline(partitioning.partitionOf(key));
-        return new StreamTrim(streamId, key, /* id= */ null);
+        return new StreamTrimOperation(streamId, key, /* id= */ null);
     }
 
     /** Stores a tombstone, and returns the number of events that it covers. */
-    private long appendTombstone(StreamTrim.TombstoneFactory factory, String effect)
+    private long appendTombstone(StreamTrimOperation.TombstoneFactory factory, String effect)
             throws IOException {
-        StreamTrim.Outcome outcome =
-                StreamTrim.append(
+        StreamTrimOperation.Outcome outcome =
+                StreamTrimOperation.append(
                         factory,
                         (tombstone, checks) ->
                                 writers.append(

@@ -125,7 +125,7 @@ final class AcceptedLossTest {
     private static List<NewEvent> transaction(int partitionId, int events, String payload) {
         List<NewEvent> transaction = new ArrayList<>();
         for (int i = 0; i < events; i++) {
-            transaction.add(NewEvents.event(stream(partitionId, i), payload));
+            transaction.add(TestEventFactory.event(stream(partitionId, i), payload));
         }
         return transaction;
     }
@@ -653,7 +653,7 @@ final class AcceptedLossTest {
         disk.close();
         disk = new TestStore(PARTITIONS);
         for (String payload : List.of("0", "1")) {
-            disk.append(TestStore.key(1), List.of(NewEvents.event("gone", payload)));
+            disk.append(TestStore.key(1), List.of(TestEventFactory.event("gone", payload)));
         }
         fillUpTo(3);
         disk.shutDown();
@@ -669,7 +669,7 @@ final class AcceptedLossTest {
         disk.close();
         disk = new TestStore(PARTITIONS);
         for (String payload : List.of("0", "1")) {
-            disk.append(TestStore.key(1), List.of(NewEvents.event("gone", payload)));
+            disk.append(TestStore.key(1), List.of(TestEventFactory.event("gone", payload)));
         }
         while (disk.bucket().status().segments() < 2) {
             disk.append(0, "x".repeat(4_000));
@@ -688,7 +688,8 @@ final class AcceptedLossTest {
     }
 
     private static long versionAppendedTo(EventStore store) {
-        AppendResult result = store.append(TestStore.key(1), List.of(NewEvents.event("gone", "2")));
+        AppendResult result =
+                store.append(TestStore.key(1), List.of(TestEventFactory.event("gone", "2")));
         assertThat(result).isInstanceOf(AppendResult.Appended.class);
         return ((AppendResult.Appended) result).events().getFirst().streamVersion();
     }

@@ -88,10 +88,10 @@ final class AppendGenerator {
         int i = random.nextInt(events.size());
         NewEvent event = events.get(i);
         switch (random.nextInt(8)) {
-            case 0 -> events.set(i, with(event, event.id(), NewEvents.utf8("changed")));
+            case 0 -> events.set(i, with(event, event.id(), TestEventFactory.utf8("changed")));
             case 1 -> events.remove(i);
             case 2 -> events.add(event(1));
-            case 3 -> events.set(i, with(event, NewEvents.id(nextId++), event.payload()));
+            case 3 -> events.set(i, with(event, TestEventFactory.id(nextId++), event.payload()));
             case 4 -> events.add(event); // the same id twice, if it has one
             case 5 -> {
                 return new Append(keyIn(partitionId), events);
@@ -123,13 +123,15 @@ final class AppendGenerator {
             stream += "~";
             if (random.nextInt(8) > 0) {
                 int kind = random.nextInt(6) == 0 ? 2 : 1;
-                metadata = NewEvents.utf8(RestoreModel.snapshotMetadata(kind, random.nextInt(20)));
+                metadata =
+                        TestEventFactory.utf8(
+                                RestoreModel.snapshotMetadata(kind, random.nextInt(20)));
             }
         }
         return new NewEvent(
                 StreamId.of(stream),
                 name,
-                random.nextInt(3) == 0 ? null : NewEvents.id(nextId++),
+                random.nextInt(3) == 0 ? null : TestEventFactory.id(nextId++),
                 inTransaction == 1 ? expectedVersion() : new ExpectedVersion.Any(),
                 timestampMillis(),
                 payload(inTransaction),
@@ -162,7 +164,7 @@ final class AppendGenerator {
                 };
         byte[] payload = new byte[length + 8];
         random.nextBytes(payload);
-        byte[] number = NewEvents.utf8(Long.toHexString(0x1000_0000L + nextPayload++));
+        byte[] number = TestEventFactory.utf8(Long.toHexString(0x1000_0000L + nextPayload++));
         System.arraycopy(number, 0, payload, 0, number.length);
         return payload;
     }

@@ -109,7 +109,7 @@ final class AppendPrefetchTest {
         // The client supplies all ids, because the two stores would generate different ids.
         EventId id = new EventId(0x7000L, Long.MIN_VALUE | random.nextLong() >>> 1);
         String name = random.nextInt(8) == 0 ? "new-" + id : "s-" + partitionId + "-" + stream;
-        return NewEvents.event(name, id, expected, new byte[random.nextInt(1_500)]);
+        return TestEventFactory.event(name, id, expected, new byte[random.nextInt(1_500)]);
     }
 
     private static AppendResult stage(TestStore disk, Append append) throws IOException {

@@ -1,6 +1,6 @@
 package io.sierra.storage;
 
-import static io.sierra.storage.NewEvents.event;
+import static io.sierra.storage.TestEventFactory.event;
 import static io.sierra.storage.TestStore.key;
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -12,7 +12,7 @@ import io.sierra.protocol.reply.AppendedEvent;
 import io.sierra.protocol.reply.Failure;
 import io.sierra.protocol.version.CurrentVersion;
 import io.sierra.protocol.version.ExpectedVersion;
-import io.sierra.storage.io.Faults.Operation;
+import io.sierra.storage.io.DiskFaultInjector.Operation;
 import io.sierra.storage.segment.FrameEncoder;
 import java.io.IOException;
 import java.util.ArrayList;

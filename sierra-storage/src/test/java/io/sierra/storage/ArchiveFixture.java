@@ -7,7 +7,7 @@ import io.sierra.storage.archive.Archiver;
 import io.sierra.storage.bucket.SegmentLengths;
 import io.sierra.storage.bucket.internal.ArchiveTiming;
 import io.sierra.storage.io.AtomicFile;
-import io.sierra.storage.io.Faults;
+import io.sierra.storage.io.DiskFaultInjector;
 import io.sierra.storage.io.FaultyDevice;
 import io.sierra.storage.io.MemoryDevice;
 import java.io.IOException;
@@ -26,13 +26,13 @@ final class ArchiveFixture implements AutoCloseable {
     final MemoryDevice disk = new MemoryDevice();
     final List<String> payloads;
     MemoryDevice archive;
-    Faults archiveFaults;
+    DiskFaultInjector archiveFaults;
     EventStore store;
     Archiver archiver;
     Instant now = Instant.parse("2026-01-01T00:00:00Z");
 
     private final Duration grace;
-    private SteppedExecutors background;
+    private ManuallySteppedExecutors background;
     private long nanos = System.nanoTime();
     private long seed;
 
@@ -40,9 +40,9 @@ final class ArchiveFixture implements AutoCloseable {
         this.grace = grace;
         mountEmptyArchive();
         open();
-        store.append(NewEvents.event(PERSON, SECRET));
+        store.append(TestEventFactory.event(PERSON, SECRET));
         while (store.bucket(0).status().segments() < 3) {
-            store.append(NewEvents.event("order", "x".repeat(4_000)));
+            store.append(TestEventFactory.event("order", "x".repeat(4_000)));
         }
         background.settle(500);
         payloads = TestStore.payloads(store, 0);
@@ -61,7 +61,7 @@ final class ArchiveFixture implements AutoCloseable {
     private void open() throws IOException {
         FaultyDevice device = new FaultyDevice(disk);
         StoreOptions options = TestOptions.smallSegments(1, 1).withEraseDelayMillis(0);
-        background = new SteppedExecutors(2);
+        background = new ManuallySteppedExecutors(2);
         store =
                 EventStore.open(
                         device, options, SegmentLengths.DEFAULT, background, () -> now, ++seed);
@@ -109,7 +109,7 @@ final class ArchiveFixture implements AutoCloseable {
 
     /** Paths of the segment files in the archive. */
     List<String> copies() throws IOException {
-        return DiskSearch.in(archive, "EVTS").stream().sorted().toList();
+        return DiskContentSearcher.in(archive, "EVTS").stream().sorted().toList();
     }
 
     @Override

@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.sierra.storage.archive.ArchiveStatus;
 import io.sierra.storage.bucket.EraseStatus;
-import io.sierra.storage.io.Faults.Operation;
+import io.sierra.storage.io.DiskFaultInjector.Operation;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
@@ -94,7 +94,7 @@ final class ArchiveGracePeriodTest {
     @ValueSource(booleans = {false, true})
     void erasure_duringTheGracePeriod_deletesTheCopy(boolean restarts) throws IOException {
         node.runArchiver();
-        assertThat(DiskSearch.in(node.archive, SECRET)).hasSize(1);
+        assertThat(DiskContentSearcher.in(node.archive, SECRET)).hasSize(1);
         if (restarts) {
             node.restart();
         }
@@ -103,7 +103,7 @@ final class ArchiveGracePeriodTest {
         node.compact();
 
         assertThat(node.store.eraseStatus(null)).isEqualTo(EraseStatus.NOTHING);
-        assertThat(DiskSearch.in(node.archive, SECRET)).isEmpty();
+        assertThat(DiskContentSearcher.in(node.archive, SECRET)).isEmpty();
         runAfter(GRACE);
         assertThat(node.isLinked(0)).isFalse();
         assertThat(runAfter(GRACE).archivedSegments()).isEqualTo(2);
@@ -119,7 +119,7 @@ final class ArchiveGracePeriodTest {
         node.compact();
 
         assertThat(node.store.eraseStatus(null)).isEqualTo(EraseStatus.NOTHING);
-        assertThat(DiskSearch.in(node.archive, SECRET)).isEmpty();
+        assertThat(DiskContentSearcher.in(node.archive, SECRET)).isEmpty();
         assertThat(node.copies()).hasSize(2);
         assertThat(runAfter(GRACE.minusMillis(1)).archivedSegments()).isOne();
         assertThat(runAfter(Duration.ofMillis(1)).archivedSegments()).isEqualTo(2);

@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.sierra.storage.bucket.EraseStatus;
 import io.sierra.storage.bucket.internal.StallDetector;
 import io.sierra.storage.io.AtomicFile;
-import io.sierra.storage.io.Faults.Operation;
+import io.sierra.storage.io.DiskFaultInjector.Operation;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;

@@ -23,7 +23,7 @@ import io.sierra.storage.check.StoreCheck;
 import io.sierra.storage.check.StoreFiles;
 import io.sierra.storage.io.AtomicFile;
 import io.sierra.storage.io.Device;
-import io.sierra.storage.io.Faults.Operation;
+import io.sierra.storage.io.DiskFaultInjector.Operation;
 import io.sierra.storage.io.FaultyDevice;
 import io.sierra.storage.io.FileDevice;
 import io.sierra.storage.io.MemoryDevice;
@@ -72,7 +72,7 @@ final class ArchiveTest {
     private MemoryDevice disk = new MemoryDevice();
     private MemoryDevice archive = new MemoryDevice();
     private FaultyDevice device = new FaultyDevice(disk);
-    private SteppedExecutors background = new SteppedExecutors(2);
+    private ManuallySteppedExecutors background = new ManuallySteppedExecutors(2);
     private Instant now = Instant.parse("2026-01-01T00:00:00Z");
     private long seed;
     private EventStore store;
@@ -88,8 +88,8 @@ final class ArchiveTest {
         for (int i = 0; i < EVENTS; i++) {
             NewEvent event =
                     i < 3
-                            ? NewEvents.event(PERSON, NewEvents.id(i), SECRET + i)
-                            : NewEvents.event(ORDER, i + "x".repeat(4_000));
+                            ? TestEventFactory.event(PERSON, TestEventFactory.id(i), SECRET + i)
+                            : TestEventFactory.event(ORDER, i + "x".repeat(4_000));
             assertThat(store.append(event)).isInstanceOf(AppendResult.Appended.class);
             background.settle(SETTLE_LIMIT);
         }
@@ -109,7 +109,7 @@ final class ArchiveTest {
 
     private EventStore open() throws IOException {
         device = new FaultyDevice(disk);
-        background = new SteppedExecutors(2);
+        background = new ManuallySteppedExecutors(2);
         return EventStore.open(
                 device, OPTIONS, SegmentLengths.DEFAULT, background, () -> now, ++seed);
     }
@@ -149,11 +149,11 @@ final class ArchiveTest {
     }
 
     private List<String> copies() throws IOException {
-        return DiskSearch.in(archive, "EVTS");
+        return DiskContentSearcher.in(archive, "EVTS");
     }
 
     private void assertVerifies(Device files) throws IOException {
-        CheckRecorder recorder = new CheckRecorder();
+        CheckFindingRecorder recorder = new CheckFindingRecorder();
         new StoreCheck(StoreFiles.of(files, store.meta()), recorder).verify(1);
         assertThat(recorder.findings).isEmpty();
     }
@@ -245,7 +245,7 @@ final class ArchiveTest {
                 .contains("a corrupt segment cannot be moved", TestStore.dataFile(0));
 
         assertThat(archiver.status().archivedSegments()).isOne();
-        CheckRecorder scrub = new CheckRecorder();
+        CheckFindingRecorder scrub = new CheckFindingRecorder();
         new StoreCheck(StoreFiles.of(disk, store.meta()), scrub).scrub();
         assertThat(scrub.findings)
                 .singleElement()
@@ -257,19 +257,19 @@ final class ArchiveTest {
 
     @Test
     void segmentWithUserAccounts_isNotArchived() throws IOException {
-        store.append(NewEvents.event("$users", "user anna"));
+        store.append(TestEventFactory.event("$users", "user anna"));
         while (store.bucket(0).status().segments() < 5) {
-            store.append(NewEvents.event(ORDER, "x".repeat(4_000)));
+            store.append(TestEventFactory.event(ORDER, "x".repeat(4_000)));
         }
         background.settle(SETTLE_LIMIT);
         now = now.plus(AFTER);
 
         assertThat(move().archivedSegments()).isEqualTo(3);
 
-        assertThat(DiskSearch.in(archive, "user anna")).isEmpty();
+        assertThat(DiskContentSearcher.in(archive, "user anna")).isEmpty();
         for (Device mounted : List.of(archive, new MemoryDevice())) {
             disk.mount(MOUNT, mounted);
-            CheckRecorder scrub = new CheckRecorder();
+            CheckFindingRecorder scrub = new CheckFindingRecorder();
             new StoreCheck(StoreFiles.of(disk, store.meta()), scrub).scrub();
             assertThat(scrub.findings).isEmpty();
         }
@@ -289,8 +289,8 @@ final class ArchiveTest {
         carryOutErasures();
 
         assertThat(store.eraseStatus(null)).isEqualTo(EraseStatus.NOTHING);
-        assertThat(DiskSearch.in(archive, SECRET)).isEmpty();
-        assertThat(DiskSearch.in(disk, SECRET)).isEmpty();
+        assertThat(DiskContentSearcher.in(archive, SECRET)).isEmpty();
+        assertThat(DiskContentSearcher.in(disk, SECRET)).isEmpty();
         assertThat(disk.linkTarget(TestStore.dataFile(0)))
                 .as("the segment is archived again")
                 .isPresent();
@@ -309,7 +309,7 @@ final class ArchiveTest {
         disk.mount(MOUNT, archive);
         carryOutErasures();
         assertThat(store.eraseStatus(null)).isEqualTo(EraseStatus.NOTHING);
-        assertThat(DiskSearch.in(archive, SECRET)).isEmpty();
+        assertThat(DiskContentSearcher.in(archive, SECRET)).isEmpty();
         assertThat(disk.linkTarget(TestStore.dataFile(0)))
                 .as("the segment is archived again")
                 .isPresent();
@@ -317,7 +317,7 @@ final class ArchiveTest {
         restart();
 
         disk.mount(MOUNT, new MemoryDevice());
-        NewEvent first = NewEvents.event(PERSON, ExpectedVersion.empty());
+        NewEvent first = TestEventFactory.event(PERSON, ExpectedVersion.empty());
         assertThat(store.append(first)).isInstanceOf(AppendResult.Refused.class);
         disk.mount(MOUNT, archive);
 
@@ -341,7 +341,7 @@ final class ArchiveTest {
 
         erase();
 
-        assertThat(DiskSearch.in(archive, SECRET)).hasSize(1);
+        assertThat(DiskContentSearcher.in(archive, SECRET)).hasSize(1);
         store.close();
         disk = second;
         start();
@@ -349,7 +349,7 @@ final class ArchiveTest {
     }
 
     private String ownerFile() throws IOException {
-        return DiskSearch.in(archive, "original").getFirst();
+        return DiskContentSearcher.in(archive, "original").getFirst();
     }
 
     /** The copy and the original have the same path, as they do in containers. */
@@ -385,7 +385,7 @@ final class ArchiveTest {
         carryOutErasures();
 
         assertThat(store.eraseStatus(null)).isEqualTo(EraseStatus.NOTHING);
-        assertThat(DiskSearch.in(archive, SECRET)).isEmpty();
+        assertThat(DiskContentSearcher.in(archive, SECRET)).isEmpty();
         assertThat(move().state()).isEqualTo("ok");
         assertVerifies(disk);
         store.close();
@@ -470,7 +470,9 @@ final class ArchiveTest {
                         .as(scenario)
                         .filteredOn(name -> name.endsWith(".evts"))
                         .hasSize(2);
-                assertThat(DiskSearch.in(archive, SECRET)).as(scenario).hasSize(isErasing ? 0 : 1);
+                assertThat(DiskContentSearcher.in(archive, SECRET))
+                        .as(scenario)
+                        .hasSize(isErasing ? 0 : 1);
                 assertThat(TestStore.payloads(store, 0)).as(scenario).isEqualTo(payloads);
             }
         }
@@ -524,12 +526,12 @@ final class ArchiveTest {
         move();
         restart();
         Set<Thread> waiting = slowDownTheArchive();
-        NewEvent repeated = NewEvents.event(PERSON, NewEvents.id(1), SECRET + 1);
+        NewEvent repeated = TestEventFactory.event(PERSON, TestEventFactory.id(1), SECRET + 1);
         store.bucket(0)
                 .hintAppend(store.partitionKeyOf(repeated.streamId()), List.of(repeated, repeated));
         store.bucket(0).prefetch();
 
-        assertThat(store.append(NewEvents.event(PERSON, new ExpectedVersion.Exactly(2))))
+        assertThat(store.append(TestEventFactory.event(PERSON, new ExpectedVersion.Exactly(2))))
                 .isInstanceOf(AppendResult.Appended.class);
         assertThat(waiting).isEmpty();
         AppendResult answer = store.append(repeated);
@@ -572,7 +574,7 @@ final class ArchiveTest {
         Set<Thread> waiting = slowDownTheArchive();
 
         restart();
-        CheckRecorder scrub = new CheckRecorder();
+        CheckFindingRecorder scrub = new CheckFindingRecorder();
         StoreFiles files = StoreFiles.of(disk, store.meta());
         new StoreCheck(files, scrub).scrub();
 
@@ -580,7 +582,7 @@ final class ArchiveTest {
         assertThat(waiting).isEmpty();
         assertThat(scrub.findings).isEmpty();
         disk.mount(MOUNT, archive);
-        CheckRecorder verify = new CheckRecorder();
+        CheckFindingRecorder verify = new CheckFindingRecorder();
         new StoreCheck(files, verify).verify(1);
         assertThat(verify.findings).anyMatch(finding -> finding.kind() == Finding.Kind.DATA);
         new StoreCheck(files, scrub).scrub(/* bucketId= */ 0, /* segmentNumber= */ 0);
@@ -594,10 +596,10 @@ final class ArchiveTest {
             throws IOException {
         move();
         while (store.bucket(0).status().segments() < 4) {
-            store.append(NewEvents.event(ORDER, "x".repeat(4_000)));
+            store.append(TestEventFactory.event(ORDER, "x".repeat(4_000)));
         }
         disk.flipBits(TestStore.dataFile(2), fileOffset, 1);
-        CheckRecorder scrub = new CheckRecorder();
+        CheckFindingRecorder scrub = new CheckFindingRecorder();
 
         new StoreCheck(StoreFiles.of(disk, store.meta()), scrub).scrub();
 

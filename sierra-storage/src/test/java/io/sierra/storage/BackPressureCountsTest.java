@@ -26,7 +26,7 @@ final class BackPressureCountsTest {
         try (ExpiryFixture fixture = new ExpiryFixture(1, /* seed= */ 1)) {
             AppendResult result;
             do {
-                result = fixture.store.append(NewEvents.event("stream", "payload"));
+                result = fixture.store.append(TestEventFactory.event("stream", "payload"));
             } while (result instanceof AppendResult.Appended);
 
             assertThat(result).isEqualTo(REJECTED);

@@ -8,7 +8,7 @@ import io.sierra.storage.backup.BackupManifest;
 import io.sierra.storage.backup.BackupTarget;
 import io.sierra.storage.backup.Restore;
 import io.sierra.storage.check.StoreFiles;
-import io.sierra.storage.io.Faults.Operation;
+import io.sierra.storage.io.DiskFaultInjector.Operation;
 import io.sierra.storage.io.MemoryDevice;
 import java.io.IOException;
 import java.time.Duration;
@@ -64,7 +64,8 @@ final class BackupDuringColdCompactionTest {
 
                 assertThat(reported).as("after %d accesses", earlier).isEmpty();
                 assertThat(manifest.damages()).isEmpty();
-                assertThat(DiskSearch.in(target, "EVTS")).noneMatch(name -> name.endsWith(".tmp"));
+                assertThat(DiskContentSearcher.in(target, "EVTS"))
+                        .noneMatch(name -> name.endsWith(".tmp"));
                 assertThat(restoredPayloads(target, manifest))
                         .isIn(cold.payloads, TestStore.payloads(cold.store, 0));
             }

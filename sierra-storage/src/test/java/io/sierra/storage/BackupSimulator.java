@@ -128,7 +128,7 @@ final class BackupSimulator {
 
     /** Asserts that {@code verify} finds no corrupt data. */
     static void assertVerifies(Device disk) throws IOException {
-        CheckRecorder recorder = new CheckRecorder();
+        CheckFindingRecorder recorder = new CheckFindingRecorder();
         try (StoreFiles files = StoreFiles.open(disk)) {
             new StoreCheck(files, recorder).verify(1);
         }
@@ -166,7 +166,7 @@ final class BackupSimulator {
                 device,
                 options.withEraseDelayMillis(Integer.MAX_VALUE),
                 SegmentLengths.DEFAULT,
-                new SteppedExecutors(2),
+                new ManuallySteppedExecutors(2),
                 clock,
                 /* seed= */ 0);
     }

@@ -12,10 +12,10 @@ import io.sierra.storage.FrameScanner.Frame;
 import io.sierra.storage.bucket.Bucket;
 import io.sierra.storage.bucket.SegmentLengths;
 import io.sierra.storage.io.Device;
-import io.sierra.storage.io.Faults.Operation;
+import io.sierra.storage.io.DiskFaultInjector.Operation;
+import io.sierra.storage.io.DiskOperationPause;
 import io.sierra.storage.io.FaultyDevice;
 import io.sierra.storage.io.MemoryDevice;
-import io.sierra.storage.io.Pause;
 import io.sierra.storage.read.PartitionFailedException;
 import io.sierra.storage.read.PartitionLoadingException;
 import io.sierra.storage.segment.SegmentId;
@@ -47,7 +47,7 @@ final class BucketLoadingTest {
     private final List<List<String>> written = new ArrayList<>();
     private final List<EventId> ids = new ArrayList<>();
     private FaultyDevice device = new FaultyDevice(disk);
-    private SteppedExecutors background = new SteppedExecutors(8);
+    private ManuallySteppedExecutors background = new ManuallySteppedExecutors(8);
     private @Nullable EventStore running;
 
     @BeforeEach
@@ -57,7 +57,7 @@ final class BucketLoadingTest {
             for (int n = 0; !isFull(first); n++) {
                 String payload = n + "x".repeat(9_000);
                 AppendResult.Appended result = appended(append(first, n % 4, payload));
-                written.get(n % 4).add(StoredEvent.digest(NewEvents.utf8(payload)));
+                written.get(n % 4).add(StoredEvent.digest(TestEventFactory.utf8(payload)));
                 ids.add(result.events().getFirst().id());
             }
             for (Bucket bucket : first.buckets()) {
@@ -117,7 +117,7 @@ final class BucketLoadingTest {
 
     /** Opens the store; {@link #finishLoading} runs its background work. */
     private void start() throws IOException {
-        background = new SteppedExecutors(8);
+        background = new ManuallySteppedExecutors(8);
         running =
                 EventStore.open(
                         device,
@@ -306,7 +306,7 @@ final class BucketLoadingTest {
         store().close();
 
         device = new FaultyDevice(disk.copy());
-        try (Pause _ = device.faults().pauseNext(Operation.CREATE)) {
+        try (DiskOperationPause _ = device.faults().pauseNext(Operation.CREATE)) {
             running = EventStore.open(device, AT_ONCE.withMaxRebuildBytesAtOpen(planned - 1));
             assertThat(state()).isInstanceOf(Bucket.Loading.class);
         }
@@ -314,7 +314,7 @@ final class BucketLoadingTest {
 
     @Test
     void close_duringIndexRebuild_isFastAndTheRebuildRestarts() throws Exception {
-        Pause pause = device.faults().pauseNext(Operation.CREATE);
+        DiskOperationPause pause = device.faults().pauseNext(Operation.CREATE);
         startOnThreads();
         pause.awaitReached();
         Thread closing = Thread.ofPlatform().start(this::closeStore);

@@ -9,7 +9,7 @@ import io.sierra.storage.check.Damage;
 import io.sierra.storage.check.LogEnd;
 import io.sierra.storage.check.StoreFiles;
 import io.sierra.storage.io.DeviceFile;
-import io.sierra.storage.io.Faults.Operation;
+import io.sierra.storage.io.DiskFaultInjector.Operation;
 import io.sierra.storage.segment.SegmentHeader;
 import java.io.IOException;
 import java.nio.ByteBuffer;

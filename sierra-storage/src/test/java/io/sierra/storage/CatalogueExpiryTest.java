@@ -9,7 +9,7 @@ import io.sierra.storage.check.StoreCheck;
 import io.sierra.storage.check.StoreFiles;
 import io.sierra.storage.io.Device;
 import io.sierra.storage.io.DeviceFile;
-import io.sierra.storage.io.Faults;
+import io.sierra.storage.io.DiskFaultInjector;
 import io.sierra.storage.io.MemoryDevice;
 import io.sierra.storage.segment.SegmentId;
 import io.sierra.storage.stats.StatsReader;
@@ -117,7 +117,7 @@ final class CatalogueExpiryTest {
         for (int steps = 0; steps < 12; steps += 2) {
             try (ExpiryFixture fixture = withTombstones(steps)) {
                 fixture.background.settle(steps);
-                fixture.device.faults().failFrom(Faults.Operation.WRITE, 1);
+                fixture.device.faults().failFrom(DiskFaultInjector.Operation.WRITE, 1);
                 fixture.background.settle(20);
                 fixture.compareTotals();
                 fixture.device.faults().heal();
@@ -131,11 +131,11 @@ final class CatalogueExpiryTest {
     @Test
     void deletedStream_isRemovedFromTheCatalogue_andCountsOnceIfReused() throws IOException {
         try (ExpiryFixture fixture = withTombstones(1)) {
-            assertThat(DiskSearch.in(fixture.disk, "deleted-"))
+            assertThat(DiskContentSearcher.in(fixture.disk, "deleted-"))
                     .anyMatch(path -> path.endsWith(".cidx"));
             fixture.compactAll();
 
-            assertThat(DiskSearch.in(fixture.disk, "deleted-"))
+            assertThat(DiskContentSearcher.in(fixture.disk, "deleted-"))
                     .as("the tombstone")
                     .hasSize(1)
                     .allMatch(path -> path.endsWith(".evts"));
@@ -162,7 +162,9 @@ final class CatalogueExpiryTest {
             for (int segment = 3; segment < 16; segment++) {
                 fixture.device
                         .faults()
-                        .failAt(Faults.Operation.OPEN, new SegmentId(0, segment, 0).dataFile());
+                        .failAt(
+                                DiskFaultInjector.Operation.OPEN,
+                                new SegmentId(0, segment, 0).dataFile());
             }
 
             fixture.compactAll();
@@ -249,7 +251,7 @@ final class CatalogueExpiryTest {
             fixture.compactAll();
             write(fixture.disk, path, earlier);
 
-            assertThat(CheckRecorder.ofVerify(fixture.disk).findings)
+            assertThat(CheckFindingRecorder.ofVerify(fixture.disk).findings)
                     .isNotEmpty()
                     .allMatch(finding -> finding.kind() == Finding.Kind.INDEX);
         }
@@ -267,10 +269,10 @@ final class CatalogueExpiryTest {
             String path = new SegmentId(0, 0, 0).dataFile();
             trimmed.trim("t-1", 20);
             trimmed.compactAll();
-            assertThat(CheckRecorder.ofVerifyWithoutHeap(trimmed.disk).findings).isEmpty();
+            assertThat(CheckFindingRecorder.ofVerifyWithoutHeap(trimmed.disk).findings).isEmpty();
             write(twin, path, read(trimmed.disk, path));
 
-            assertThat(CheckRecorder.ofVerify(twin).findings)
+            assertThat(CheckFindingRecorder.ofVerify(twin).findings)
                     .singleElement()
                     .asString()
                     .contains("events of partition 0 were removed by compaction, but no tombstone");
@@ -287,7 +289,7 @@ final class CatalogueExpiryTest {
                                     .largestStreams())
                     .extracting(stream -> stream.name())
                     .containsExactlyInAnyOrder("t-größe", "u-0", "u-1", "u-2", "$erased");
-            assertThat(CheckRecorder.ofVerifyWithoutHeap(fixture.disk).findings).isEmpty();
+            assertThat(CheckFindingRecorder.ofVerifyWithoutHeap(fixture.disk).findings).isEmpty();
         }
     }
 

@@ -37,12 +37,12 @@ final class CatalogueTest {
     private static final StoreOptions OPTIONS = TestOptions.smallSegments(4, 1);
 
     private final MemoryDevice disk = new MemoryDevice();
-    private SteppedExecutors background = new SteppedExecutors(FAN_OUT);
+    private ManuallySteppedExecutors background = new ManuallySteppedExecutors(FAN_OUT);
     private EventStore store;
 
     @BeforeEach
     void open() throws IOException {
-        background = new SteppedExecutors(FAN_OUT);
+        background = new ManuallySteppedExecutors(FAN_OUT);
         store =
                 EventStore.open(
                         disk,
@@ -72,7 +72,7 @@ final class CatalogueTest {
         NewEvent event =
                 new NewEvent(
                         StreamId.of(stream),
-                        NewEvents.utf8("name"),
+                        TestEventFactory.utf8("name"),
                         null,
                         new ExpectedVersion.Any(),
                         timestampMillis,
@@ -135,7 +135,7 @@ final class CatalogueTest {
     }
 
     private static byte[] name(int n) {
-        return NewEvents.utf8("stream-%02d".formatted(n));
+        return TestEventFactory.utf8("stream-%02d".formatted(n));
     }
 
     @Test

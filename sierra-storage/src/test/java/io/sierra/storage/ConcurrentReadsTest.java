@@ -87,9 +87,9 @@ final class ConcurrentReadsTest {
 
     /** Event n of a partition is version n / STREAMS of stream n mod STREAMS, with id n. */
     private static NewEvent event(int partitionId, long sequence) {
-        return NewEvents.event(
+        return TestEventFactory.event(
                 "stream-" + sequence % STREAMS,
-                NewEvents.id(partitionId << 20 | sequence),
+                TestEventFactory.id(partitionId << 20 | sequence),
                 "%d/%d/%s".formatted(partitionId, sequence, "x".repeat((int) (sequence % 1_000))));
     }
 
@@ -196,7 +196,7 @@ final class ConcurrentReadsTest {
         List<StoredEvent> found = new ArrayList<>();
         boolean exists =
                 reader.get(
-                        NewEvents.id(partitionId << 20 | sequence),
+                        TestEventFactory.id(partitionId << 20 | sequence),
                         event -> found.add(StoredEvent.of(event)));
         if (sequence < watermark) {
             assertThat(exists).isTrue();

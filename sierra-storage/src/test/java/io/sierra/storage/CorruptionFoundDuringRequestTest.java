@@ -100,8 +100,11 @@ final class CorruptionFoundDuringRequestTest {
     }
 
     private static NewEvent event(String stream) {
-        return NewEvents.event(
-                stream, (EventId) null, new ExpectedVersion.Any(), NewEvents.utf8("payload"));
+        return TestEventFactory.event(
+                stream,
+                (EventId) null,
+                new ExpectedVersion.Any(),
+                TestEventFactory.utf8("payload"));
     }
 
     @AfterEach

@@ -52,7 +52,7 @@ final class CrashPointsTest {
 
     /** An open store, and the payloads that it has acknowledged. */
     private static final class RunningStore {
-        final SteppedExecutors background = new SteppedExecutors(FAN_OUT);
+        final ManuallySteppedExecutors background = new ManuallySteppedExecutors(FAN_OUT);
         final EventStore store;
         final List<String> acked;
 
@@ -73,7 +73,7 @@ final class CrashPointsTest {
             List<NewEvent> events =
                     List.of(event(0, payload), event(0, "second of " + acked.size()));
             if (store.append(key(0), events) instanceof AppendResult.Appended) {
-                acked.add(StoredEvent.digest(NewEvents.utf8(payload)));
+                acked.add(StoredEvent.digest(TestEventFactory.utf8(payload)));
                 acked.add("second of " + (acked.size() - 1));
             }
         }

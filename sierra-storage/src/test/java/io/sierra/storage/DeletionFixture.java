@@ -41,7 +41,7 @@ final class DeletionFixture implements AutoCloseable {
     private static final AtomicLong SEEDS = new AtomicLong();
 
     final EventStore store;
-    private final SteppedExecutors background = new SteppedExecutors(2);
+    private final ManuallySteppedExecutors background = new ManuallySteppedExecutors(2);
     private long hours;
 
     DeletionFixture(Device device) throws IOException {
@@ -70,7 +70,9 @@ final class DeletionFixture implements AutoCloseable {
         var _ = background.settle(SETTLE_LIMIT);
         append(
                 KEY,
-                Stream.of(streams).map(stream -> NewEvents.event(stream, "of " + stream)).toList());
+                Stream.of(streams)
+                        .map(stream -> TestEventFactory.event(stream, "of " + stream))
+                        .toList());
     }
 
     private void append(PartitionKey key, List<NewEvent> events) throws IOException {

@@ -1,6 +1,6 @@
 package io.sierra.storage;
 
-import static io.sierra.storage.NewEvents.utf8;
+import static io.sierra.storage.TestEventFactory.utf8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -8,7 +8,7 @@ import io.sierra.protocol.event.NewEvent;
 import io.sierra.protocol.reply.AppendResult;
 import io.sierra.protocol.reply.Failure;
 import io.sierra.storage.bucket.BucketStore;
-import io.sierra.storage.io.Faults.Operation;
+import io.sierra.storage.io.DiskFaultInjector.Operation;
 import io.sierra.storage.io.MemoryDevice;
 import io.sierra.storage.segment.SegmentId;
 import io.sierra.testing.IntegrationTest;
@@ -166,7 +166,7 @@ final class DiskFullTest {
     void diskFullDuringAWrite_completesTheWriteOnceSpaceIsFreed() throws IOException {
         try (TestStore disk = new TestStore(LARGE_SEGMENTS, MemoryDevice.copyingOnWrite())) {
             disk.append(0, "told");
-            NewEvent event = NewEvents.event("stream-0", NewEvents.id(1), "delayed");
+            NewEvent event = TestEventFactory.event("stream-0", TestEventFactory.id(1), "delayed");
             AppendResult unknown = new AppendResult.Refused(new Failure.WriteDelayed(0));
             assertThat(appendAsTheDiskGetsFull(disk, event, 0)).isEqualTo(unknown);
 

@@ -17,7 +17,7 @@ import io.sierra.storage.bucket.BucketStore;
 import io.sierra.storage.bucket.Quorum;
 import io.sierra.storage.concurrent.Threads;
 import io.sierra.storage.index.IndexOptions;
-import io.sierra.storage.io.Faults.Operation;
+import io.sierra.storage.io.DiskFaultInjector.Operation;
 import io.sierra.storage.io.FaultyDevice;
 import io.sierra.storage.io.FileDevice;
 import java.io.IOException;
@@ -47,7 +47,7 @@ final class EmbeddedStoreTest {
     }
 
     private static NewEvent event(String stream) {
-        return NewEvents.event(stream, "x".repeat(300));
+        return TestEventFactory.event(stream, "x".repeat(300));
     }
 
     private static long versionOf(AppendResult result) {
@@ -113,7 +113,7 @@ final class EmbeddedStoreTest {
         assertThatThrownBy(() -> store.streamVersion(ORDER)).hasMessage("the store is closed");
         assertThatThrownBy(() -> store.scanStream(ORDER, 0, 9, 9, _ -> true))
                 .hasMessage("the store is closed");
-        assertThatThrownBy(() -> store.get(NewEvents.id(1), _ -> true))
+        assertThatThrownBy(() -> store.get(TestEventFactory.id(1), _ -> true))
                 .hasMessage("the store is closed");
         assertThatThrownBy(() -> store.erase(ORDER, 0, 0)).hasMessage("the store is closed");
         assertThatThrownBy(store::eraseWhatIsDue).hasMessage("the store is closed");
@@ -277,7 +277,7 @@ final class EmbeddedStoreTest {
     void batchWithFarMoreStreamsThanTheHeadCache_completesQuickly() throws IOException {
         List<NewEvent> events =
                 IntStream.range(0, 150_000)
-                        .mapToObj(n -> NewEvents.event("{客户}:" + n, ""))
+                        .mapToObj(n -> TestEventFactory.event("{客户}:" + n, ""))
                         .toList();
         try (EventStore store =
                 EventStore.open(directory, StoreOptions.defaults().withCacheBytes(0))) {

@@ -157,7 +157,7 @@ final class EventBackupTest {
 
     @Test
     void retentionPolicy_addsTheExpiryFeatureToTheManifest() throws IOException {
-        source.append(OwnStreams.KEY_OF_RULES, List.of(NewEvents.event("$retention", "{}")));
+        source.append(OwnStreams.KEY_OF_RULES, List.of(TestEventFactory.event("$retention", "{}")));
         assertThat(backUp().manifest().store().features()).containsExactly(Features.EXPIRED);
     }
 
@@ -174,8 +174,8 @@ final class EventBackupTest {
         PartitionKey own = OwnStreams.USERS.defaultPartitionKey();
         PartitionKey stray =
                 new PartitionKey(~own.mostSignificantBits(), own.leastSignificantBits());
-        source.append(stray, List.of(NewEvents.event("$users", "stray")));
-        source.append(own, List.of(NewEvents.event("$users", "own")));
+        source.append(stray, List.of(TestEventFactory.event("$users", "stray")));
+        source.append(own, List.of(TestEventFactory.event("$users", "own")));
         assertThat(backUp().manifest().store().features()).containsExactly(Features.TAKEOVERS);
 
         append(1);
@@ -184,7 +184,7 @@ final class EventBackupTest {
 
     @Test
     void clientEventsInASystemStream_needNoFeature() throws IOException {
-        source.append(TestStore.key(0), List.of(NewEvents.event("$users", "stray")));
+        source.append(TestStore.key(0), List.of(TestEventFactory.event("$users", "stray")));
         assertThat(backUp().manifest().store().features()).isEmpty();
     }
 

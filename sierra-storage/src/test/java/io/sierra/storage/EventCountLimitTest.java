@@ -74,7 +74,7 @@ final class EventCountLimitTest {
     @Test
     void countEvents_byName_overTheLimit_failsWithTheEventCount() throws IOException {
         LongStreamReader reader = new LongStreamReader(1_000_001, /* hasEndlessList= */ false);
-        byte[] prefix = NewEvents.utf8("s");
+        byte[] prefix = TestEventFactory.utf8("s");
         long[] ends = {reader.events};
 
         assertThat(reader.countEvents(prefix, EventGrouping.NONE, ends).events())
@@ -94,7 +94,7 @@ final class EventCountLimitTest {
                 () ->
                         assertThatThrownBy(() ->
                                         reader.countEvents(
-                                                NewEvents.utf8("s"),
+                                                TestEventFactory.utf8("s"),
                                                 EventGrouping.NONE,
                                                 new long[] {1}))
                                 .isInstanceOf(LongRead.AbandonedException.class));
@@ -104,10 +104,10 @@ final class EventCountLimitTest {
     @Test
     void counts_withTooManyDistinctEventNames_areRejected() throws IOException {
         EventTally tally = new EventTally();
-        for (int i = 0; i < 100_000; i++) tally.addName(NewEvents.utf8("name-" + i), 1);
+        for (int i = 0; i < 100_000; i++) tally.addName(TestEventFactory.utf8("name-" + i), 1);
         assertThat(tally.counts().groups()).hasSize(100_000);
 
-        tally.addName(NewEvents.utf8("another"), 1);
+        tally.addName(TestEventFactory.utf8("another"), 1);
         assertThatThrownBy(tally::counts)
                 .isInstanceOf(CountRefusedException.class)
                 .hasMessageContaining("more than 100000 distinct names");

@@ -37,14 +37,14 @@ final class EventCountTest {
     private final MemoryDevice disk = new MemoryDevice();
     private final Random random = new Random(7);
     private final List<Appended> appended = new ArrayList<>();
-    private SteppedExecutors background = new SteppedExecutors(FAN_OUT);
+    private ManuallySteppedExecutors background = new ManuallySteppedExecutors(FAN_OUT);
     private EventStore store;
 
     private record Appended(String stream, PartitionKey key, String name, String day) {}
 
     @BeforeEach
     void open() throws IOException {
-        background = new SteppedExecutors(FAN_OUT);
+        background = new ManuallySteppedExecutors(FAN_OUT);
         store =
                 EventStore.open(
                         disk,
@@ -72,7 +72,7 @@ final class EventCountTest {
             events.add(
                     new NewEvent(
                             StreamId.of(stream),
-                            NewEvents.utf8(name),
+                            TestEventFactory.utf8(name),
                             null,
                             new ExpectedVersion.Any(),
                             day * MILLIS_PER_DAY + random.nextInt((int) MILLIS_PER_DAY),
@@ -90,7 +90,7 @@ final class EventCountTest {
     private EventCounts count(String prefix, EventGrouping by) throws IOException {
         long[] ends = new long[OPTIONS.partitioning().partitionCount()];
         for (int id = 0; id < ends.length; id++) ends[id] = store.reader().watermark(id);
-        return store.reader().countEvents(NewEvents.utf8(prefix), by, ends);
+        return store.reader().countEvents(TestEventFactory.utf8(prefix), by, ends);
     }
 
     private void check() throws IOException {

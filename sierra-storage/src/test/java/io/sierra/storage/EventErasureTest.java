@@ -23,7 +23,7 @@ import io.sierra.storage.erase.Erasure;
 import io.sierra.storage.io.AtomicFile;
 import io.sierra.storage.io.Device;
 import io.sierra.storage.io.DeviceFile;
-import io.sierra.storage.io.Faults.Operation;
+import io.sierra.storage.io.DiskFaultInjector.Operation;
 import io.sierra.storage.io.FaultyDevice;
 import io.sierra.storage.io.MemoryDevice;
 import io.sierra.storage.repair.RepairPlan;
@@ -60,11 +60,11 @@ final class EventErasureTest {
             TestOptions.smallSegments(1, 1).withEraseDelayMillis(HOUR);
 
     private final MemoryDevice disk = new MemoryDevice();
-    private SteppedExecutors background = new SteppedExecutors(2);
+    private ManuallySteppedExecutors background = new ManuallySteppedExecutors(2);
     private long nowMillis = 1_700_000_000_000L;
 
     private EventStore open(Device device) throws IOException {
-        background = new SteppedExecutors(2);
+        background = new ManuallySteppedExecutors(2);
         return EventStore.open(
                 device,
                 OPTIONS,
@@ -77,12 +77,12 @@ final class EventErasureTest {
     private static NewEvent event(StreamId streamId, String payload, EventId id) {
         return new NewEvent(
                 streamId,
-                NewEvents.utf8("Named"),
+                TestEventFactory.utf8("Named"),
                 id,
                 new ExpectedVersion.Any(),
                 NewEvent.NOW,
-                NewEvents.utf8(payload),
-                NewEvents.utf8("by " + payload));
+                TestEventFactory.utf8(payload),
+                TestEventFactory.utf8("by " + payload));
     }
 
     private static EventId id(int number) {
@@ -125,7 +125,7 @@ final class EventErasureTest {
     }
 
     private static void assertVerifies(Device device) throws IOException {
-        CheckRecorder recorder = new CheckRecorder();
+        CheckFindingRecorder recorder = new CheckFindingRecorder();
         try (StoreFiles files = StoreFiles.open(device)) {
             new StoreCheck(files, recorder).verify(1);
         }
@@ -181,7 +181,7 @@ final class EventErasureTest {
             assertThat(store.append(event(PERSON, SECRET, id(50)))).isEqualTo(first);
             compactAll(store);
             assertThat(store.append(event(PERSON, SECRET, id(50)))).isEqualTo(first);
-            assertThat(DiskSearch.in(disk, SECRET)).isEmpty();
+            assertThat(DiskContentSearcher.in(disk, SECRET)).isEmpty();
         }
     }
 
@@ -196,13 +196,13 @@ final class EventErasureTest {
             background.settle(SETTLE_LIMIT);
             store.bucket(0).runMaintenance();
             background.settle(SETTLE_LIMIT);
-            assertThat(DiskSearch.in(disk, SECRET + 7)).isNotEmpty();
+            assertThat(DiskContentSearcher.in(disk, SECRET + 7)).isNotEmpty();
 
             compactAll(store);
 
-            assertThat(DiskSearch.in(disk, SECRET))
+            assertThat(DiskContentSearcher.in(disk, SECRET))
                     .hasSize(1)
-                    .allMatch(file -> DiskSearch.count(disk, file, SECRET) == 2);
+                    .allMatch(file -> DiskContentSearcher.count(disk, file, SECRET) == 2);
             assertThat(read(store, OTHER).subList(0, 100)).isEqualTo(others);
             assertThat(read(store, PERSON))
                     .hasSize(101)
@@ -290,7 +290,9 @@ final class EventErasureTest {
                         .hasSize(30)
                         .allMatch(e -> e.name().equals("$erased") && e.payload().isEmpty());
                 compactAll(store);
-                assertThat(DiskSearch.in(left, SECRET)).as("after %d", operations).isEmpty();
+                assertThat(DiskContentSearcher.in(left, SECRET))
+                        .as("after %d", operations)
+                        .isEmpty();
                 assertThat(read(store, OTHER)).isEqualTo(others);
             }
         }
@@ -314,7 +316,7 @@ final class EventErasureTest {
                     .as("after failure %d", nth)
                     .allMatch(e -> e.name().equals("$erased"));
             MemoryDevice left = copy.crashLosingAllUnsynced();
-            assertThat(DiskSearch.in(left, SECRET)).as("after failure %d", nth).isEmpty();
+            assertThat(DiskContentSearcher.in(left, SECRET)).as("after failure %d", nth).isEmpty();
         }
     }
 
@@ -366,7 +368,7 @@ final class EventErasureTest {
 
             disk.setUsableBytes(Long.MAX_VALUE);
             compactAll(store);
-            assertThat(DiskSearch.in(disk, SECRET + 1)).isEmpty();
+            assertThat(DiskContentSearcher.in(disk, SECRET + 1)).isEmpty();
         }
     }
 
@@ -394,7 +396,7 @@ final class EventErasureTest {
     }
 
     private EventStore openReplica(StoreOptions options, long spareAfterBytes) throws IOException {
-        background = new SteppedExecutors(2);
+        background = new ManuallySteppedExecutors(2);
         EventStore store =
                 EventStore.open(
                         disk,
@@ -430,7 +432,7 @@ final class EventErasureTest {
             store.bucket(0)
                     .follow(0, 0, nowMillis * 1_000_000, firstEventErasure(), Long.MAX_VALUE);
             compactAll(store);
-            assertThat(DiskSearch.in(disk, SECRET)).isEmpty();
+            assertThat(DiskContentSearcher.in(disk, SECRET)).isEmpty();
             store.bucket(0).confirm(0, 1);
             assertThat(read(store, PERSON)).hasSize(1).allMatch(e -> e.name().equals("$erased"));
         }
@@ -449,14 +451,14 @@ final class EventErasureTest {
             bucket.confirm(0, 2);
             assertThat(read(store, PERSON)).hasSize(1).allMatch(e -> e.name().equals("$erased"));
             compactAll(store);
-            assertThat(DiskSearch.in(disk, SECRET)).isEmpty();
+            assertThat(DiskContentSearcher.in(disk, SECRET)).isEmpty();
         }
     }
 
     private static NewEvent tombstone() {
         return new NewEvent(
                 Erasure.STREAM,
-                NewEvents.utf8(Erasure.EVENT_NAME),
+                TestEventFactory.utf8(Erasure.EVENT_NAME),
                 id(2),
                 new ExpectedVersion.Any(),
                 NewEvent.NOW,
@@ -480,7 +482,7 @@ final class EventErasureTest {
             }
             bucket.confirm(partitionId, 2);
             compactAll(store);
-            assertThat(DiskSearch.in(disk, SECRET)).isEmpty();
+            assertThat(DiskContentSearcher.in(disk, SECRET)).isEmpty();
         }
         assertVerifies(disk);
     }
@@ -549,11 +551,11 @@ final class EventErasureTest {
         }
         BackupManifest after = backUp(disk, target).manifest();
         for (BackupManifest.SegmentCopy copy : after.segments()) {
-            assertThat(DiskSearch.count(target, copy.file(), SECRET + 7)).isZero();
+            assertThat(DiskContentSearcher.count(target, copy.file(), SECRET + 7)).isZero();
         }
         for (String id : List.of(before, after.id())) {
             MemoryDevice restored = restore(target, id, /* isAsItWas= */ false);
-            assertThat(DiskSearch.in(restored, SECRET + 7)).as(id).isEmpty();
+            assertThat(DiskContentSearcher.in(restored, SECRET + 7)).as(id).isEmpty();
             assertVerifies(restored);
             try (EventStore store = open(restored)) {
                 assertThat(store.features()).contains(Features.ERASURES);
@@ -594,7 +596,7 @@ final class EventErasureTest {
         try (EventStore store = open(restore(target, first, /* isAsItWas= */ false))) {
             assertThat(read(store, PERSON)).isEqualTo(events);
         }
-        assertThat(DiskSearch.in(restore(target, common, /* isAsItWas= */ false), SECRET))
+        assertThat(DiskContentSearcher.in(restore(target, common, /* isAsItWas= */ false), SECRET))
                 .isEmpty();
     }
 
@@ -660,8 +662,8 @@ final class EventErasureTest {
             runDueCompaction(store);
 
             assertThat(store.eraseStatus(OTHER)).isEqualTo(EraseStatus.NOTHING);
-            assertThat(DiskSearch.in(disk, "kept 4y")).as("in the same file").isEmpty();
-            assertThat(DiskSearch.in(disk, SECRET + 4)).isEmpty();
+            assertThat(DiskContentSearcher.in(disk, "kept 4y")).as("in the same file").isEmpty();
+            assertThat(DiskContentSearcher.in(disk, SECRET + 4)).isEmpty();
             EraseStatus status = store.eraseStatus(null);
             assertThat(status.waiting()).isEqualTo(1);
             assertThat(status.problem())
@@ -695,7 +697,8 @@ final class EventErasureTest {
                     .allMatch(e -> e.payload().isEmpty());
             assertThat(read(store, OTHER)).filteredOn(e -> !e.payload().isEmpty()).hasSize(8);
         }
-        assertThat(DiskSearch.in(disk, SECRET)).allMatch(file -> file.startsWith("repair-"));
+        assertThat(DiskContentSearcher.in(disk, SECRET))
+                .allMatch(file -> file.startsWith("repair-"));
         assertVerifies(disk);
     }
 
@@ -724,9 +727,9 @@ final class EventErasureTest {
             store.bucket(0).confirm(partitionId, 2);
             compactAll(store);
 
-            assertThat(DiskSearch.in(disk, SECRET)).isEmpty();
+            assertThat(DiskContentSearcher.in(disk, SECRET)).isEmpty();
             for (int i : new int[] {2, 4}) {
-                assertThat(DiskSearch.in(disk, "by kept " + i)).isNotEmpty();
+                assertThat(DiskContentSearcher.in(disk, "by kept " + i)).isNotEmpty();
             }
         }
     }
@@ -770,6 +773,7 @@ final class EventErasureTest {
             assertThat(read(store, PERSON)).hasSize(40).allMatch(e -> e.payload().isEmpty());
             compactAll(store);
         }
-        assertThat(DiskSearch.in(disk, SECRET)).allMatch(file -> file.startsWith("repair-"));
+        assertThat(DiskContentSearcher.in(disk, SECRET))
+                .allMatch(file -> file.startsWith("repair-"));
     }
 }

@@ -20,7 +20,7 @@ import io.sierra.storage.backup.Restore;
 import io.sierra.storage.check.StoreFiles;
 import io.sierra.storage.erase.Erasure;
 import io.sierra.storage.io.Device;
-import io.sierra.storage.io.Faults.Operation;
+import io.sierra.storage.io.DiskFaultInjector.Operation;
 import io.sierra.storage.io.FaultyDevice;
 import io.sierra.storage.io.MemoryDevice;
 import io.sierra.storage.read.ExpiredRange;
@@ -152,7 +152,8 @@ final class ExpiryBackupRestoreTest {
 
     private void requireNoName(BackupManifest manifest, String stream) {
         assertThat(manifest.segments())
-                .allMatch(copy -> DiskSearch.count(target, copy.file(), "of " + stream) == 0);
+                .allMatch(copy ->
+                        DiskContentSearcher.count(target, copy.file(), "of " + stream) == 0);
     }
 
     @ParameterizedTest(name = "compacted: {0}")
@@ -368,14 +369,16 @@ final class ExpiryBackupRestoreTest {
             BackupSimulator.assertVerifies(restored);
             // No backup file is named after a newer compaction than its contents reflect.
             assertThat(backUp().segments())
-                    .allMatch(copy -> DiskSearch.count(target, copy.file(), "of cart-0") == 0);
+                    .allMatch(copy ->
+                            DiskContentSearcher.count(target, copy.file(), "of cart-0") == 0);
         }
     }
 
     /** The first segment's copy has the expired event, and a later copy reuses its id. */
     @Test
     void fileBackup_isValid_ifAnEventIdIsReusedMeanwhile() throws IOException {
-        List<NewEvent> repeated = List.of(NewEvents.event(RULED, NewEvents.id(1), "repeated"));
+        List<NewEvent> repeated =
+                List.of(TestEventFactory.event(RULED, TestEventFactory.id(1), "repeated"));
         try (DeletionFixture store = new DeletionFixture(disk)) {
             store.store.append(DeletionFixture.KEY, repeated);
             store.fill(8);
@@ -637,7 +640,7 @@ final class ExpiryBackupRestoreTest {
                     store.compactAll();
                     assertThat(store.state()).isEqualTo(state);
                 }
-                assertThat(DiskSearch.in(device, RULED))
+                assertThat(DiskContentSearcher.in(device, RULED))
                         .allMatch(file -> file.startsWith("repair-") || !file.endsWith(".evts"));
             }
         }

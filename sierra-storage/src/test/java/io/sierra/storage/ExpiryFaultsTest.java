@@ -8,7 +8,7 @@ import io.sierra.protocol.event.NewEvent;
 import io.sierra.protocol.id.PartitionKey;
 import io.sierra.protocol.id.StreamId;
 import io.sierra.protocol.version.ExpectedVersion;
-import io.sierra.storage.io.Faults;
+import io.sierra.storage.io.DiskFaultInjector;
 import io.sierra.storage.io.MemoryDevice;
 import io.sierra.storage.read.EraseOrder;
 import io.sierra.storage.read.EventReader;
@@ -127,7 +127,7 @@ final class ExpiryFaultsTest {
             append(fixture, SENSOR, 200);
             fixture.trim(SENSOR, 199);
             fixture.settle();
-            fixture.device.faults().failAt(Faults.Operation.CREATE, ".expired-");
+            fixture.device.faults().failAt(DiskFaultInjector.Operation.CREATE, ".expired-");
 
             fixture.pass(DELAY_MILLIS);
             fixture.background.stepRebuilding();
@@ -188,7 +188,7 @@ final class ExpiryFaultsTest {
             NewEvent event =
                     new NewEvent(
                             sensor,
-                            NewEvents.utf8("Measured"),
+                            TestEventFactory.utf8("Measured"),
                             null,
                             ExpectedVersion.any(),
                             NewEvent.NOW,

@@ -53,7 +53,7 @@ final class ExpiryFixture implements AutoCloseable {
 
     MemoryDevice disk = new MemoryDevice();
     FaultyDevice device = new FaultyDevice(disk);
-    SteppedExecutors background = new SteppedExecutors(2);
+    ManuallySteppedExecutors background = new ManuallySteppedExecutors(2);
     EventStore store;
 
     ExpiryFixture(int partitions, long seed) throws IOException {
@@ -64,7 +64,7 @@ final class ExpiryFixture implements AutoCloseable {
 
     private EventStore open() throws IOException {
         device = new FaultyDevice(disk);
-        background = new SteppedExecutors(2);
+        background = new ManuallySteppedExecutors(2);
         return EventStore.open(
                 device,
                 TestOptions.smallSegments(partitions, 1).withEraseDelayMillis(DELAY_MILLIS),
@@ -100,7 +100,7 @@ final class ExpiryFixture implements AutoCloseable {
             events.add(
                     new NewEvent(
                             StreamId.of(stream),
-                            NewEvents.utf8("Named" + random.nextInt(3)),
+                            TestEventFactory.utf8("Named" + random.nextInt(3)),
                             null,
                             ExpectedVersion.any(),
                             random.nextInt(3) * DAY_MILLIS,
@@ -184,7 +184,7 @@ final class ExpiryFixture implements AutoCloseable {
     private EventCounts count(String prefix, EventGrouping by) throws IOException {
         return store.reader()
                 .countEvents(
-                        NewEvents.utf8(prefix),
+                        TestEventFactory.utf8(prefix),
                         by,
                         store.reader().watermarks(store.partitioning()));
     }
@@ -203,7 +203,7 @@ final class ExpiryFixture implements AutoCloseable {
         EventTally tally = new EventTally();
         tally.add(events.stream().map(LiveEvent::stream).distinct().count(), events.size());
         for (LiveEvent event : events) {
-            if (by == EventGrouping.NAME) tally.addName(NewEvents.utf8(event.name), 1);
+            if (by == EventGrouping.NAME) tally.addName(TestEventFactory.utf8(event.name), 1);
             if (by == EventGrouping.DAY) tally.addDay(event.day, 1);
         }
         return tally.counts();
@@ -250,7 +250,7 @@ final class ExpiryFixture implements AutoCloseable {
 
     /** Asserts that {@code verify} and the scrub find no corruption. */
     CheckCounts verify() throws IOException {
-        CheckRecorder recorder = new CheckRecorder();
+        CheckFindingRecorder recorder = new CheckFindingRecorder();
         StoreCheck check = new StoreCheck(StoreFiles.open(disk), recorder);
         CheckCounts counts = check.verify(1);
         var _ = check.scrub();

@@ -41,13 +41,13 @@ final class ExpiryTest {
     private static final int SETTLE_LIMIT = 2_000;
 
     private final MemoryDevice disk = new MemoryDevice();
-    private SteppedExecutors background = new SteppedExecutors(2);
+    private ManuallySteppedExecutors background = new ManuallySteppedExecutors(2);
     private long nowMillis = 1_700_000_000_000L;
     private int partitions = 1;
     private int ids;
 
     private EventStore open() throws IOException {
-        background = new SteppedExecutors(2);
+        background = new ManuallySteppedExecutors(2);
         return EventStore.open(
                 disk,
                 TestOptions.smallSegments(partitions, 1).withEraseDelayMillis(HOUR),
@@ -64,11 +64,11 @@ final class ExpiryTest {
     private static NewEvent event(StreamId stream, int id, ExpectedVersion expected) {
         return new NewEvent(
                 stream,
-                NewEvents.utf8("Measured"),
+                TestEventFactory.utf8("Measured"),
                 id(id),
                 expected,
                 NewEvent.NOW,
-                NewEvents.utf8("reading " + id + "." + "x".repeat(id % 7 * 100)),
+                TestEventFactory.utf8("reading " + id + "." + "x".repeat(id % 7 * 100)),
                 new byte[0]);
     }
 
@@ -135,9 +135,9 @@ final class ExpiryTest {
             assertThat(versions(store, SENSOR)).containsExactly(398L, 399L);
             assertThat(store.get(id(7), _ -> true)).isFalse();
             assertThat(store.trim(SENSOR, 398)).isZero();
-            assertThat(DiskSearch.in(disk, "reading 7.")).isNotEmpty();
+            assertThat(DiskContentSearcher.in(disk, "reading 7.")).isNotEmpty();
             compactAll(store);
-            assertThat(DiskSearch.in(disk, "reading 7.")).isEmpty();
+            assertThat(DiskContentSearcher.in(disk, "reading 7.")).isEmpty();
             assertThat(versions(store, SENSOR)).containsExactly(398L, 399L);
             try (DeviceFile file = disk.open(new SegmentId(0, 0, 0).dataFile())) {
                 assertThat(file.size()).isLessThan(1_000);
@@ -194,7 +194,7 @@ final class ExpiryTest {
             assertThat(store.get(id(77), _ -> true)).isFalse();
             assertThat(store.reader().lifeStart(ORDER, key)).isEqualTo(3);
             compactAll(store);
-            assertThat(DiskSearch.in(disk, "reading 77.")).isEmpty();
+            assertThat(DiskContentSearcher.in(disk, "reading 77.")).isEmpty();
             assertThat(store.get(id(78), _ -> true)).isTrue();
         }
     }
@@ -207,7 +207,7 @@ final class ExpiryTest {
             pass(store, HOUR / 2);
             store.trim(SENSOR, 3);
             pass(store, HOUR / 2);
-            assertThat(DiskSearch.in(disk, "reading 0.")).isEmpty();
+            assertThat(DiskContentSearcher.in(disk, "reading 0.")).isEmpty();
 
             store.append(event(SENSOR, 2, ExpectedVersion.any()));
             assertThat(store.streamVersion(SENSOR)).isEqualTo(4);
@@ -311,7 +311,7 @@ final class ExpiryTest {
             Set<Integer> kept = live.stream().map(ModelEvent::id).collect(Collectors.toSet());
             for (int id = 0; id < ids; id += 5) {
                 assertThat(store.get(id(id), _ -> true)).isEqualTo(kept.contains(id));
-                assertThat(DiskSearch.in(disk, "reading " + id + ".").isEmpty())
+                assertThat(DiskContentSearcher.in(disk, "reading " + id + ".").isEmpty())
                         .isEqualTo(!kept.contains(id));
             }
         }

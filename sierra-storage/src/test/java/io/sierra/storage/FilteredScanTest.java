@@ -57,12 +57,12 @@ final class FilteredScanTest {
     private NewEvent event(String name, long millis, String payload) {
         return new NewEvent(
                 StreamId.of("s" + random.nextInt(3)),
-                NewEvents.utf8(name),
+                TestEventFactory.utf8(name),
                 null,
                 new ExpectedVersion.Any(),
                 millis,
                 new byte[0],
-                NewEvents.utf8(payload));
+                TestEventFactory.utf8(payload));
     }
 
     private static ScanRange range(boolean isBackwards, long fromMillis, long toMillis) {
@@ -131,7 +131,7 @@ final class FilteredScanTest {
                         .filter(e -> !e.name().equals("n1"))
                         .filter(e -> e.timestampNanos() < TimeUnit.MILLISECONDS.toNanos(30))
                         .toList();
-        List<byte[]> names = List.of(NewEvents.utf8("n2"), NewEvents.utf8("n0"));
+        List<byte[]> names = List.of(TestEventFactory.utf8("n2"), TestEventFactory.utf8("n0"));
         EventSelection selection = new EventSelection(0, 30, names);
 
         assertThat(inPartition(new ScanRange(0, Long.MAX_VALUE, isBackwards, selection), 10))
@@ -189,7 +189,7 @@ final class FilteredScanTest {
             disk.append(TestStore.key(0), transaction);
         }
         EventSelection selection =
-                new EventSelection(0, Long.MAX_VALUE, List.of(NewEvents.utf8("rare")));
+                new EventSelection(0, Long.MAX_VALUE, List.of(TestEventFactory.utf8("rare")));
         ScanRange rest = new ScanRange(0, Long.MAX_VALUE, isBackwards, selection);
         List<Long> found = new ArrayList<>();
         int pages = 0;

@@ -32,7 +32,7 @@ final class FullDiskDeletionTest {
     private static final StreamId KEPT = StreamId.of("客户");
 
     private final MemoryDevice disk = new MemoryDevice();
-    private SteppedExecutors background = new SteppedExecutors(2);
+    private ManuallySteppedExecutors background = new ManuallySteppedExecutors(2);
     private long segmentBytes;
     private long nowMillis = 1_700_000_000_000L;
     private @Nullable EventStore store;
@@ -43,7 +43,7 @@ final class FullDiskDeletionTest {
 
     private void open(long segmentSizeBytes) throws IOException {
         segmentBytes = segmentSizeBytes;
-        background = new SteppedExecutors(2);
+        background = new ManuallySteppedExecutors(2);
         store =
                 EventStore.open(
                         new FaultyDevice(disk),
@@ -69,7 +69,7 @@ final class FullDiskDeletionTest {
                 store().append(
                                 new NewEvent(
                                         stream,
-                                        NewEvents.utf8("Line"),
+                                        TestEventFactory.utf8("Line"),
                                         null,
                                         ExpectedVersion.any(),
                                         NewEvent.NOW,

@@ -47,12 +47,12 @@ final class FullHeapTest {
         public static void main(String[] arguments) throws IOException {
             try (EventStore store =
                     EventStore.open(Path.of(arguments[0]), StoreOptions.defaults())) {
-                store.append(NewEvents.event("order-1", "first"));
+                store.append(TestEventFactory.event("order-1", "first"));
                 LockSupport.parkNanos(1); // loads its classes while memory is available
                 fill();
                 LockSupport.parkNanos(FULL_NANOS);
                 hog = null;
-                AppendResult result = store.append(NewEvents.event("order-1", "second"));
+                AppendResult result = store.append(TestEventFactory.event("order-1", "second"));
                 System.out.println("stored: " + (result instanceof AppendResult.Appended));
             }
         }

@@ -1,7 +1,7 @@
 package io.sierra.storage;
 
-import static io.sierra.storage.NewEvents.event;
-import static io.sierra.storage.NewEvents.id;
+import static io.sierra.storage.TestEventFactory.event;
+import static io.sierra.storage.TestEventFactory.id;
 import static io.sierra.storage.TestStore.key;
 import static org.assertj.core.api.Assertions.assertThat;
 

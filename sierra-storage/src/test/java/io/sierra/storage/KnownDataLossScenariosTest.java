@@ -13,8 +13,8 @@ import io.sierra.protocol.reply.Failure;
 import io.sierra.protocol.version.ExpectedVersion;
 import io.sierra.storage.FrameScanner.Frame;
 import io.sierra.storage.io.DeviceFile;
-import io.sierra.storage.io.Faults.Operation;
-import io.sierra.storage.io.Pause;
+import io.sierra.storage.io.DiskFaultInjector.Operation;
+import io.sierra.storage.io.DiskOperationPause;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
@@ -176,7 +176,7 @@ final class KnownDataLossScenariosTest {
                     ExecutorService bucketThread = Executors.newSingleThreadExecutor()) {
                 disk.append(0, "told");
                 Future<?> batch;
-                try (Pause sync = disk.faults().pauseNext(Operation.SYNC)) {
+                try (DiskOperationPause sync = disk.faults().pauseNext(Operation.SYNC)) {
                     batch = bucketThread.submit(() -> appendOverARollOver(disk));
                     sync.awaitReached();
                     assertThat(disk.payloads(0)).containsExactly("told");

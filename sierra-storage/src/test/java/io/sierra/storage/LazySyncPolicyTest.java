@@ -42,7 +42,7 @@ final class LazySyncPolicyTest {
                             i + "x".repeat(200); // some frames share a sector, and some span two
                     acknowledge(disk, 0, payload);
                     acknowledge(disk, 1, payload);
-                    told.add(StoredEvent.digest(NewEvents.utf8(payload)));
+                    told.add(StoredEvent.digest(TestEventFactory.utf8(payload)));
                 }
                 disk.losePower(new Random(seed));
                 disk.start();

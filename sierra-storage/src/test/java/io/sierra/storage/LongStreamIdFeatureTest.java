@@ -47,7 +47,7 @@ final class LongStreamIdFeatureTest {
                 device,
                 OPTIONS,
                 SegmentLengths.DEFAULT,
-                new SteppedExecutors(2),
+                new ManuallySteppedExecutors(2),
                 InstantSource.system(),
                 /* seed= */ 1);
     }

@@ -9,7 +9,7 @@ import io.sierra.protocol.reply.AppendedEvent;
 import io.sierra.storage.FrameScanner.Frame;
 import io.sierra.storage.check.StoreFiles;
 import io.sierra.storage.io.AtomicFile;
-import io.sierra.storage.io.Faults.Operation;
+import io.sierra.storage.io.DiskFaultInjector.Operation;
 import io.sierra.storage.io.FaultyDevice;
 import io.sierra.storage.repair.RepairPlan;
 import io.sierra.storage.repair.RepairPlanner;
@@ -57,7 +57,7 @@ final class LossFramePlacementTest {
     private void append(int partitionId, String payload, String... streams) {
         List<NewEvent> events = new ArrayList<>();
         for (String stream : streams) {
-            events.add(NewEvents.event(stream, payload));
+            events.add(TestEventFactory.event(stream, payload));
         }
         AppendResult.Appended appended = disk.append(TestStore.key(partitionId), events);
         for (AppendedEvent event : appended.events()) {

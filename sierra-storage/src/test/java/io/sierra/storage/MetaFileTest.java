@@ -84,7 +84,7 @@ final class MetaFileTest {
         assertThat(disk.list("buckets")).isEmpty();
         StoreOptions options = OPTIONS.withPartitioning(4, 2).withSegmentSizeBytes(2 << 20);
         try (EventStore store = EventStore.open(disk, options)) {
-            assertThat(store.append(NewEvents.event("größe", "{}")))
+            assertThat(store.append(TestEventFactory.event("größe", "{}")))
                     .isInstanceOf(AppendResult.Appended.class);
         }
     }
@@ -106,7 +106,7 @@ final class MetaFileTest {
             MemoryDevice after = memory.crash(RandomGenerator.of("L64X128MixRandom"));
             boolean isOther = MetaFile.read(after).partitionCount() == 4;
             try (EventStore next = EventStore.open(after, isOther ? other : OPTIONS)) {
-                assertThat(next.append(NewEvents.event("s", "{}")))
+                assertThat(next.append(TestEventFactory.event("s", "{}")))
                         .as("ended after %d operations", operations)
                         .isInstanceOf(AppendResult.Appended.class);
             }
@@ -120,7 +120,7 @@ final class MetaFileTest {
     @Test
     void closeWithLayout_storeWithEvents_failsAndChangesNothing() throws IOException {
         EventStore store = EventStore.open(disk, OPTIONS);
-        store.append(NewEvents.event("客户", "{}"));
+        store.append(TestEventFactory.event("客户", "{}"));
         assertThatThrownBy(() -> store.closeWithLayout(4, 2 << 20))
                 .isInstanceOf(IOException.class)
                 .hasMessageContaining("already contains events");
@@ -296,7 +296,7 @@ final class MetaFileTest {
     /** The next process continues with unsynced files, and then loses power. */
     @Test
     void killDuringFirstStartup_leavesNoUnsyncedFilesBehind() throws IOException {
-        NewEvent event = NewEvents.event("stream", "payload");
+        NewEvent event = TestEventFactory.event("stream", "payload");
         for (int operations = 0; ; operations++) {
             MemoryDevice memory = new MemoryDevice();
             FaultyDevice device = new FaultyDevice(memory);

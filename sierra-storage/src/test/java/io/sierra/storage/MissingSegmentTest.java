@@ -10,7 +10,7 @@ import io.sierra.storage.backup.BackupTarget;
 import io.sierra.storage.check.Finding;
 import io.sierra.storage.check.StoreFiles;
 import io.sierra.storage.io.DeviceFile;
-import io.sierra.storage.io.Faults.Operation;
+import io.sierra.storage.io.DiskFaultInjector.Operation;
 import io.sierra.storage.io.MemoryDevice;
 import io.sierra.storage.stats.StatsReader;
 import java.io.IOException;

@@ -13,7 +13,7 @@ import io.sierra.storage.check.StoreFiles;
 import io.sierra.storage.index.IndexStatus;
 import io.sierra.storage.io.AtomicFile;
 import io.sierra.storage.io.DeviceFile;
-import io.sierra.storage.io.Faults;
+import io.sierra.storage.io.DiskFaultInjector;
 import io.sierra.storage.io.FaultyDevice;
 import io.sierra.storage.io.MemoryDevice;
 import io.sierra.storage.repair.RepairPlan;
@@ -56,7 +56,7 @@ final class MultiPartSegmentIndexTest {
     private final Map<String, Long> versions = new HashMap<>();
     private MemoryDevice disk = new MemoryDevice();
     private FaultyDevice device = new FaultyDevice(disk);
-    private SteppedExecutors background = new SteppedExecutors(4);
+    private ManuallySteppedExecutors background = new ManuallySteppedExecutors(4);
     private SegmentLengths lengths =
             new SegmentLengths(Long.MAX_VALUE, Long.MAX_VALUE, PART_EVENTS, PARTS);
     private EventStore store;
@@ -67,10 +67,10 @@ final class MultiPartSegmentIndexTest {
         start(_ -> {});
     }
 
-    private void start(Consumer<Faults> trouble) throws IOException {
+    private void start(Consumer<DiskFaultInjector> trouble) throws IOException {
         device = new FaultyDevice(disk);
         trouble.accept(device.faults());
-        background = new SteppedExecutors(4);
+        background = new ManuallySteppedExecutors(4);
         background.neverAllocate(); // a spare file would roll the first segment early
         store =
                 EventStore.open(
@@ -97,7 +97,7 @@ final class MultiPartSegmentIndexTest {
     private void append(int events) {
         for (int i = 0; i < events; i++, appended++) {
             String stream = "größe-" + (appended % 3 == 0 ? appended % 7 : appended);
-            AppendResult result = store.append(NewEvents.event(stream, "event " + appended));
+            AppendResult result = store.append(TestEventFactory.event(stream, "event " + appended));
             assertThat(result).isInstanceOf(AppendResult.Appended.class);
             versions.merge(stream, 0L, (last, _) -> last + 1);
         }
@@ -141,7 +141,7 @@ final class MultiPartSegmentIndexTest {
                 .containsExactlyInAnyOrder(
                         "data.evts", "index.eidx", "partition.pidx", "stream.sidx");
         check();
-        assertThat(CheckRecorder.ofVerify(disk).findings)
+        assertThat(CheckFindingRecorder.ofVerify(disk).findings)
                 .isEmpty(); // byte-identical to a rebuilt index
     }
 
@@ -150,10 +150,10 @@ final class MultiPartSegmentIndexTest {
         appendAndSettle(4 * SEGMENT_EVENTS + 1);
 
         assertThat(disk.list(FIRST_SEGMENT)).containsExactly("data.evts");
-        CheckRecorder recorder = CheckRecorder.ofVerify(disk);
+        CheckFindingRecorder recorder = CheckFindingRecorder.ofVerify(disk);
         assertThat(recorder.findings).isEmpty();
         assertThat(recorder.notes).isEmpty();
-        assertThat(CheckRecorder.ofVerifyWithoutHeap(disk).findings).isEmpty();
+        assertThat(CheckFindingRecorder.ofVerifyWithoutHeap(disk).findings).isEmpty();
         assertThat(
                         StatsReader.read(StoreFiles.open(disk), 1, _ -> {})
                                 .buckets()
@@ -165,19 +165,19 @@ final class MultiPartSegmentIndexTest {
     @Test
     void verify_withMinimalHeap_reportsTheSameFindings() throws IOException {
         appendAndSettle(SEGMENT_EVENTS + PART_EVENTS);
-        assertThat(CheckRecorder.ofVerifyWithoutHeap(disk).findings).isEmpty();
+        assertThat(CheckFindingRecorder.ofVerifyWithoutHeap(disk).findings).isEmpty();
 
         disk.flipBits(FIRST_SEGMENT + "/stream.sidx", 400, 1);
         disk.flipBits(TestStore.dataFile(0), offsetOf("event 12"), 1);
 
-        assertThat(CheckRecorder.ofVerifyWithoutHeap(disk).findings)
+        assertThat(CheckFindingRecorder.ofVerifyWithoutHeap(disk).findings)
                 .hasSize(2)
-                .containsExactlyElementsOf(CheckRecorder.ofVerify(disk).findings);
+                .containsExactlyElementsOf(CheckFindingRecorder.ofVerify(disk).findings);
     }
 
     @Test
     void stats_countStreamsOfASegmentIndexedInParts() throws IOException {
-        device.faults().failAt(Faults.Operation.CREATE, "/index.eidx");
+        device.faults().failAt(DiskFaultInjector.Operation.CREATE, "/index.eidx");
         for (int i = 0; i < SEGMENT_EVENTS + 1; i++) {
             append(1);
             var _ = background.stepSealing();
@@ -197,7 +197,7 @@ final class MultiPartSegmentIndexTest {
         kill();
         disk.delete(TestStore.dataFile(4));
 
-        assertThat(CheckRecorder.ofVerify(disk).findings).isNotEmpty();
+        assertThat(CheckFindingRecorder.ofVerify(disk).findings).isNotEmpty();
         start();
         assertThat(store.bucket(0).damageOf(0)).contains("shows that this segment existed");
     }
@@ -211,10 +211,10 @@ final class MultiPartSegmentIndexTest {
         start();
         assertThat(store.recoveryFindings(0)).isEmpty();
         assertThat(store.reader().watermark(0) + store.reader().watermark(1)).isEqualTo(appended);
-        assertThat(CheckRecorder.ofScrub(disk).findings)
+        assertThat(CheckFindingRecorder.ofScrub(disk).findings)
                 .singleElement()
                 .matches(found -> !found.losses().isEmpty());
-        CheckRecorder recorder = new CheckRecorder();
+        CheckFindingRecorder recorder = new CheckFindingRecorder();
         new StoreCheck(StoreFiles.open(disk), recorder).scrub(0, 0);
         assertThat(recorder.findings).hasSize(1);
     }
@@ -235,12 +235,12 @@ final class MultiPartSegmentIndexTest {
             assertThat(store.bucket(0).damageOf(1)).isNotNull();
             kill();
         }
-        assertThat(CheckRecorder.ofVerify(disk).findings).isNotEmpty();
+        assertThat(CheckFindingRecorder.ofVerify(disk).findings).isNotEmpty();
 
         acceptLoss();
         start();
         assertThat(store.bucket(0).damageOf(0)).isNull();
-        assertThat(CheckRecorder.ofVerify(disk).findings).isEmpty();
+        assertThat(CheckFindingRecorder.ofVerify(disk).findings).isEmpty();
     }
 
     @Test
@@ -259,7 +259,7 @@ final class MultiPartSegmentIndexTest {
         appendAndSettle(3 * PART_EVENTS + 5);
         kill();
         disk.flipBits(TestStore.dataFile(0), offsetOf("event 13"), 1);
-        start(faults -> faults.failAt(Faults.Operation.OPEN, "part-1.stream"));
+        start(faults -> faults.failAt(DiskFaultInjector.Operation.OPEN, "part-1.stream"));
         assertThat(store.recoveryFindings(0))
                 .anyMatch(finding -> finding.contains("corruption detected"));
         kill();
@@ -328,7 +328,7 @@ final class MultiPartSegmentIndexTest {
 
         acceptLoss();
 
-        assertThat(CheckRecorder.ofVerify(disk).findings).isEmpty();
+        assertThat(CheckFindingRecorder.ofVerify(disk).findings).isEmpty();
         assertThat(disk.exists(FIRST_SEGMENT + "/stream.sidx")).isTrue();
     }
 
@@ -375,7 +375,7 @@ final class MultiPartSegmentIndexTest {
         check();
         appendAndSettle(1);
         assertThat(status().parts()).isZero();
-        assertThat(CheckRecorder.ofVerify(disk).findings).isEmpty();
+        assertThat(CheckFindingRecorder.ofVerify(disk).findings).isEmpty();
     }
 
     @Test
@@ -398,7 +398,7 @@ final class MultiPartSegmentIndexTest {
             check();
             assertThat(background.settle(MAX_STEPS)).isTrue();
             assertThat(status().runs()).isEqualTo(1);
-            assertThat(CheckRecorder.ofVerify(disk).findings).isEmpty();
+            assertThat(CheckFindingRecorder.ofVerify(disk).findings).isEmpty();
             kill();
         }
         start();
@@ -406,7 +406,7 @@ final class MultiPartSegmentIndexTest {
 
     @Test
     void failedIndexJoins_areReportedAsLateAndDoNotBlockAppends() throws IOException {
-        device.faults().failAt(Faults.Operation.CREATE, "/index.eidx");
+        device.faults().failAt(DiskFaultInjector.Operation.CREATE, "/index.eidx");
         for (int i = 0; i < 3 * SEGMENT_EVENTS; i++) {
             append(1);
             var _ = background.stepSealing();
@@ -430,14 +430,14 @@ final class MultiPartSegmentIndexTest {
         kill();
         disk.delete(FIRST_SEGMENT + "/stream.sidx");
 
-        start(faults -> faults.failAt(Faults.Operation.CREATE, "idx"));
+        start(faults -> faults.failAt(DiskFaultInjector.Operation.CREATE, "idx"));
         assertThat(status().pendingSeals()).isEqualTo(1 + 3);
         check();
         device.faults().heal();
         assertThat(background.settle(MAX_STEPS)).isTrue();
         appendAndSettle(SEGMENT_EVENTS);
         check();
-        assertThat(CheckRecorder.ofVerify(disk).findings).isEmpty();
+        assertThat(CheckFindingRecorder.ofVerify(disk).findings).isEmpty();
     }
 
     @Test
@@ -479,7 +479,7 @@ final class MultiPartSegmentIndexTest {
         for (int transaction = 0; transaction < 110; transaction++) {
             List<NewEvent> events =
                     IntStream.range(0, 1_000)
-                            .mapToObj(n -> NewEvents.event("客户-" + n, ""))
+                            .mapToObj(n -> TestEventFactory.event("客户-" + n, ""))
                             .toList();
             assertThat(store.append(TestStore.key(0), events))
                     .isInstanceOf(AppendResult.Appended.class);
@@ -491,6 +491,6 @@ final class MultiPartSegmentIndexTest {
         start();
         assertThat(AtomicFile.read(disk, FIRST_SEGMENT + "/stream.sidx")).isEqualTo(joined);
         assertThat(disk.list(FIRST_SEGMENT)).hasSize(4);
-        assertThat(CheckRecorder.ofVerify(disk).findings).isEmpty();
+        assertThat(CheckFindingRecorder.ofVerify(disk).findings).isEmpty();
     }
 }

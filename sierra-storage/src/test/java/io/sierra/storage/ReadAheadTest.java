@@ -6,7 +6,7 @@ import io.sierra.protocol.event.NewEvent;
 import io.sierra.protocol.id.EventId;
 import io.sierra.protocol.id.PartitionKey;
 import io.sierra.protocol.id.StreamId;
-import io.sierra.storage.io.Faults.Operation;
+import io.sierra.storage.io.DiskFaultInjector.Operation;
 import io.sierra.storage.read.ReadAhead;
 import io.sierra.storage.read.ReadHint;
 import java.io.IOException;
@@ -55,7 +55,7 @@ final class ReadAheadTest {
 
     private void assertAllIsThere() throws IOException {
         for (int i = 0; i < EVENTS; i++) {
-            String expected = StoredEvent.digest(NewEvents.utf8(PAYLOAD + i));
+            String expected = StoredEvent.digest(TestEventFactory.utf8(PAYLOAD + i));
             List<String> found = new ArrayList<>();
             disk.store()
                     .reader()
@@ -125,7 +125,7 @@ final class ReadAheadTest {
 
         assertThat(ahead.hint(0).known()).isTrue();
         assertThat(get(ids.get(7), ahead.hint(0)))
-                .containsExactly(StoredEvent.digest(NewEvents.utf8(PAYLOAD + 7)));
+                .containsExactly(StoredEvent.digest(TestEventFactory.utf8(PAYLOAD + 7)));
         assertThat(version(1, watermark(1), ahead.hint(1))).isEqualTo(EVENTS / PARTITIONS - 1);
         assertThat(ahead.hint(2)).isEqualTo(ReadHint.NOTHING_THERE);
         assertThat(get(unknown, ahead.hint(2))).isEmpty();
@@ -180,7 +180,7 @@ final class ReadAheadTest {
     }
 
     private static NewEvent event(StreamId stream) {
-        return NewEvents.event(stream.toString(), PAYLOAD);
+        return TestEventFactory.event(stream.toString(), PAYLOAD);
     }
 
     private long version(StreamId stream, PartitionKey key, long watermark) throws IOException {
@@ -193,7 +193,7 @@ final class ReadAheadTest {
         ahead.get(ids.get(3));
         ahead.fetch();
         assertThat(get(ids.get(4), ahead.hint(0)))
-                .containsExactly(StoredEvent.digest(NewEvents.utf8(PAYLOAD + 4)));
+                .containsExactly(StoredEvent.digest(TestEventFactory.utf8(PAYLOAD + 4)));
     }
 
     @Test

@@ -58,7 +58,7 @@ final class ReindexTest {
         List<String> changes = new IndexCorrupter(new Random(seed)).corrupt(disk.disk(), 1);
 
         assertThat(TestStore.reindex(disk.disk())).isEmpty();
-        assertThat(CheckRecorder.ofVerify(disk.disk()).findings).as("%s", changes).isEmpty();
+        assertThat(CheckFindingRecorder.ofVerify(disk.disk()).findings).as("%s", changes).isEmpty();
         disk.start();
         assertThat(disk.bucket().status().index().rebuilds()).isZero();
         assertThat(payloads()).isEqualTo(before);
@@ -90,7 +90,7 @@ final class ReindexTest {
                 assertThat(store.bucket(0).status().index().rebuilds()).isZero();
             }
             assertThat(TestStore.reindex(left)).isEmpty();
-            assertThat(CheckRecorder.ofVerify(left).findings).isEmpty();
+            assertThat(CheckFindingRecorder.ofVerify(left).findings).isEmpty();
         }
         assertThat(interruptions).isGreaterThan(10);
     }

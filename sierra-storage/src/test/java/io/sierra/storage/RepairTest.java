@@ -129,7 +129,7 @@ final class RepairTest {
     }
 
     static List<Finding> verify(Device device) throws IOException {
-        return List.copyOf(CheckRecorder.ofVerify(device).findings);
+        return List.copyOf(CheckFindingRecorder.ofVerify(device).findings);
     }
 
     private void assertIntact(MemoryDevice device) throws IOException {
@@ -563,7 +563,7 @@ final class RepairTest {
                 .anyMatch(line -> line.startsWith("  data loss accepted before the backup: part"))
                 .contains("nothing else is lost")
                 .doesNotContain("nothing is lost");
-        CheckRecorder recorder = CheckRecorder.ofVerify(disk.disk());
+        CheckFindingRecorder recorder = CheckFindingRecorder.ofVerify(disk.disk());
         assertThat(recorder.findings).isEmpty();
         assertThat(recorder.notes).anyMatch(note -> note.contains("accepted data loss"));
         long events = 0;

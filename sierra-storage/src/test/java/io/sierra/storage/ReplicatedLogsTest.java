@@ -126,7 +126,7 @@ final class ReplicatedLogsTest {
 
         void close() throws IOException {
             store.close();
-            assertThat(CheckRecorder.ofVerify(disk).findings).isEmpty();
+            assertThat(CheckFindingRecorder.ofVerify(disk).findings).isEmpty();
         }
     }
 

@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.sierra.protocol.id.PartitionKey;
 import io.sierra.storage.erase.Erasure;
 import io.sierra.storage.erase.Expiry;
-import io.sierra.storage.internal.TrimDetails;
+import io.sierra.storage.internal.TrimTombstoneMetadata;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
@@ -73,7 +73,8 @@ final class RestoreModel {
                             ? Erasure.keyIn(payload)
                             : Erasure.keyOf(partitionId);
             tombstones.add(
-                    new Tombstone(erasure, key, isLater, TrimDetails.parse(payload).isByAge()));
+                    new Tombstone(
+                            erasure, key, isLater, TrimTombstoneMetadata.parse(payload).isByAge()));
         }
     }
 

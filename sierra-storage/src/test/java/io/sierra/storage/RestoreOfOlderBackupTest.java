@@ -13,7 +13,7 @@ import io.sierra.storage.backup.BackupTarget;
 import io.sierra.storage.backup.Restore;
 import io.sierra.storage.check.StoreFiles;
 import io.sierra.storage.erase.Erasure;
-import io.sierra.storage.internal.TrimDetails;
+import io.sierra.storage.internal.TrimTombstoneMetadata;
 import io.sierra.storage.io.MemoryDevice;
 import io.sierra.storage.read.ExpiryOrders;
 import io.sierra.storage.repair.RepairPlan;
@@ -59,7 +59,8 @@ final class RestoreOfOlderBackupTest {
     }
 
     private void snapshot(int kind, long coveredVersion) {
-        byte[] metadata = NewEvents.utf8(RestoreModel.snapshotMetadata(kind, coveredVersion));
+        byte[] metadata =
+                TestEventFactory.utf8(RestoreModel.snapshotMetadata(kind, coveredVersion));
         byte[] empty = {};
         store.store.append(
                 KEY,
@@ -246,7 +247,7 @@ final class RestoreOfOlderBackupTest {
         assertThat(restoredVersions(STREAM)).isEmpty();
         assertThat(skipped).isEmpty();
         try (DeletionFixture opened = new DeletionFixture(restored)) {
-            List<TrimDetails> details = new ArrayList<>();
+            List<TrimTombstoneMetadata> details = new ArrayList<>();
             opened.store.scanPartition(
                     0,
                     monday.events(),
@@ -255,9 +256,9 @@ final class RestoreOfOlderBackupTest {
                     event -> {
                         byte[] payload = new byte[event.payloadLengthBytes()];
                         event.copyPayload(payload, 0);
-                        return details.add(TrimDetails.parse(payload));
+                        return details.add(TrimTombstoneMetadata.parse(payload));
                     });
-            assertThat(details).singleElement().matches(TrimDetails::isByAge);
+            assertThat(details).singleElement().matches(TrimTombstoneMetadata::isByAge);
         }
     }
 
@@ -302,7 +303,7 @@ final class RestoreOfOlderBackupTest {
     void erasesFromTheIntactFramesOfACorruptCopy() throws IOException {
         restore(backUpWithCorruptFrame(2));
 
-        assertThat(DiskSearch.in(restored, "of secret")).isEmpty();
+        assertThat(DiskContentSearcher.in(restored, "of secret")).isEmpty();
         assertThat(skipped)
                 .containsExactly("secret: erasure from corrupt parts: partition 0 is offline");
     }

@@ -69,8 +69,8 @@ final class RestoreOfReplicaTest {
             BucketStore replica = store.bucket(0);
             List<EncodedEntry> entries = new ArrayList<>();
             leader.onAppended(entries::add);
-            stage(leader, KEY, NewEvents.event(STREAM, "contents"), 2);
-            stage(leader, KEY, NewEvents.event("other", "next"), 3);
+            stage(leader, KEY, TestEventFactory.event(STREAM, "contents"), 2);
+            stage(leader, KEY, TestEventFactory.event("other", "next"), 3);
             assertThat(replica.replicatedLogs().append(entries.getFirst())).isTrue();
             commit(replica);
             monday = backUp();

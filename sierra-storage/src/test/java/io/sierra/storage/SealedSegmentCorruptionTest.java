@@ -8,7 +8,7 @@ import io.sierra.protocol.id.EventId;
 import io.sierra.protocol.id.StreamId;
 import io.sierra.storage.FrameScanner.Frame;
 import io.sierra.storage.io.DeviceFile;
-import io.sierra.storage.io.Faults.Operation;
+import io.sierra.storage.io.DiskFaultInjector.Operation;
 import io.sierra.storage.read.PartitionFailedException;
 import java.io.IOException;
 import java.nio.ByteBuffer;

@@ -1,7 +1,7 @@
 package io.sierra.storage;
 
 import io.sierra.storage.io.Device;
-import io.sierra.storage.io.Faults;
+import io.sierra.storage.io.DiskFaultInjector;
 import io.sierra.storage.io.FaultyDevice;
 import io.sierra.storage.io.MemoryDevice;
 import java.io.IOException;
@@ -67,7 +67,7 @@ public final class SimulatedDisk {
     /** Arms the given kind of fault. */
     public void injectFault(DiskFault newTrouble) {
         trouble = newTrouble;
-        Faults faults = device.faults();
+        DiskFaultInjector faults = device.faults();
         switch (trouble) {
             case NONE -> {}
             case CRASH -> {
@@ -76,7 +76,7 @@ public final class SimulatedDisk {
                 faults.crashAfter(operations);
             }
             case FAILURE -> {
-                Faults.Operation operation = anyOperation();
+                DiskFaultInjector.Operation operation = anyOperation();
                 long nth = random.nextInt(1, 1 << random.nextInt(1, 8));
                 trace.note("%s number %d fails", operation, nth);
                 faults.failOnce(operation, nth);
@@ -94,10 +94,10 @@ public final class SimulatedDisk {
         }
     }
 
-    private Faults.Operation anyOperation() {
-        Faults.Operation[] operations = Faults.Operation.values();
+    private DiskFaultInjector.Operation anyOperation() {
+        DiskFaultInjector.Operation[] operations = DiskFaultInjector.Operation.values();
         return random.nextInt(3) == 0
-                ? Faults.Operation.SYNC
+                ? DiskFaultInjector.Operation.SYNC
                 : operations[random.nextInt(operations.length)];
     }
 

@@ -42,7 +42,7 @@ public final class SimulationRun {
         run.run(Runtime.getRuntime().availableProcessors(), () -> false, _ -> {});
 
         assertThat(run.failures())
-                .withFailMessage(() -> Simulate.describe(option, run.failures()))
+                .withFailMessage(() -> SimulationLauncher.describe(option, run.failures()))
                 .isEmpty();
     }
 

@@ -35,7 +35,7 @@ final class SimulationTest {
     @Scaled
     void expiry_removesExactlyTheEventsThatTombstonesCover() {
         SimulationRun.assertPasses(
-                Simulate.EXPIRY,
+                SimulationLauncher.EXPIRY,
                 (seed, trace) -> new StoreSimulation(seed, trace).withExpiry().run(),
                 Seeds.from(0, 10, 100));
     }

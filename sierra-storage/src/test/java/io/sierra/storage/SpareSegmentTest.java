@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.sierra.protocol.reply.AppendResult;
 import io.sierra.storage.io.DeviceFile;
-import io.sierra.storage.io.Faults.Operation;
+import io.sierra.storage.io.DiskFaultInjector.Operation;
 import io.sierra.testing.IntegrationTest;
 import io.sierra.testing.Polling;
 import io.sierra.testing.Scale;

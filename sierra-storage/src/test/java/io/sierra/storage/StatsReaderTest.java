@@ -18,7 +18,8 @@ final class StatsReaderTest {
     void read_ofASingleBucket_reportsIncrementalProgress() throws IOException {
         try (TestStore disk = new TestStore(1)) {
             for (int stream = 0; stream < STREAMS; stream++) {
-                disk.append(TestStore.key(0), List.of(NewEvents.event("stream-" + stream, "")));
+                disk.append(
+                        TestStore.key(0), List.of(TestEventFactory.event("stream-" + stream, "")));
             }
             disk.awaitIndexes();
             disk.shutDown();

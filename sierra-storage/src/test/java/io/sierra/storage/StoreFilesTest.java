@@ -274,7 +274,7 @@ final class StoreFilesTest {
     void uncachedReads_returnTheSameFrames(@TempDir Path directory) throws IOException {
         try (EventStore store = EventStore.open(directory, StoreOptions.defaults())) {
             for (int i = 0; i < 5; i++) {
-                store.append(NewEvents.event("s" + i, "z".repeat(1_500_000 * i)));
+                store.append(TestEventFactory.event("s" + i, "z".repeat(1_500_000 * i)));
             }
         }
         try (StoreFiles files = StoreFiles.open(FileDevice.open(directory))) {

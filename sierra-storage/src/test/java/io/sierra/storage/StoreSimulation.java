@@ -73,7 +73,7 @@ final class StoreSimulation {
     private final AppendGenerator appends;
     private final BitRotInjector rot;
     private final SimulatedDisk disk;
-    private final ExpiryGenerator expiries;
+    private final RandomTombstoneGenerator expiries;
     private final BackupSimulator backups;
     private boolean hasExpiry;
 
@@ -81,7 +81,7 @@ final class StoreSimulation {
     private boolean isFaultFree;
 
     private long nowMillis = 1_700_000_000_000L;
-    private SteppedExecutors background;
+    private ManuallySteppedExecutors background;
 
     /** True once any frame was corrupted, which can keep compaction from removing events. */
     private boolean isRotten;
@@ -105,10 +105,10 @@ final class StoreSimulation {
                 random.nextBoolean()
                         ? SyncPolicy.ALWAYS
                         : random.nextBoolean() ? SyncPolicy.INTERVAL : SyncPolicy.OS;
-        this.background = new SteppedExecutors(fanOut);
+        this.background = new ManuallySteppedExecutors(fanOut);
         this.model = new StoreModel(partitioning, options.segmentSizeBytes());
         this.appends = new AppendGenerator(random, partitioning, model);
-        this.expiries = new ExpiryGenerator(random, model);
+        this.expiries = new RandomTombstoneGenerator(random, model);
         this.backups = new BackupSimulator(random, trace, clock());
         this.rot = new BitRotInjector(random, partitions, partitioning.bucketCount());
         this.disk = new SimulatedDisk(random, trace, /* copiesOnWrite= */ seed % 4 > 1);
@@ -221,7 +221,7 @@ final class StoreSimulation {
 
     /** Opens the store and compares it with the model. Returns null if a fault prevented that. */
     private @Nullable EventStore open() throws IOException {
-        background = new SteppedExecutors(fanOut);
+        background = new ManuallySteppedExecutors(fanOut);
         EventStore store = null;
         try {
             store =
@@ -292,7 +292,7 @@ final class StoreSimulation {
         Failure failure = Objects.requireNonNull(store.failureOf(partitionId));
         assertThat(failure)
                 .isInstanceOfAny(Failure.PartitionLoading.class, Failure.PartitionFailed.class);
-        NewEvent event = NewEvents.event("refused", "refused");
+        NewEvent event = TestEventFactory.event("refused", "refused");
         assertThat(store.append(TestStore.key(partitionId), List.of(event)))
                 .isEqualTo(new AppendResult.Refused(failure));
         assertThatThrownBy(() -> store.scanPartition(partitionId, 0, 1, 1, _ -> true))
@@ -527,7 +527,7 @@ final class StoreSimulation {
                 }
                 settle();
             }
-            assertThat(DiskSearch.in(disk.memory(), erased))
+            assertThat(DiskContentSearcher.in(disk.memory(), erased))
                     .as("files with erased events")
                     .isEmpty();
             new ModelChecker(store, model, random).checkCarriedOut();
@@ -686,11 +686,11 @@ final class StoreSimulation {
 
     private void requireWritable(EventStore store, int partitionId) {
         NewEvent event =
-                NewEvents.event(
+                TestEventFactory.event(
                         "again-" + nowMillis,
                         (EventId) null,
                         new ExpectedVersion.Empty(),
-                        NewEvents.utf8("again"));
+                        TestEventFactory.utf8("again"));
         Append append = new Append(AppendGenerator.keyIn(partitionId, 0), List.of(event));
         nowMillis++;
         AppendResult result = append(store, append);

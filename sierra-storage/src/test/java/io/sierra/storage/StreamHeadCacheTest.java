@@ -1,6 +1,6 @@
 package io.sierra.storage;
 
-import static io.sierra.storage.NewEvents.event;
+import static io.sierra.storage.TestEventFactory.event;
 import static io.sierra.storage.TestStore.key;
 import static org.assertj.core.api.Assertions.assertThat;
 

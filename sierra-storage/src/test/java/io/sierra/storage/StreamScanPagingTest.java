@@ -34,8 +34,8 @@ final class StreamScanPagingTest {
         String filler = "x".repeat(FILLER_BYTES);
         for (int n = 0; n < EVENTS; n++) {
             List<NewEvent> events = new ArrayList<>();
-            events.add(NewEvents.event(STREAM.toString(), String.valueOf(n)));
-            events.add(NewEvents.event("filler", filler));
+            events.add(TestEventFactory.event(STREAM.toString(), String.valueOf(n)));
+            events.add(TestEventFactory.event("filler", filler));
             disk.append(TestStore.key(0), events);
         }
         assertThat(disk.bucket().status().segments()).isGreaterThanOrEqualTo(MIN_SEGMENTS);
@@ -89,8 +89,8 @@ final class StreamScanPagingTest {
         StreamId stream = StreamId.of("long");
         List<NewEvent> transaction = new ArrayList<>();
         for (int n = 0; n < events; n++) {
-            transaction.add(NewEvents.event(stream.toString(), "" + n));
-            transaction.add(NewEvents.event("other", "x"));
+            transaction.add(TestEventFactory.event(stream.toString(), "" + n));
+            transaction.add(TestEventFactory.event("other", "x"));
         }
         disk.append(TestStore.key(0), transaction);
         long watermark = disk.store().reader().watermark(0);
@@ -121,7 +121,8 @@ final class StreamScanPagingTest {
         disk.close();
         disk = new TestStore(1);
         for (int n = 0; n < segments; n++) {
-            disk.append(TestStore.key(0), List.of(NewEvents.event(STREAM.toString(), "" + n)));
+            disk.append(
+                    TestStore.key(0), List.of(TestEventFactory.event(STREAM.toString(), "" + n)));
             while (disk.bucket().status().segments() <= n + 1) {
                 disk.append(0, "x".repeat(20_000));
             }

@@ -15,7 +15,7 @@ import io.sierra.storage.check.StoreFiles;
 import io.sierra.storage.index.IndexOptions;
 import io.sierra.storage.io.Device;
 import io.sierra.storage.io.DeviceFile;
-import io.sierra.storage.io.Faults;
+import io.sierra.storage.io.DiskFaultInjector;
 import io.sierra.storage.io.FaultyDevice;
 import io.sierra.storage.io.MemoryDevice;
 import io.sierra.storage.segment.FrameKind;
@@ -77,7 +77,7 @@ final class TestStore implements AutoCloseable {
         return disk;
     }
 
-    Faults faults() {
+    DiskFaultInjector faults() {
         return device.faults();
     }
 
@@ -107,7 +107,7 @@ final class TestStore implements AutoCloseable {
     }
 
     static NewEvent event(int partitionId, String payload) {
-        return NewEvents.event("stream-" + partitionId, payload);
+        return TestEventFactory.event("stream-" + partitionId, payload);
     }
 
     /** Writes appends without syncing them, so that they stay unacknowledged. */
@@ -206,19 +206,20 @@ final class TestStore implements AutoCloseable {
     }
 
     /** Starts with a fault that fails the operation on every path containing {@code pathPart}. */
-    void startWithFault(Faults.Operation operation, String pathPart) throws IOException {
+    void startWithFault(DiskFaultInjector.Operation operation, String pathPart) throws IOException {
         device = new FaultyDevice(disk);
         device.faults().failAt(operation, pathPart);
         store = InlineWriteExecutors.open(device, options);
     }
 
     /** Starts with a fault that fails the {@code nth} such operation. */
-    void startWithFailure(Faults.Operation operation, int nth) throws IOException {
+    void startWithFailure(DiskFaultInjector.Operation operation, int nth) throws IOException {
         startWithFailures(operation, nth, /* times= */ 1);
     }
 
     /** Starts with a fault that fails {@code times} such operations, from the {@code nth} on. */
-    void startWithFailures(Faults.Operation operation, int nth, int times) throws IOException {
+    void startWithFailures(DiskFaultInjector.Operation operation, int nth, int times)
+            throws IOException {
         device = new FaultyDevice(disk);
         device.faults().fail(operation, nth, times);
         store = InlineWriteExecutors.open(device, options);

@@ -14,13 +14,13 @@ import io.sierra.protocol.reply.Failure;
 import io.sierra.protocol.version.CurrentVersion;
 import io.sierra.protocol.version.ExpectedVersion;
 import io.sierra.storage.erase.Erasure;
-import io.sierra.storage.internal.TrimDetails;
+import io.sierra.storage.internal.TrimTombstoneMetadata;
 import io.sierra.storage.io.MemoryDevice;
 import io.sierra.storage.read.EraseOrder;
 import io.sierra.storage.read.EventReader;
 import io.sierra.storage.read.ExpiryOrders;
 import io.sierra.storage.read.ScanRange;
-import io.sierra.storage.read.internal.StreamTrim;
+import io.sierra.storage.read.internal.StreamTrimOperation;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
@@ -48,7 +48,7 @@ final class TrimHistoryTest {
         return disk.store.append(
                 new NewEvent(
                         STREAM,
-                        NewEvents.utf8("Measured"),
+                        TestEventFactory.utf8("Measured"),
                         null,
                         ExpectedVersion.any(),
                         timestamp,
@@ -133,7 +133,7 @@ final class TrimHistoryTest {
     @Test
     void latestTrimmedTime_isTheMaximum_andSurvivesCompactionAndRestart() throws IOException {
         appendAll(1_000, 9_000, 3_000, 4_000, 9_500);
-        assertThat(latestTrimmed()).isEqualTo(TrimDetails.UNKNOWN);
+        assertThat(latestTrimmed()).isEqualTo(TrimTombstoneMetadata.UNKNOWN);
         store(trim(3).event());
         assertThat(latestTrimmed()).isEqualTo(9_000);
         store(trim(4).event());
@@ -161,7 +161,7 @@ final class TrimHistoryTest {
         appendAll(1_000);
         store(ExpiryOrders.prefix(0, "grö", List.of(NAME), 0, 1, 7_000));
         store(ExpiryOrders.prefix(0, "other", List.of(), 0, 1, 8_000));
-        assertThat(latestTrimmed()).isEqualTo(TrimDetails.UNKNOWN);
+        assertThat(latestTrimmed()).isEqualTo(TrimTombstoneMetadata.UNKNOWN);
 
         store(ExpiryOrders.prefix(0, "größe-客", List.of(), 0, 1, 1_000));
         assertThat(latestTrimmed()).isEqualTo(1_000);
@@ -182,9 +182,9 @@ final class TrimHistoryTest {
     @Test
     void deletion_removesAnEventThatIsAppendedBeforeItsTombstone() throws IOException {
         appendAll(1_000);
-        StreamTrim trim = new StreamTrim(STREAM, KEY, /* id= */ null);
+        StreamTrimOperation trim = new StreamTrimOperation(STREAM, KEY, /* id= */ null);
         List<Long> checkedVersions = new ArrayList<>();
-        StreamTrim.append(
+        StreamTrimOperation.append(
                 () -> trim.all(disk.store.reader(), 0, watermark(), /* user= */ null),
                 (tombstone, checks) -> {
                     assertThat(checks)
@@ -211,10 +211,10 @@ final class TrimHistoryTest {
                 EventStore.open(new MemoryDevice(), TestOptions.smallSegments(1, 1))) {
             for (int i = 0; i < 100; i++) {
                 String cart = "cart-" + i;
-                store.append(NewEvents.event(cart, "first"));
+                store.append(TestEventFactory.event(cart, "first"));
                 Thread writer =
                         Thread.ofPlatform()
-                                .start(() -> store.append(NewEvents.event(cart, "second")));
+                                .start(() -> store.append(TestEventFactory.event(cart, "second")));
                 store.trimAll(StreamId.of(cart));
                 writer.join();
 
@@ -238,7 +238,7 @@ final class TrimHistoryTest {
             disk.store.append(
                     new NewEvent(
                             processor,
-                            NewEvents.utf8("ProcessorChanged"),
+                            TestEventFactory.utf8("ProcessorChanged"),
                             null,
                             ExpectedVersion.any(),
                             NewEvent.NOW,

@@ -125,7 +125,7 @@ final class UncommittedEntriesTest {
     }
 
     private List<Finding> findings() throws IOException {
-        return List.copyOf(CheckRecorder.ofVerify(disk).findings);
+        return List.copyOf(CheckFindingRecorder.ofVerify(disk).findings);
     }
 
     @Test

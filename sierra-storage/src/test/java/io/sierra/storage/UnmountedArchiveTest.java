@@ -30,14 +30,14 @@ final class UnmountedArchiveTest {
     private static final int EVENTS = 100;
 
     @TempDir private Path home;
-    private SteppedExecutors background = new SteppedExecutors(2);
+    private ManuallySteppedExecutors background = new ManuallySteppedExecutors(2);
 
     private EventStore open() throws IOException {
         return open(home.resolve("store"));
     }
 
     private EventStore open(Path directory) throws IOException {
-        background = new SteppedExecutors(2);
+        background = new ManuallySteppedExecutors(2);
         return EventStore.open(
                 FileDevice.open(directory),
                 OPTIONS,
@@ -55,7 +55,7 @@ final class UnmountedArchiveTest {
     void linkTheFirstSegment() throws IOException {
         try (EventStore store = open()) {
             for (int i = 0; i < EVENTS; i++) {
-                store.append(NewEvents.event("größe", "x".repeat(2_000)));
+                store.append(TestEventFactory.event("größe", "x".repeat(2_000)));
                 background.settle(100);
             }
         }
@@ -71,7 +71,7 @@ final class UnmountedArchiveTest {
     void startup_servesLocalSegments_andArchivedOnesAfterRemount() throws IOException {
         try (EventStore store = open()) {
             assertThat(store.recoveryFindings(0)).isEmpty();
-            assertThat(store.append(NewEvents.event("größe", "more")))
+            assertThat(store.append(TestEventFactory.event("größe", "more")))
                     .isInstanceOf(AppendResult.Appended.class);
             assertThatThrownBy(() -> TestStore.payloads(store, 0))
                     .isInstanceOf(UnreachableException.class)
@@ -107,7 +107,7 @@ final class UnmountedArchiveTest {
         Path original = home.resolve("store");
         try (EventStore store = open()) {
             while (store.bucket(0).status().segments() < 4) {
-                store.append(NewEvents.event("客户", "y".repeat(2_000)));
+                store.append(TestEventFactory.event("客户", "y".repeat(2_000)));
             }
             background.settle(100);
             ArchiveOptions options =
@@ -146,7 +146,7 @@ final class UnmountedArchiveTest {
 
     @Test
     void verify_failsWithoutReportingCorruption() throws IOException {
-        CheckRecorder recorder = new CheckRecorder();
+        CheckFindingRecorder recorder = new CheckFindingRecorder();
         try (StoreFiles files = StoreFiles.open(home.resolve("store"))) {
             assertThatThrownBy(() -> new StoreCheck(files, recorder).verify(1))
                     .isInstanceOf(UnreachableException.class);

@@ -161,7 +161,7 @@ final class UnreadablePagesTest {
         }
 
         private void append(int n) {
-            NewEvent event = NewEvents.event("stream", id(n), PAYLOAD);
+            NewEvent event = TestEventFactory.event("stream", id(n), PAYLOAD);
             AppendResult result = store.append(KEY, List.of(event));
             assertThat(result).isInstanceOf(AppendResult.Appended.class);
         }

@@ -9,10 +9,10 @@ import io.sierra.protocol.event.NewEvent;
 import io.sierra.protocol.reply.AppendResult;
 import io.sierra.protocol.reply.Failure;
 import io.sierra.storage.bucket.BucketStore;
-import io.sierra.storage.io.Faults.Operation;
+import io.sierra.storage.io.DiskFaultInjector.Operation;
+import io.sierra.storage.io.DiskOperationPause;
 import io.sierra.storage.io.FaultyDevice;
 import io.sierra.storage.io.MemoryDevice;
-import io.sierra.storage.io.Pause;
 import io.sierra.testing.SystemTest;
 import java.io.IOException;
 import java.util.ArrayList;
@@ -156,7 +156,7 @@ final class WriteFaultsTest {
                 ExecutorService writer = Executors.newSingleThreadExecutor()) {
             disk.append(0, "first");
             Future<AppendResult> result;
-            try (Pause pause = disk.faults().pauseNext(Operation.SYNC)) {
+            try (DiskOperationPause pause = disk.faults().pauseNext(Operation.SYNC)) {
                 result = writer.submit(() -> disk.tryAppend(0, "second"));
                 pause.awaitReached();
                 assertThat(disk.payloads(0)).containsExactly("first");
@@ -193,13 +193,13 @@ final class WriteFaultsTest {
             List<String> told = new ArrayList<>();
             for (int i = 0; i < 3; i++) {
                 disk.append(0, LARGE);
-                told.add(StoredEvent.digest(NewEvents.utf8(LARGE)));
+                told.add(StoredEvent.digest(TestEventFactory.utf8(LARGE)));
             }
             disk.faults().failOnce(operation, nth);
             boolean failed = false;
             for (String payload : payloads) {
                 if (disk.tryAppend(0, payload) instanceof AppendResult.Appended) {
-                    told.add(StoredEvent.digest(NewEvents.utf8(payload)));
+                    told.add(StoredEvent.digest(TestEventFactory.utf8(payload)));
                 } else {
                     failed = true;
                 }

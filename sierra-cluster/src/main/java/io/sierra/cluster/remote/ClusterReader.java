@@ -6,7 +6,7 @@ import io.sierra.protocol.id.EventId;
 import io.sierra.protocol.id.PartitionKey;
 import io.sierra.protocol.id.Partitioning;
 import io.sierra.protocol.id.StreamId;
-import io.sierra.storage.internal.TrimDetails;
+import io.sierra.storage.internal.TrimTombstoneMetadata;
 import io.sierra.storage.read.ElsewhereException;
 import io.sierra.storage.read.EventCounts;
 import io.sierra.storage.read.EventReader;
@@ -240,8 +240,8 @@ final class ClusterReader implements EventReader {
     }
 
     @Override
-    public TrimDetails trimHistory(StreamId streamId, PartitionKey partitionKey, long watermark)
-            throws IOException {
+    public TrimTombstoneMetadata trimHistory(
+            StreamId streamId, PartitionKey partitionKey, long watermark) throws IOException {
         int partitionId = partitioning.partitionOf(partitionKey);
         if (isHere(partitionId, watermark)) {
             return store.trimHistory(streamId, partitionKey, watermark);
@@ -253,12 +253,12 @@ final class ClusterReader implements EventReader {
                     others().ask(
                                     new ReadRequest.TrimHistory(part, streamId, partitionKey),
                                     timeout);
-            return new TrimDetails(
+            return new TrimTombstoneMetadata(
                     answer.value(),
                     new MessageReader(answer.events()).int64(),
                     /* isByAge= */ false);
         } catch (OlderReleaseException _) {
-            return TrimDetails.NONE;
+            return TrimTombstoneMetadata.NONE;
         }
     }
 

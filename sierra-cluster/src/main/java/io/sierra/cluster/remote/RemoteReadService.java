@@ -10,7 +10,7 @@ import io.sierra.protocol.event.EventGrouping;
 import io.sierra.protocol.id.StreamId;
 import io.sierra.protocol.reply.Failure;
 import io.sierra.storage.bucket.EraseStatus;
-import io.sierra.storage.internal.TrimDetails;
+import io.sierra.storage.internal.TrimTombstoneMetadata;
 import io.sierra.storage.read.EventReader;
 import io.sierra.storage.read.EventView;
 import io.sierra.storage.read.EventVisitor;
@@ -281,7 +281,7 @@ final class RemoteReadService implements AutoCloseable {
             case ReadRequest.GenerationStart asked ->
                     store.lifeStart(asked.streamId(), asked.key(), asked.part().end());
             case ReadRequest.TrimHistory asked -> {
-                TrimDetails history =
+                TrimTombstoneMetadata history =
                         store.trimHistory(asked.streamId(), asked.key(), asked.part().end());
                 out.int64(history.previousNumber());
                 yield history.latestMillis();

@@ -7,8 +7,8 @@ import io.sierra.cluster.membership.ClusterSize.Wanted;
 import io.sierra.cluster.membership.Placement;
 import io.sierra.cluster.partition.Member;
 import io.sierra.cluster.sim.NetworkLinks.Topology;
+import io.sierra.storage.DiskContentSearcher;
 import io.sierra.storage.DiskFault;
-import io.sierra.storage.DiskSearch;
 import io.sierra.storage.SimulatedDisk;
 import io.sierra.storage.SimulationTrace;
 import io.sierra.storage.bucket.EraseStatus;
@@ -403,7 +403,7 @@ final class ClusterStoreSimulation {
         for (SimulatedServer server : members()) {
             List<byte[]> erased =
                     clients.erasedPayloads(id -> placement.replicasOf(id).contains(server.index()));
-            List<String> found = DiskSearch.in(server.disk().memory(), erased);
+            List<String> found = DiskContentSearcher.in(server.disk().memory(), erased);
             if (!found.isEmpty()) {
                 throw violation("node %d still has erased events: %s", server.index(), found);
             }

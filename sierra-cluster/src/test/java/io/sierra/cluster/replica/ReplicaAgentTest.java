@@ -11,8 +11,8 @@ import io.sierra.protocol.event.NewEvent;
 import io.sierra.protocol.reply.AppendResult;
 import io.sierra.protocol.reply.Failure;
 import io.sierra.storage.EventStore;
-import io.sierra.storage.NewEvents;
 import io.sierra.storage.StoreOptions;
+import io.sierra.storage.TestEventFactory;
 import io.sierra.storage.TestOptions;
 import io.sierra.storage.agent.AppendRequest;
 import io.sierra.storage.agent.AppendSink;
@@ -279,7 +279,8 @@ final class ReplicaAgentTest {
                     @Override
                     public void flush() {}
                 };
-        NewEvent event = NewEvents.event(stream, NewEvents.id(++lastId), "x".repeat(10_000));
+        NewEvent event =
+                TestEventFactory.event(stream, TestEventFactory.id(++lastId), "x".repeat(10_000));
         return new AppendRequest(
                 event.streamId().defaultPartitionKey(), List.of(event), List.of(), sink) {};
     }

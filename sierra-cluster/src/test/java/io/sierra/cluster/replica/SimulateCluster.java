@@ -1,12 +1,12 @@
 package io.sierra.cluster.replica;
 
 import io.sierra.cluster.sim.ReplicationSimulation;
-import io.sierra.storage.Simulate;
 import io.sierra.storage.Simulation;
+import io.sierra.storage.SimulationLauncher;
 import java.util.Arrays;
 import java.util.List;
 
-/** Command-line entry point for the cluster simulations; see {@link Simulate}. */
+/** Command-line entry point for the cluster simulations; see {@link SimulationLauncher}. */
 final class SimulateCluster {
     static final String CLUSTER = "--cluster";
     private static final String PROTOCOL = "--protocol";
@@ -20,6 +20,6 @@ final class SimulateCluster {
                 isProtocol ? ReplicationSimulation::tell : ClusterStoreSimulation::tell;
         String[] others =
                 Arrays.stream(args).filter(arg -> !arg.equals(option)).toArray(String[]::new);
-        Simulate.run(option, simulation, others);
+        SimulationLauncher.run(option, simulation, others);
     }
 }

@@ -12,8 +12,8 @@ import io.sierra.protocol.reply.AppendResult;
 import io.sierra.protocol.reply.AppendedEvent;
 import io.sierra.protocol.reply.Failure;
 import io.sierra.protocol.version.ExpectedVersion;
-import io.sierra.storage.NewEvents;
 import io.sierra.storage.StoredEvent;
+import io.sierra.storage.TestEventFactory;
 import io.sierra.storage.agent.AppendRequest;
 import io.sierra.storage.agent.AppendSink;
 import io.sierra.storage.erase.Erasure;
@@ -188,7 +188,7 @@ final class SimulatedClients {
         NewEvent event =
                 new NewEvent(
                         Erasure.STREAM,
-                        NewEvents.utf8(name),
+                        TestEventFactory.utf8(name),
                         id,
                         new ExpectedVersion.Any(),
                         NewEvent.NOW,
@@ -203,7 +203,7 @@ final class SimulatedClients {
         long millis = world.time().now() / MILLI;
         byte[] payload = new byte[payloadBytes()];
         world.random().nextBytes(payload);
-        return NewEvents.event(
+        return TestEventFactory.event(
                 stream,
                 EventId.generate(millis, key.hash(), world.random()),
                 isFirst ? expectedVersion(stream) : new ExpectedVersion.Any(),

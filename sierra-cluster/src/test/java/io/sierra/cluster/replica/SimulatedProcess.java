@@ -13,8 +13,8 @@ import io.sierra.cluster.partition.Member;
 import io.sierra.cluster.writers.SimulatedReadPath;
 import io.sierra.protocol.reply.Failure;
 import io.sierra.storage.EventStore;
+import io.sierra.storage.ManuallySteppedReplica;
 import io.sierra.storage.SimulatedDisk;
-import io.sierra.storage.SteppedReplica;
 import io.sierra.storage.agent.AppendRequest;
 import io.sierra.storage.bucket.Bucket;
 import io.sierra.storage.bucket.BucketStore;
@@ -39,7 +39,7 @@ final class SimulatedProcess {
     private final SimulationWorld world;
     private final SimulatedDisk disk;
     private final CommittedEventsModel confirmed;
-    private final SteppedReplica replica;
+    private final ManuallySteppedReplica replica;
     private Member self;
     private final PartitionTable table;
     private final Replicas replicas;
@@ -81,7 +81,7 @@ final class SimulatedProcess {
         this.confirmed = confirmed;
         this.clockOffset = world.random().nextLong(-1L << 40, 1L << 40);
         this.replica =
-                SteppedReplica.open(
+                ManuallySteppedReplica.open(
                         disk.device(),
                         world.options(),
                         world.lengths(),

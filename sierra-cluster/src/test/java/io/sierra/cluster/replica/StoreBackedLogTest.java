@@ -9,7 +9,7 @@ import io.sierra.protocol.id.PartitionKey;
 import io.sierra.protocol.id.StreamId;
 import io.sierra.protocol.reply.AppendResult;
 import io.sierra.protocol.version.ExpectedVersion;
-import io.sierra.storage.SteppedReplica;
+import io.sierra.storage.ManuallySteppedReplica;
 import io.sierra.storage.StoreOptions;
 import io.sierra.storage.TestOptions;
 import io.sierra.storage.archive.ArchiveOptions;
@@ -18,7 +18,7 @@ import io.sierra.storage.bucket.BucketStore;
 import io.sierra.storage.bucket.SegmentLengths;
 import io.sierra.storage.erase.Erasure;
 import io.sierra.storage.io.AtomicFile;
-import io.sierra.storage.io.Faults;
+import io.sierra.storage.io.DiskFaultInjector;
 import io.sierra.storage.io.FaultyDevice;
 import io.sierra.storage.io.MemoryDevice;
 import java.io.IOException;
@@ -81,8 +81,8 @@ final class StoreBackedLogTest {
         FaultyDevice mount = new FaultyDevice(archive);
         disk.mount("/mnt", mount);
         InstantSource clock = () -> Instant.ofEpochMilli(nowMillis);
-        try (SteppedReplica replica =
-                SteppedReplica.open(disk, OPTIONS, SegmentLengths.DEFAULT, clock, random)) {
+        try (ManuallySteppedReplica replica =
+                ManuallySteppedReplica.open(disk, OPTIONS, SegmentLengths.DEFAULT, clock, random)) {
             BucketStore bucket = replica.store().buckets().getFirst().store();
             StoreBackedLog writer = new StoreBackedLog(0, bucket, /* recentBytes= */ 0);
             bucket.onAppended(writer::noteAdded);
@@ -105,7 +105,9 @@ final class StoreBackedLogTest {
 
             disk.mount("/mnt", null);
             mount.faults()
-                    .failFrom(Faults.Operation.READ, 1); // files that are already open keep failing
+                    .failFrom(
+                            DiskFaultInjector.Operation.READ,
+                            1); // files that are already open keep failing
             if (asksForTerm) {
                 assertThat(log.isTermAtHand(2)).isFalse();
             } else {
@@ -130,8 +132,8 @@ final class StoreBackedLogTest {
     /** A leader keeps its last entries cached until newer entries evict them. */
     @Test
     void entriesFrom_longAfterErasure_omitsErasedContents() throws IOException {
-        try (SteppedReplica replica =
-                SteppedReplica.open(
+        try (ManuallySteppedReplica replica =
+                ManuallySteppedReplica.open(
                         new MemoryDevice(),
                         OPTIONS,
                         SegmentLengths.DEFAULT,

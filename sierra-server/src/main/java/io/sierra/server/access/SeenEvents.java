@@ -5,7 +5,7 @@ import io.sierra.protocol.event.EventGrouping;
 import io.sierra.protocol.id.EventId;
 import io.sierra.protocol.id.PartitionKey;
 import io.sierra.protocol.id.StreamId;
-import io.sierra.storage.internal.TrimDetails;
+import io.sierra.storage.internal.TrimTombstoneMetadata;
 import io.sierra.storage.read.EventCounts;
 import io.sierra.storage.read.EventReader;
 import io.sierra.storage.read.EventVisitor;
@@ -70,8 +70,8 @@ public final class SeenEvents implements EventReader {
     }
 
     @Override
-    public TrimDetails trimHistory(StreamId streamId, PartitionKey partitionKey, long watermark)
-            throws IOException {
+    public TrimTombstoneMetadata trimHistory(
+            StreamId streamId, PartitionKey partitionKey, long watermark) throws IOException {
         return reader.trimHistory(streamId, partitionKey, watermark);
     }
 

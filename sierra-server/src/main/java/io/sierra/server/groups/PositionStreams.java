@@ -7,8 +7,8 @@ import io.sierra.protocol.id.OwnEvents;
 import io.sierra.protocol.id.PartitionKey;
 import io.sierra.protocol.id.StreamId;
 import io.sierra.storage.read.EventReader;
-import io.sierra.storage.read.internal.CheckpointStreams;
-import io.sierra.storage.read.internal.StreamTrim;
+import io.sierra.storage.read.internal.CheckpointStreamNaming;
+import io.sierra.storage.read.internal.StreamTrimOperation;
 import java.io.IOException;
 import java.util.Set;
 
@@ -18,7 +18,7 @@ import java.util.Set;
  */
 public final class PositionStreams {
     /** The error text for an attempt to erase only the newest checkpoint. */
-    public static final String STAYS = StreamTrim.CHECKPOINT_STAYS;
+    public static final String STAYS = StreamTrimOperation.CHECKPOINT_STAYS;
 
     private static final Set<String> GROUP_EVENTS =
             Set.of(OwnEvents.GROUP_CHANGED, OwnEvents.GROUP_DELETED);
@@ -32,17 +32,17 @@ public final class PositionStreams {
 
     /** Returns true if the name is that of a group's or a processor's checkpoint stream. */
     public static boolean isOne(String stream) {
-        return CheckpointStreams.contains(stream);
+        return CheckpointStreamNaming.contains(stream);
     }
 
     /** Returns true if an event with this stream and name is a checkpoint. */
     public static boolean hasPositions(String stream, String eventName) {
-        return CheckpointStreams.isCheckpoint(stream, eventName);
+        return CheckpointStreamNaming.isCheckpoint(stream, eventName);
     }
 
     /** Returns true if the name is that of a processor's checkpoint stream. */
     public static boolean isOfProcessor(String stream) {
-        return CheckpointStreams.isOfProcessor(stream);
+        return CheckpointStreamNaming.isOfProcessor(stream);
     }
 
     /**
@@ -52,14 +52,14 @@ public final class PositionStreams {
     public static long lastPositions(
             EventReader reader, StreamId streamId, PartitionKey key, long watermark)
             throws IOException {
-        return CheckpointStreams.lastCheckpoint(reader, streamId, key, watermark);
+        return CheckpointStreamNaming.lastCheckpoint(reader, streamId, key, watermark);
     }
 
     /** Returns the stream's last version if that is a checkpoint, else {@link Long#MAX_VALUE}. */
     public static long newestPositions(
             EventReader reader, StreamId streamId, PartitionKey key, long watermark)
             throws IOException {
-        return CheckpointStreams.checkpointAmongLast(1, reader, streamId, key, watermark);
+        return CheckpointStreamNaming.checkpointAmongLast(1, reader, streamId, key, watermark);
     }
 
     /**

@@ -3,7 +3,7 @@ package io.sierra.server.retention;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.sierra.protocol.id.StreamId;
-import io.sierra.storage.internal.SnapshotStreams;
+import io.sierra.storage.internal.SnapshotStreamNaming;
 import java.util.Locale;
 import org.jspecify.annotations.Nullable;
 
@@ -90,7 +90,7 @@ public record Rule(String pattern, Keep keep, long count) {
 
     /** Returns the snapshot stream of the stream that this policy names, or null for a prefix. */
     @Nullable StreamId snapshots() {
-        return isPrefix() ? null : SnapshotStreams.of(StreamId.of(pattern));
+        return isPrefix() ? null : SnapshotStreamNaming.of(StreamId.of(pattern));
     }
 
     /** The pattern without its {@code *}. */

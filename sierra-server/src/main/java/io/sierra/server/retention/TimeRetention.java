@@ -14,7 +14,7 @@ import io.sierra.server.groups.SetAsideStreams;
 import io.sierra.storage.age.SegmentAges;
 import io.sierra.storage.erase.Erasure;
 import io.sierra.storage.erase.Expiry;
-import io.sierra.storage.internal.TrimDetails;
+import io.sierra.storage.internal.TrimTombstoneMetadata;
 import io.sierra.storage.read.EventView;
 import io.sierra.storage.read.ExpiryOrders;
 import io.sierra.storage.read.ListedStream;
@@ -77,7 +77,8 @@ final class TimeRetention {
      * @param latestMillis latest timestamp among the removed events
      */
     private record ExpiredRange(long end, List<String> except, long latestMillis) {
-        static final ExpiredRange NOTHING = new ExpiredRange(0, List.of(), TrimDetails.UNKNOWN);
+        static final ExpiredRange NOTHING =
+                new ExpiredRange(0, List.of(), TrimTombstoneMetadata.UNKNOWN);
 
         /** Returns the first sequence that a new tombstone with the given exemptions must cover. */
         long endFor(List<String> newExemptions) {
@@ -325,7 +326,7 @@ final class TimeRetention {
                     new ExpiredRange(
                             tombstone.lastSequence() + 1,
                             except,
-                            TrimDetails.parse(payload).latestMillis()));
+                            TrimTombstoneMetadata.parse(payload).latestMillis()));
         }
         return found.isEmpty();
     }
@@ -333,7 +334,7 @@ final class TimeRetention {
     private static final class ExpiryCandidates {
         private final long nowMillis;
         private long events;
-        private long latestMillis = TrimDetails.UNKNOWN;
+        private long latestMillis = TrimTombstoneMetadata.UNKNOWN;
 
         /**
          * Streams with a timestamp in the future; incomplete if there are many. Each gets its own

@@ -54,10 +54,10 @@ public final class BucketAgent implements Runnable {
     private static final int SPARE_BYTES = 500_000;
 
     private final Partitioning partitioning;
-    private final List<BucketBatch> batches;
+    private final List<BucketWriteBatch> batches;
 
     /** Batches by bucket id, with null where a bucket belongs to another agent. */
-    private final @Nullable BucketBatch[] batchesById;
+    private final @Nullable BucketWriteBatch[] batchesById;
 
     private final Options options;
     private final InstantSource clock;
@@ -107,8 +107,8 @@ public final class BucketAgent implements Runnable {
             IntConsumer onBatch,
             Consumer<Throwable> onError) {
         this.partitioning = partitioning;
-        this.batches = buckets.stream().map(BucketBatch::new).toList();
-        this.batchesById = new @Nullable BucketBatch[partitioning.bucketCount()];
+        this.batches = buckets.stream().map(BucketWriteBatch::new).toList();
+        this.batchesById = new @Nullable BucketWriteBatch[partitioning.bucketCount()];
         batches.forEach(batch -> batchesById[batch.bucket().bucketId()] = batch);
         this.archiveWaits = new ArchiveWaitQueue(partitioning);
         this.options = options;
@@ -196,7 +196,7 @@ public final class BucketAgent implements Runnable {
         int appends = archiveWaits.isEmpty() ? 0 : retryArchiveWaits();
         appends += drainMailbox();
         for (int i = 0; i < batches.size(); i++) { // indexed loop: an idle round must not allocate
-            BucketBatch batch = batches.get(i);
+            BucketWriteBatch batch = batches.get(i);
             if (!batch.isEmpty()) {
                 commit(batch);
                 batch.answer(sinks); // reply before the next bucket's sync
@@ -275,12 +275,12 @@ public final class BucketAgent implements Runnable {
 
     /** Retries the appends that wait for cold storage. Returns how many joined a batch. */
     private int retryArchiveWaits() {
-        if (!batches.stream().allMatch(BucketBatch::isEmpty)) {
+        if (!batches.stream().allMatch(BucketWriteBatch::isEmpty)) {
             return 0; // after an error, a waiting append may still be linked into its old batch
         }
         int[] staged = {0};
         archiveWaits.retry(request -> {
-            BucketBatch batch = batchOf(request);
+            BucketWriteBatch batch = batchOf(request);
             request.staged = null;
             try {
                 request.staged = batch.store().stage(request, leader());
@@ -298,7 +298,7 @@ public final class BucketAgent implements Runnable {
     }
 
     /** Writes, syncs and commits a batch. A standalone node needs no further quorum. */
-    private void commit(BucketBatch batch) {
+    private void commit(BucketWriteBatch batch) {
         BucketStore store = batch.store();
         try {
             if (options.isEmbedded) {
@@ -396,9 +396,9 @@ public final class BucketAgent implements Runnable {
                 : IDLE_NANOS;
     }
 
-    private BucketBatch batchOf(AppendRequest request) {
+    private BucketWriteBatch batchOf(AppendRequest request) {
         int partitionId = partitioning.partitionOf(request.partitionKey());
-        BucketBatch batch = batchesById[partitioning.bucketOf(partitionId)];
+        BucketWriteBatch batch = batchesById[partitioning.bucketOf(partitionId)];
         return Objects.requireNonNull(
                 batch, "an append was routed to a writer that does not own its bucket");
     }

@@ -1,9 +1,9 @@
 package io.sierra.storage.backup;
 
 import io.sierra.storage.MetaFile;
-import io.sierra.storage.backup.BackupCut.CutSegment;
 import io.sierra.storage.backup.BackupManifest.SegmentCopy;
-import io.sierra.storage.backup.internal.TargetLayout;
+import io.sierra.storage.backup.BackupSnapshotPosition.CutSegment;
+import io.sierra.storage.backup.internal.BackupDirectoryLayout;
 import io.sierra.storage.check.SegmentFile;
 import io.sierra.storage.check.SegmentFile.Kind;
 import io.sierra.storage.check.StoreFiles;
@@ -27,7 +27,8 @@ import java.util.Set;
 import java.util.TreeSet;
 
 /**
- * Backs up the files of a store up to a {@link BackupCut}, even while a server has the store open.
+ * Backs up the files of a store up to a {@link BackupSnapshotPosition}, even while a server has the
+ * store open.
  *
  * <pre>
  * the target's copy of a segment      action
@@ -128,7 +129,7 @@ public final class Backup {
     private Result attempt(Instant start) throws IOException {
         isCutOutdated = false;
         recordGenerations();
-        BackupCut cut = BackupCut.of(store);
+        BackupSnapshotPosition cut = BackupSnapshotPosition.of(store);
         requireDiskSpace(store, cut);
         for (CutSegment segment : cut.segments()) {
             if (!segment.isLast() && !sealed.containsKey(segment.id().dataFile())) {
@@ -142,7 +143,7 @@ public final class Backup {
                 }
             }
             if (isCutOutdated) {
-                cut = BackupCut.of(pinned);
+                cut = BackupSnapshotPosition.of(pinned);
                 requireDiskSpace(pinned, cut);
             }
             return finish(pinned, cut, start);
@@ -176,7 +177,8 @@ public final class Backup {
     }
 
     /** Copies the remaining segments of the final cut, and writes the manifest. */
-    private Result finish(StoreFiles pinned, BackupCut cut, Instant start) throws IOException {
+    private Result finish(StoreFiles pinned, BackupSnapshotPosition cut, Instant start)
+            throws IOException {
         List<SegmentCopy> copies = new ArrayList<>();
         for (CutSegment segment : cut.segments()) {
             SegmentCopy copy = sealed.get(segment.id().dataFile());
@@ -197,7 +199,7 @@ public final class Backup {
         return new Result(manifest, copiedFiles, copiedBytes);
     }
 
-    private void requireDiskSpace(StoreFiles files, BackupCut cut) throws IOException {
+    private void requireDiskSpace(StoreFiles files, BackupSnapshotPosition cut) throws IOException {
         long needed = 0;
         for (CutSegment segment : cut.segments()) {
             if (!sealed.containsKey(segment.id().dataFile())
@@ -250,7 +252,7 @@ public final class Backup {
     static String pathOf(BackupTarget target, SegmentId id, String identity) throws IOException {
         return target.segmentsDirectory(id.bucketId())
                 + "/"
-                + TargetLayout.copyName(id.segmentNumber(), identity);
+                + BackupDirectoryLayout.copyName(id.segmentNumber(), identity);
     }
 
     private SegmentCopy copyOf(StoreFiles files, CutSegment segment) throws IOException {

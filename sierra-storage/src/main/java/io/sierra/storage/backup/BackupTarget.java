@@ -1,10 +1,10 @@
 package io.sierra.storage.backup;
 
-import static io.sierra.storage.backup.internal.TargetLayout.SEGMENTS;
-import static io.sierra.storage.backup.internal.TargetLayout.STORE_ID;
+import static io.sierra.storage.backup.internal.BackupDirectoryLayout.SEGMENTS;
+import static io.sierra.storage.backup.internal.BackupDirectoryLayout.STORE_ID;
 
 import io.sierra.storage.backup.BackupManifest.SegmentCopy;
-import io.sierra.storage.backup.internal.TargetLayout;
+import io.sierra.storage.backup.internal.BackupDirectoryLayout;
 import io.sierra.storage.io.AtomicFile;
 import io.sierra.storage.io.Device;
 import io.sierra.storage.io.DeviceFile;
@@ -276,7 +276,7 @@ public final class BackupTarget implements AutoCloseable {
 
     /** Returns the directory for a bucket's segments, creating it if necessary. */
     String segmentsDirectory(int bucketId) throws IOException {
-        String directory = TargetLayout.segmentsDirectory(bucketId);
+        String directory = BackupDirectoryLayout.segmentsDirectory(bucketId);
         device.createDirectories(directory);
         return directory;
     }

@@ -379,7 +379,8 @@ final class BucketBackupWriter implements AutoCloseable {
         }
         eraser.verify(PackedFile.of(target.device().openForReading(path)), copy.lengthBytes());
         String identity =
-                BackupCut.identity(id, createdAtNanos, LogEnd.of(copy.lengthBytes(), List.of()));
+                BackupSnapshotPosition.identity(
+                        id, createdAtNanos, LogEnd.of(copy.lengthBytes(), List.of()));
         String plain = Backup.pathOf(target, id, identity);
         String name = packs ? plain.replace(".evts", BackupTarget.PACKED_SUFFIX) : plain;
         String sha256;
@@ -480,7 +481,10 @@ final class BucketBackupWriter implements AutoCloseable {
         }
         LogEnd end = LogEnd.of(fileOffset, positions.values());
         String name =
-                Backup.pathOf(target, segment, BackupCut.identity(segment, createdAtNanos, end));
+                Backup.pathOf(
+                        target,
+                        segment,
+                        BackupSnapshotPosition.identity(segment, createdAtNanos, end));
         String sha256;
         try (DeviceFile written = target.device().openForReading(path)) {
             sha256 = copier.checksum(written);

@@ -7,7 +7,7 @@ import io.sierra.storage.backup.TombstoneReplayer.Tombstone;
 import io.sierra.storage.erase.Erasure;
 import io.sierra.storage.erase.Erasures;
 import io.sierra.storage.erase.SegmentEraser;
-import io.sierra.storage.internal.SnapshotStreams;
+import io.sierra.storage.internal.SnapshotStreamNaming;
 import io.sierra.storage.io.AtomicFile;
 import io.sierra.storage.io.Device;
 import io.sierra.storage.segment.CorruptSegmentException;
@@ -278,15 +278,15 @@ final class LaterTombstoneScanner {
 
     private static void collectSnapshots(FrameReader frame, Set<Snapshot> snapshots) {
         for (frame.rewindEvents(); frame.nextEvent(); ) {
-            StreamId base = SnapshotStreams.baseOf(frame.streamId());
+            StreamId base = SnapshotStreamNaming.baseOf(frame.streamId());
             if (base != null) {
                 byte[] metadata = new byte[frame.metadataLengthBytes()];
                 frame.copyMetadata(metadata, 0);
-                SnapshotStreams.Header header = SnapshotStreams.headerOf(metadata);
+                SnapshotStreamNaming.Header header = SnapshotStreamNaming.headerOf(metadata);
                 snapshots.add(
                         new Snapshot(
                                 new RestoredStream(frame.partitionId(), base, frame.partitionKey()),
-                                header == null ? TrimLimit.UNKNOWN_KIND : header.kind()));
+                                header == null ? RestoreTrimLimit.UNKNOWN_KIND : header.kind()));
             }
         }
     }

@@ -9,13 +9,13 @@ import io.sierra.storage.MetaFile;
 import io.sierra.storage.StoreOptions;
 import io.sierra.storage.erase.Erasure;
 import io.sierra.storage.erase.Expiry;
-import io.sierra.storage.internal.TrimDetails;
+import io.sierra.storage.internal.TrimTombstoneMetadata;
 import io.sierra.storage.io.Device;
 import io.sierra.storage.read.EraseOrder;
 import io.sierra.storage.read.EventReader;
 import io.sierra.storage.read.ExpiryOrders;
-import io.sierra.storage.read.internal.CheckpointStreams;
-import io.sierra.storage.read.internal.StreamTrim;
+import io.sierra.storage.read.internal.CheckpointStreamNaming;
+import io.sierra.storage.read.internal.StreamTrimOperation;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -37,7 +37,7 @@ import org.jspecify.annotations.Nullable;
  * will get.
  *
  * <p>Erasures, deletions of whole streams and expiry by age always apply. Of a stream's other
- * trims, the largest within its {@link TrimLimit} applies.
+ * trims, the largest within its {@link RestoreTrimLimit} applies.
  */
 final class TombstoneReplayer {
     /** The number of tombstones that share one sync. */
@@ -48,14 +48,14 @@ final class TombstoneReplayer {
                     + " meant to erase the whole stream";
 
     /** A tombstone in a later backup, with its stream's key, which a prefix does not use. */
-    record Tombstone(Erasure erasure, PartitionKey key, TrimDetails details) {
+    record Tombstone(Erasure erasure, PartitionKey key, TrimTombstoneMetadata details) {
         static Tombstone of(Erasure erasure, byte[] payload) throws IOException {
             return new Tombstone(
                     erasure,
                     erasure.expiry() instanceof Expiry.Prefix
                             ? Erasure.keyOf(erasure.partitionId())
                             : Erasure.keyIn(payload),
-                    TrimDetails.parse(payload));
+                    TrimTombstoneMetadata.parse(payload));
         }
 
         RestoredStream stream() {
@@ -112,8 +112,8 @@ final class TombstoneReplayer {
 
     /** Returns true for a stream whose trims rely on newer checkpoints, which are not restored. */
     private static boolean holdsCheckpoints(RestoredStream stream) {
-        return CheckpointStreams.contains(stream.id().toString())
-                || StreamTrim.isReserved(stream.id(), stream.key());
+        return CheckpointStreamNaming.contains(stream.id().toString())
+                || StreamTrimOperation.isReserved(stream.id(), stream.key());
     }
 
     void add(Snapshot snapshot) {
@@ -140,7 +140,7 @@ final class TombstoneReplayer {
                     .removeIf(stream ->
                             isOffline(store, stream.partitionId(), stream.id() + ": trim"));
             for (RestoredStream stream : trims.keySet()) {
-                kindsOf(stream).addAll(TrimLimit.kindsOf(stream, store.reader()));
+                kindsOf(stream).addAll(RestoreTrimLimit.kindsOf(stream, store.reader()));
             }
             for (Tombstone erasure : erasures) {
                 erase(store, erasure);
@@ -275,7 +275,7 @@ final class TombstoneReplayer {
         if (first < 0 || partial.higher(first) == null) {
             return; // no trim has anything left to remove
         }
-        TrimLimit limit = TrimLimit.of(stream, kindsOf(stream), reader);
+        RestoreTrimLimit limit = RestoreTrimLimit.of(stream, kindsOf(stream), reader);
         Long before = partial.floor(limit.beforeVersion());
         EraseOrder trim = before == null ? null : trim(reader, stream, before);
         if (trim != null) {

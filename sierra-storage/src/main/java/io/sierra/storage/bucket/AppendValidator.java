@@ -31,7 +31,7 @@ final class AppendValidator {
 
     private final int bucketId;
     private final StreamHeadCache heads;
-    private final XaddRules xadd;
+    private final XaddValidator xadd;
     private final FeatureGate features;
     private final RandomGenerator random;
     private final long maxTransactionBytes;
@@ -44,7 +44,7 @@ final class AppendValidator {
             long maxTransactionBytes) {
         this.bucketId = bucketId;
         this.heads = heads;
-        this.xadd = new XaddRules(heads);
+        this.xadd = new XaddValidator(heads);
         this.features = features;
         this.random = random;
         this.maxTransactionBytes = maxTransactionBytes;
@@ -75,11 +75,11 @@ final class AppendValidator {
             if (failure != null) {
                 return failure;
             }
-            long requested = XaddRules.requestedMillis(event);
+            long requested = XaddValidator.requestedMillis(event);
             long millis = requested == NewEvent.NOW ? nowMillis : requested;
-            if (head != null && XaddRules.appliesTo(event)) {
+            if (head != null && XaddValidator.appliesTo(event)) {
                 millis = heads.notBeforeLast(millis, partitionId, event.streamId(), head);
-                failure = XaddRules.validateTimestamp(requested, millis);
+                failure = XaddValidator.validateTimestamp(requested, millis);
                 if (failure != null) {
                     return failure;
                 }
@@ -150,17 +150,17 @@ final class AppendValidator {
             return new Failure.InvalidArgument(
                     "event name must be at most 255 bytes, but is " + event.name().length);
         }
-        if (XaddRules.requestedMillis(event) < NewEvent.NOW
+        if (XaddValidator.requestedMillis(event) < NewEvent.NOW
                 || event.timestampMillis() > MAX_TIMESTAMP_MILLIS) {
             return new Failure.InvalidArgument(
                     "timestamp must be 0 to %d milliseconds, but is %d"
                             .formatted(MAX_TIMESTAMP_MILLIS, event.timestampMillis()));
         }
-        if (!XaddRules.appliesTo(event)) {
+        if (!XaddValidator.appliesTo(event)) {
             return validateVersion(
                     partitionId, event.streamId(), event.expectedVersion(), key, head);
         }
-        Failure failure = XaddRules.validateFirstEntry(event, key, head);
+        Failure failure = XaddValidator.validateFirstEntry(event, key, head);
         if (failure != null) {
             return failure;
         }

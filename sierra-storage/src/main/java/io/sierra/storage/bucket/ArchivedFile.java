@@ -19,7 +19,7 @@ import java.util.regex.Pattern;
  * a name that is never reused, because object stores can neither rename nor modify a file.
  *
  * <pre>
- * ARCHIVE/STORE_ID-HASH/data-directory                     the {@link ArchiveOwner}
+ * ARCHIVE/STORE_ID-HASH/data-directory                     the {@link ArchiveOwnershipGuard}
  * ARCHIVE/STORE_ID-HASH/BUCKET-SEGMENT-LENGTH-RANDOM.evts  a copy
  * </pre>
  *
@@ -33,7 +33,7 @@ record ArchivedFile(String target) {
     /** Chooses a name for a new copy, and creates the store's directory in cold storage. */
     static ArchivedFile in(Device archive, BucketFiles files, SegmentId segment, long lengthBytes)
             throws IOException {
-        int owner = ArchiveOwner.of(files.device()).hashCode();
+        int owner = ArchiveOwnershipGuard.of(files.device()).hashCode();
         String directory = "%s-%08x".formatted(files.storeId(), owner);
         archive.createDirectories(directory);
         return new ArchivedFile(
@@ -173,11 +173,11 @@ record ArchivedFile(String target) {
     /**
      * Throws unless the store may delete this file. A file with a nonstandard name has no owner.
      *
-     * @param remedy see {@link ArchiveOwner#require}
+     * @param remedy see {@link ArchiveOwnershipGuard#require}
      */
     void requireOwner(Device store, String remedy) throws IOException {
         if (NAME.matcher(name()).matches()) {
-            ArchiveOwner.require(store, directory(store), remedy);
+            ArchiveOwnershipGuard.require(store, directory(store), remedy);
         }
     }
 

@@ -37,7 +37,8 @@ import org.slf4j.LoggerFactory;
  * <p>The grace period is for mounts that acknowledge a write before they have uploaded it.
  *
  * <p>Code that replaces a link first {@linkplain ArchiveNotes#beforeReplacing notes} its target.
- * The target is then deleted like any other noted file, and only by its {@link ArchiveOwner}.
+ * The target is then deleted like any other noted file, and only by its {@link
+ * ArchiveOwnershipGuard}.
  */
 public final class BucketArchive {
     private static final Logger LOG = LoggerFactory.getLogger(BucketArchive.class);

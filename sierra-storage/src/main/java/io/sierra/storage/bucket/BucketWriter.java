@@ -340,7 +340,8 @@ final class BucketWriter implements AutoCloseable {
         SegmentWriter ended = segmentWriter;
         assert ended.durableEnd() == ended.stagedEnd()
                 : "a segment must be fully durable before the next one is created";
-        CarryOverFrames carried = CarryOverFrames.read(files, ended.segment(), logs, erasures);
+        SegmentRollCarryOver carried =
+                SegmentRollCarryOver.read(files, ended.segment(), logs, erasures);
         List<Checkpoint.Position> positions = PartitionLog.positions(logs);
         long headEnd =
                 SegmentHeader.LENGTH_BYTES + FrameEncoder.lengthOfCheckpoint(positions.size());

@@ -6,7 +6,7 @@ import io.sierra.storage.concurrent.Counter;
 import io.sierra.storage.concurrent.OwnedBy;
 import io.sierra.storage.index.FoundEvent;
 import io.sierra.storage.index.FrameLocation;
-import io.sierra.storage.internal.TrimDetails;
+import io.sierra.storage.internal.TrimTombstoneMetadata;
 import io.sierra.storage.io.MappedPages;
 import io.sierra.storage.read.BucketReader;
 import io.sierra.storage.read.FrameCursor;
@@ -281,7 +281,7 @@ final class StreamHeadCache {
                     reader.tombstones()
                             .latestMillisIfEmptied(
                                     cursor, partitionId, streamId, version, found.location());
-            if (trimmed != TrimDetails.UNKNOWN) {
+            if (trimmed != TrimTombstoneMetadata.UNKNOWN) {
                 return Math.max(millis, trimmed);
             }
             return endsBy(FrameLocation.segmentNumber(found.location()), millis)

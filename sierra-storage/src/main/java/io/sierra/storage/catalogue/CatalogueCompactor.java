@@ -70,8 +70,8 @@ final class CatalogueCompactor {
                         opened.values().stream()
                                 .filter(rows -> rows.id().firstSegment() <= file.id().lastSegment())
                                 .toList();
-                RowSubtractor rows =
-                        new RowSubtractor(
+                CatalogueRowSubtractor rows =
+                        new CatalogueRowSubtractor(
                                 file,
                                 unappliedDeltas(file, opened),
                                 deltasSoFar,

@@ -71,7 +71,7 @@ final class CatalogueFile extends RefCounted {
     }
 
     static long offsetOf(long blockNumber) {
-        return CatalogueFileHeader.LENGTH + blockNumber * RowBlock.LENGTH;
+        return CatalogueFileHeader.LENGTH + blockNumber * CatalogueRowBlock.LENGTH;
     }
 
     CatalogueFileId id() {
@@ -90,7 +90,7 @@ final class CatalogueFile extends RefCounted {
         List<CatalogueRow> rows = new ArrayList<>();
         RowCursor cursor = new BlockCursor(0);
         for (CatalogueRow row = cursor.next();
-                row != null && row.kind().compareTo(RowKind.PARTITION) <= 0;
+                row != null && row.kind().compareTo(CatalogueRowKind.PARTITION) <= 0;
                 row = cursor.next()) {
             rows.add(row.copy());
         }
@@ -100,7 +100,7 @@ final class CatalogueFile extends RefCounted {
     /** Returns the number of a segment's events that had expired when this file was built. */
     long expiredIn(int segment) {
         return summaryRows.stream()
-                .filter(row -> row.kind() == RowKind.EXPIRED && row.number() == segment)
+                .filter(row -> row.kind() == CatalogueRowKind.EXPIRED && row.number() == segment)
                 .mapToLong(row -> row.value(0))
                 .sum();
     }
@@ -110,7 +110,7 @@ final class CatalogueFile extends RefCounted {
         private BlockCursor cursor = new BlockCursor(0);
 
         /** The first row at or after the last key searched for; null at the end of the file. */
-        private @Nullable CatalogueRow row = CatalogueRow.firstOf(RowKind.EXPIRED);
+        private @Nullable CatalogueRow row = CatalogueRow.firstOf(CatalogueRowKind.EXPIRED);
 
         @Nullable CatalogueRow find(CatalogueRow key) throws IOException {
             while (row != null && row.compareTo(key) < 0) {
@@ -131,14 +131,17 @@ final class CatalogueFile extends RefCounted {
     static RowCursor withoutSums(RowCursor all) {
         return () -> {
             CatalogueRow row = all.next();
-            return row == null || row.kind() == RowKind.SUM ? null : row;
+            return row == null || row.kind() == CatalogueRowKind.SUM ? null : row;
         };
     }
 
     /** Adds the streams in [first, end) and their events to a tally. */
     void count(CatalogueRow first, CatalogueRow end, RowCountAccumulator tally) throws IOException {
         int partitions =
-                (int) summaryRows.stream().filter(r -> r.kind() == RowKind.PARTITION).count();
+                (int)
+                        summaryRows.stream()
+                                .filter(r -> r.kind() == CatalogueRowKind.PARTITION)
+                                .count();
         long groupBlocks = PrefixSumBuilder.groupBlocks(partitions);
         long firstBlock = blockOf(first);
         long firstGroup = firstBlock / groupBlocks + 1; // first group that starts in the range
@@ -199,7 +202,8 @@ final class CatalogueFile extends RefCounted {
         CatalogueRow known = isFence ? fences[fence] : null;
         if (known != null) return known;
         CatalogueRow row =
-                Objects.requireNonNull(RowBlock.next(read(blockNumber))); // no block is empty
+                Objects.requireNonNull(
+                        CatalogueRowBlock.next(read(blockNumber))); // no block is empty
         if (isFence) fences[fence] = row.copy();
         return row;
     }
@@ -216,11 +220,11 @@ final class CatalogueFile extends RefCounted {
 
     /** Reads a block into a new buffer, which the returned rows may retain. */
     private ByteBuffer read(long number) throws IOException {
-        ByteBuffer block = RowBlock.newBuffer().clear();
-        if (file.read(block, offsetOf(number)) != RowBlock.LENGTH) {
+        ByteBuffer block = CatalogueRowBlock.newBuffer().clear();
+        if (file.read(block, offsetOf(number)) != CatalogueRowBlock.LENGTH) {
             throw new CorruptCatalogueException(id(), "block " + number + " is truncated");
         }
-        RowBlock.open(block, id(), number);
+        CatalogueRowBlock.open(block, id(), number);
         return block;
     }
 
@@ -251,7 +255,7 @@ final class CatalogueFile extends RefCounted {
                 if (nextBlock >= endBlock) return null;
                 block = read(nextBlock++);
             }
-            return RowBlock.next(block);
+            return CatalogueRowBlock.next(block);
         }
     }
 }

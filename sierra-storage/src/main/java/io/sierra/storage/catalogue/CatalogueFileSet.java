@@ -79,7 +79,8 @@ final class CatalogueFileSet implements AutoCloseable {
             Map<Integer, Long> ends = new HashMap<>();
             for (CatalogueFile file : files) {
                 for (CatalogueRow row : file.summaryRows()) {
-                    if (row.kind() == RowKind.PARTITION) ends.put(row.partitionId(), row.value(0));
+                    if (row.kind() == CatalogueRowKind.PARTITION)
+                        ends.put(row.partitionId(), row.value(0));
                 }
             }
             return ends;
@@ -277,7 +278,7 @@ final class CatalogueFileSet implements AutoCloseable {
 
     private void publishTimes(CatalogueFile file) {
         for (CatalogueRow row : file.summaryRows()) {
-            if (row.kind() == RowKind.SEGMENT && !file.id().isPart()) {
+            if (row.kind() == CatalogueRowKind.SEGMENT && !file.id().isPart()) {
                 times.set((int) row.number(), new SegmentTimes.Range(row.value(0), row.value(1)));
             }
         }

@@ -50,7 +50,7 @@ final class CatalogueFileWriter {
         private final CatalogueFileId id;
         private final DeviceFile file;
         private final PacedWriting pacing;
-        private final ByteBuffer block = RowBlock.newBuffer();
+        private final ByteBuffer block = CatalogueRowBlock.newBuffer();
         private long blockCount;
         private long firstNanos = Long.MAX_VALUE;
         private long lastNanos = Long.MIN_VALUE;
@@ -64,7 +64,7 @@ final class CatalogueFileWriter {
         void run(RowCursor rows) throws IOException {
             PrefixSumBuilder sums = new PrefixSumBuilder();
             for (CatalogueRow row = rows.next(); row != null; row = rows.next()) {
-                if (row.kind() == RowKind.SEGMENT) {
+                if (row.kind() == CatalogueRowKind.SEGMENT) {
                     firstNanos = Math.min(firstNanos, row.value(0));
                     lastNanos = Math.max(lastNanos, row.value(1));
                 }
@@ -75,7 +75,7 @@ final class CatalogueFileWriter {
             for (CatalogueRow row = last.next(); row != null; row = last.next()) {
                 var _ = put(row);
             }
-            if (!RowBlock.isEmpty(block)) writeBlock();
+            if (!CatalogueRowBlock.isEmpty(block)) writeBlock();
             file.write(new CatalogueFileHeader(id, blockCount, firstNanos, lastNanos).encode(), 0);
             file.sync();
             pacing.end(CatalogueFile.offsetOf(blockCount));
@@ -83,7 +83,7 @@ final class CatalogueFileWriter {
 
         /** Appends a row; returns true if the row started a new block. */
         private boolean put(CatalogueRow row) throws IOException {
-            if (RowBlock.put(block, row)) return false;
+            if (CatalogueRowBlock.put(block, row)) return false;
             writeBlock();
             row.putInto(block);
             return true;
@@ -93,9 +93,9 @@ final class CatalogueFileWriter {
             if (cancelled.getAsBoolean()) {
                 throw new IOException("building the stream list was canceled");
             }
-            RowBlock.seal(block, id, blockCount);
+            CatalogueRowBlock.seal(block, id, blockCount);
             file.write(block, CatalogueFile.offsetOf(blockCount++));
-            RowBlock.reset(block);
+            CatalogueRowBlock.reset(block);
             pacing.keepPace(CatalogueFile.offsetOf(blockCount));
         }
     }

@@ -23,14 +23,14 @@ final class CatalogueRow implements Comparable<CatalogueRow> {
     private static final VarHandle LONG =
             MethodHandles.byteArrayViewVarHandle(long[].class, ByteOrder.LITTLE_ENDIAN);
 
-    private final RowKind kind;
+    private final CatalogueRowKind kind;
     private final byte[] bytes;
     private final int nameStart;
 
     /** Offset of the key's number, which the values follow. */
     private final int nameEnd;
 
-    private CatalogueRow(RowKind kind, byte[] bytes, int nameStart, int nameEnd) {
+    private CatalogueRow(CatalogueRowKind kind, byte[] bytes, int nameStart, int nameEnd) {
         this.kind = kind;
         this.bytes = bytes;
         this.nameStart = nameStart;
@@ -41,9 +41,9 @@ final class CatalogueRow implements Comparable<CatalogueRow> {
      * Creates a row with its own byte array. Omitted values are 0.
      *
      * @param name in UTF-8; empty if the kind has none, and of any length in a search key
-     * @param number its meaning depends on the {@link RowKind}
+     * @param number its meaning depends on the {@link CatalogueRowKind}
      */
-    static CatalogueRow of(RowKind kind, byte[] name, long number, long... values) {
+    static CatalogueRow of(CatalogueRowKind kind, byte[] name, long number, long... values) {
         byte[] bytes = Arrays.copyOf(name, name.length + (1 + kind.valueCount()) * Long.BYTES);
         LONG.set(bytes, name.length, number);
         CatalogueRow row = new CatalogueRow(kind, bytes, 0, name.length);
@@ -55,20 +55,23 @@ final class CatalogueRow implements Comparable<CatalogueRow> {
     static CatalogueRow at(byte[] bytes, int offset) {
         int nameStart = offset + HEAD_BYTES;
         int nameEnd = nameStart + Byte.toUnsignedInt(bytes[offset + 1]);
-        return new CatalogueRow(RowKind.of(bytes[offset]), bytes, nameStart, nameEnd);
+        return new CatalogueRow(CatalogueRowKind.of(bytes[offset]), bytes, nameStart, nameEnd);
     }
 
     /** Returns the smallest possible key of a kind. */
-    static CatalogueRow firstOf(RowKind kind) {
+    static CatalogueRow firstOf(CatalogueRowKind kind) {
         return of(kind, NO_NAME, 0);
     }
 
-    /** Returns the key number of a {@link RowKind#DAY} row: the UTC day, then the partition. */
+    /**
+     * Returns the key number of a {@link CatalogueRowKind#DAY} row: the UTC day, then the
+     * partition.
+     */
     static long day(long timestampNanos, int partitionId) {
         return (EventTally.dayOf(timestampNanos) + DAY_BIAS) << Short.SIZE | partitionId;
     }
 
-    RowKind kind() {
+    CatalogueRowKind kind() {
         return kind;
     }
 
@@ -93,19 +96,19 @@ final class CatalogueRow implements Comparable<CatalogueRow> {
         return Short.toUnsignedInt((short) number());
     }
 
-    /** Returns the day of a {@link RowKind#DAY} row; see {@link EventTally#dayOf}. */
+    /** Returns the day of a {@link CatalogueRowKind#DAY} row; see {@link EventTally#dayOf}. */
     long day() {
         return (number() >>> Short.SIZE) - DAY_BIAS;
     }
 
-    /** Returns the {@link RowKind#WEIGHT} of a single event. */
+    /** Returns the {@link CatalogueRowKind#WEIGHT} of a single event. */
     static long weightOf(long streamVersion) {
         return streamVersion == 0 ? 2 + 1 : 2;
     }
 
     /** Returns 1 if the stream starts in this stream row, and 0 otherwise. */
     long streams() {
-        return value(RowKind.WEIGHT) & 1;
+        return value(CatalogueRowKind.WEIGHT) & 1;
     }
 
     long lastVersion() {
@@ -119,12 +122,12 @@ final class CatalogueRow implements Comparable<CatalogueRow> {
 
     /** Sets a stream row's event count and start flag. Allowed only while the row is not shared. */
     void setWeight(long events, boolean begins) {
-        setValue(RowKind.WEIGHT, 2 * events + (begins ? 1 : 0));
+        setValue(CatalogueRowKind.WEIGHT, 2 * events + (begins ? 1 : 0));
     }
 
     /** Returns the event count of a stream row. */
     long events() {
-        return value(RowKind.WEIGHT) >>> 1;
+        return value(CatalogueRowKind.WEIGHT) >>> 1;
     }
 
     /** Returns the encoded size of this row in a block. */

@@ -46,7 +46,8 @@ final class EventRowAggregator {
 
         PartitionCounters(int partitionId) {
             this.partitionId = partitionId;
-            this.partitionRow = rowOf(RowKind.PARTITION, CatalogueRow.NO_NAME, partitionId);
+            this.partitionRow =
+                    rowOf(CatalogueRowKind.PARTITION, CatalogueRow.NO_NAME, partitionId);
         }
 
         void add(EventView event) {
@@ -56,12 +57,12 @@ final class EventRowAggregator {
             byte[] eventName = event.storedName();
             if (nameRow == null || !Arrays.equals(name, eventName)) {
                 name = eventName;
-                nameRow = rowOf(RowKind.NAME, eventName, partitionId);
+                nameRow = rowOf(CatalogueRowKind.NAME, eventName, partitionId);
             }
             increment(nameRow, 0);
             long day = CatalogueRow.day(event.timestampNanos(), partitionId);
             if (dayRow == null || dayRow.number() != day) {
-                dayRow = rowOf(RowKind.DAY, CatalogueRow.NO_NAME, day);
+                dayRow = rowOf(CatalogueRowKind.DAY, CatalogueRow.NO_NAME, day);
             }
             increment(dayRow, 0);
         }
@@ -71,7 +72,7 @@ final class EventRowAggregator {
         row.setValue(index, row.value(index) + 1);
     }
 
-    private CatalogueRow rowOf(RowKind kind, byte[] name, long number) {
+    private CatalogueRow rowOf(CatalogueRowKind kind, byte[] name, long number) {
         return rows.computeIfAbsent(CatalogueRow.of(kind, name, number), key -> key);
     }
 
@@ -86,7 +87,7 @@ final class EventRowAggregator {
 
     /** Counts expired events, which are excluded from all other counts. */
     void addExpired(int segment, int partitionId, long events, long endSequence) {
-        CatalogueRow expiredRow = rowOf(RowKind.EXPIRED, CatalogueRow.NO_NAME, segment);
+        CatalogueRow expiredRow = rowOf(CatalogueRowKind.EXPIRED, CatalogueRow.NO_NAME, segment);
         expiredRow.setValue(0, expiredRow.value(0) + events);
         counters.computeIfAbsent(partitionId, PartitionCounters::new)
                 .partitionRow
@@ -97,7 +98,11 @@ final class EventRowAggregator {
     void addSegment(int segment) {
         CatalogueRow row =
                 CatalogueRow.of(
-                        RowKind.SEGMENT, CatalogueRow.NO_NAME, segment, firstNanos, lastNanos);
+                        CatalogueRowKind.SEGMENT,
+                        CatalogueRow.NO_NAME,
+                        segment,
+                        firstNanos,
+                        lastNanos);
         rows.put(row, row);
     }
 

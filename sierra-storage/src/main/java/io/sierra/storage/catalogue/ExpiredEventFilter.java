@@ -108,7 +108,7 @@ final class ExpiredEventFilter {
             RowSource rows, byte[] first, Predicate<byte[]> matches, Set<CatalogueRow> found)
             throws IOException {
         if (found.size() > MAX_STREAMS) return;
-        RowCursor cursor = rows.from(CatalogueRow.of(RowKind.STREAM, first, 0));
+        RowCursor cursor = rows.from(CatalogueRow.of(CatalogueRowKind.STREAM, first, 0));
         CatalogueRow row = cursor.next();
         while (row != null && matches.test(row.name()) && found.size() <= MAX_STREAMS) {
             found.add(row.copy());

@@ -90,7 +90,7 @@ final class InMemoryRowTable {
 
     /** Returns a consistent copy of the rows that sort before the stream rows. */
     synchronized List<CatalogueRow> summaryRows() {
-        return List.copyOf(rows.headMap(CatalogueRow.firstOf(RowKind.STREAM)).values());
+        return List.copyOf(rows.headMap(CatalogueRow.firstOf(CatalogueRowKind.STREAM)).values());
     }
 
     /** Returns a cursor over the rows at or after {@code first}. */

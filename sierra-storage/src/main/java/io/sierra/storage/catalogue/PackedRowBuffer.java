@@ -11,8 +11,8 @@ final class PackedRowBuffer {
 
     /** Appends a row, which must sort after all rows added before. */
     void add(CatalogueRow row) {
-        if (blocks.isEmpty() || !RowBlock.put(blocks.getLast(), row)) {
-            blocks.add(RowBlock.newBuffer());
+        if (blocks.isEmpty() || !CatalogueRowBlock.put(blocks.getLast(), row)) {
+            blocks.add(CatalogueRowBlock.newBuffer());
             row.putInto(blocks.getLast());
         }
     }
@@ -26,9 +26,9 @@ final class PackedRowBuffer {
             public @Nullable CatalogueRow next() {
                 while (block == null || !block.hasRemaining()) {
                     if (nextBlock == blocks.size()) return null;
-                    block = RowBlock.rowsOf(blocks.get(nextBlock++));
+                    block = CatalogueRowBlock.rowsOf(blocks.get(nextBlock++));
                 }
-                return RowBlock.next(block);
+                return CatalogueRowBlock.next(block);
             }
         };
     }

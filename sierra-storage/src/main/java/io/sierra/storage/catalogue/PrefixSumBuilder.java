@@ -5,8 +5,8 @@ import org.agrona.collections.Int2ObjectHashMap;
 
 /**
  * Builds a file's prefix sums of streams and events, so that counting any name range reads only a
- * few blocks at each end. Blocks form groups. The file ends with one {@link RowKind#SUM} row for
- * each group after the first and each partition that has streams before that group.
+ * few blocks at each end. Blocks form groups. The file ends with one {@link CatalogueRowKind#SUM}
+ * row for each group after the first and each partition that has streams before that group.
  */
 final class PrefixSumBuilder {
     /** Number of blocks per group, for up to {@link #PARTITIONS} partitions. */
@@ -28,13 +28,13 @@ final class PrefixSumBuilder {
 
     /** Returns the smallest key of a group's sum rows, whose number is group, then partition. */
     static CatalogueRow firstOf(long group) {
-        return CatalogueRow.of(RowKind.SUM, CatalogueRow.NO_NAME, group << Short.SIZE);
+        return CatalogueRow.of(CatalogueRowKind.SUM, CatalogueRow.NO_NAME, group << Short.SIZE);
     }
 
     /** Adds the file's next row to the running totals. */
     void add(CatalogueRow row) {
-        if (row.kind() == RowKind.PARTITION) partitions++;
-        if (row.kind() != RowKind.STREAM) return;
+        if (row.kind() == CatalogueRowKind.PARTITION) partitions++;
+        if (row.kind() != CatalogueRowKind.STREAM) return;
         long[] total = totals.computeIfAbsent(row.partitionId(), _ -> new long[2]);
         total[0] += row.streams();
         total[1] += row.events();
@@ -46,7 +46,11 @@ final class PrefixSumBuilder {
         long first = firstOf(number / groupBlocks(partitions)).number();
         for (int id : new TreeSet<>(totals.keySet())) {
             rows.add(
-                    CatalogueRow.of(RowKind.SUM, CatalogueRow.NO_NAME, first | id, totals.get(id)));
+                    CatalogueRow.of(
+                            CatalogueRowKind.SUM,
+                            CatalogueRow.NO_NAME,
+                            first | id,
+                            totals.get(id)));
         }
     }
 

@@ -17,15 +17,15 @@ final class RowCountAccumulator {
     private final IntPredicate partitions;
 
     /** The row kind that holds the requested grouping; null if the count is not grouped. */
-    private final @Nullable RowKind groups;
+    private final @Nullable CatalogueRowKind groups;
 
     RowCountAccumulator(EventGrouping by, IntPredicate partitions) {
         this.partitions = partitions;
         this.groups =
                 switch (by) {
                     case NONE -> null;
-                    case NAME -> RowKind.NAME;
-                    case DAY -> RowKind.DAY;
+                    case NAME -> CatalogueRowKind.NAME;
+                    case DAY -> CatalogueRowKind.DAY;
                 };
     }
 
@@ -43,7 +43,7 @@ final class RowCountAccumulator {
 
     /** Adds a row's counts; ignores rows of other kinds and partitions. */
     void add(CatalogueRow row) {
-        boolean isCounted = row.kind() == RowKind.PARTITION || row.kind() == groups;
+        boolean isCounted = row.kind() == CatalogueRowKind.PARTITION || row.kind() == groups;
         if (!isCounted || !partitions.test(row.partitionId())) return;
 
         switch (row.kind()) {

@@ -29,9 +29,9 @@ final class StreamRowSorter {
         ensureCapacity(
                 CatalogueRow.HEAD_BYTES
                         + nameLength
-                        + (1 + RowKind.STREAM.valueCount()) * Long.BYTES);
+                        + (1 + CatalogueRowKind.STREAM.valueCount()) * Long.BYTES);
         offsets.addInt(rows.position());
-        rows.put((byte) RowKind.STREAM.code()).put((byte) nameLength);
+        rows.put((byte) CatalogueRowKind.STREAM.code()).put((byte) nameLength);
         event.copyStreamId(rows.array(), rows.position());
         rows.position(rows.position() + nameLength).putLong(event.partitionId());
         rows.putLong(event.partitionKeyMostSignificantBits());
@@ -58,7 +58,8 @@ final class StreamRowSorter {
         CatalogueRow pending = null;
         for (long key : keys) {
             CatalogueRow row = CatalogueRow.at(rows.array(), offsetOf(key));
-            if (pending != null && pending.hasKeyOf(row)) RowKind.STREAM.addOlder(row, pending);
+            if (pending != null && pending.hasKeyOf(row))
+                CatalogueRowKind.STREAM.addOlder(row, pending);
             else if (pending != null) consumer.accept(pending);
             pending = row;
         }

@@ -27,14 +27,15 @@ final class StreamStartMarker {
             BucketReader reader)
             throws IOException {
         Map<Integer, Long> ends = files.sequenceEnds();
-        StreamRowProbe earlier = new StreamRowProbe(files.files());
+        StreamRowExistenceChecker earlier = new StreamRowExistenceChecker(files.files());
         BitSet begins = new BitSet();
         Int2IntHashMap added = new Int2IntHashMap(0);
         try (FrameCursor frames = reader.cursor()) {
             RowCursor all = rows.cursor();
             int n = 0;
             for (CatalogueRow row = all.next(); row != null; row = all.next(), n++) {
-                if (row.kind() != RowKind.STREAM || row.begins() || isKnown.test(row)) continue;
+                if (row.kind() != CatalogueRowKind.STREAM || row.begins() || isKnown.test(row))
+                    continue;
                 int partitionId = row.partitionId();
                 // Fast path: most streams continue from a stored event, which is cheaper to find.
                 boolean continues =
@@ -54,7 +55,7 @@ final class StreamStartMarker {
         int[] next = {0};
         return () -> {
             CatalogueRow row = all.next();
-            if (row != null && row.kind() == RowKind.PARTITION) {
+            if (row != null && row.kind() == CatalogueRowKind.PARTITION) {
                 row = row.copy();
                 row.setValue(2, row.value(2) + added.get(row.partitionId()));
             } else if (row != null && begins.get(next[0])) {

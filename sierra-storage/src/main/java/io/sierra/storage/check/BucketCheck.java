@@ -50,7 +50,7 @@ final class BucketCheck implements LogWalk.Listener {
     /** The expected index of the current segment, or null if indexes are not compared. */
     private @Nullable ExpectedIndexBuilder contents;
 
-    private final @Nullable IndexComparison indexes;
+    private final @Nullable SegmentIndexVerifier indexes;
     private final boolean running;
     private long segments;
     private long frames;
@@ -65,7 +65,7 @@ final class BucketCheck implements LogWalk.Listener {
     BucketCheck(
             StoreFiles files,
             int bucketId,
-            @Nullable IndexComparison indexes,
+            @Nullable SegmentIndexVerifier indexes,
             boolean running,
             CheckListener listener) {
         this.files = files;
@@ -379,7 +379,7 @@ final class BucketCheck implements LogWalk.Listener {
         for (IndexCheck.Problem problem : indexCheck().verifyChecksums(run, this::onRead)) {
             // A missing index is not written yet, or was merged and deleted.
             if (!problem.missing()) {
-                listener.found(IndexComparison.findingOf(files, problem));
+                listener.found(SegmentIndexVerifier.findingOf(files, problem));
                 listener.badIndex(bucketId, run.firstSegment(), run.lastSegment());
             }
         }

@@ -44,7 +44,7 @@ final class ExpectedIndexBuilder implements EventSink {
         fits = false;
         // Missing versions are reported later, across all segments.
         boolean isDuplicate = event.streamVersion() < expected;
-        if (isDuplicate && duplicates.size() < IndexComparison.MAX_REPORTED_STREAMS) {
+        if (isDuplicate && duplicates.size() < SegmentIndexVerifier.MAX_REPORTED_STREAMS) {
             duplicates.add(new DuplicateVersion(event, expected));
         }
     }
@@ -67,7 +67,7 @@ final class ExpectedIndexBuilder implements EventSink {
         return lostEvents;
     }
 
-    void reportDuplicates(IndexComparison indexes) throws IOException {
+    void reportDuplicates(SegmentIndexVerifier indexes) throws IOException {
         for (DuplicateVersion version : duplicates) {
             Event event = version.event();
             indexes.reportDuplicateVersion(

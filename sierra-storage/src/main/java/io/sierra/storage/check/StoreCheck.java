@@ -75,8 +75,8 @@ public final class StoreCheck {
 
     private CheckCounts verifyBucket(int bucketId, Scratch scratch, long heapBytes, boolean running)
             throws IOException {
-        try (IndexComparison indexes =
-                new IndexComparison(files, bucketId, scratch, heapBytes, running, listener)) {
+        try (SegmentIndexVerifier indexes =
+                new SegmentIndexVerifier(files, bucketId, scratch, heapBytes, running, listener)) {
             return new BucketCheck(files, bucketId, indexes, running, listener).run();
         }
     }

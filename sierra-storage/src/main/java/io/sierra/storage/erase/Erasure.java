@@ -4,7 +4,7 @@ import io.sierra.protocol.event.NewEvent;
 import io.sierra.protocol.id.OwnStreams;
 import io.sierra.protocol.id.PartitionKey;
 import io.sierra.protocol.id.StreamId;
-import io.sierra.storage.internal.SnapshotStreams;
+import io.sierra.storage.internal.SnapshotStreamNaming;
 import io.sierra.storage.segment.FrameReader;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
@@ -250,7 +250,7 @@ public record Erasure(
         if (!(expiry instanceof Expiry.Trim trim) || trim.snapshotsEnd() == 0) {
             return expiry instanceof Expiry.Prefix ? List.of() : List.of(this);
         }
-        StreamId snapshots = Objects.requireNonNull(SnapshotStreams.of(streamId));
+        StreamId snapshots = Objects.requireNonNull(SnapshotStreamNaming.of(streamId));
         return List.of(
                 this,
                 new Erasure(

@@ -5,7 +5,7 @@ import com.fasterxml.jackson.core.JsonGenerator;
 import com.fasterxml.jackson.core.JsonParser;
 import com.fasterxml.jackson.core.JsonToken;
 import io.sierra.protocol.id.PartitionKey;
-import io.sierra.storage.internal.TrimDetails;
+import io.sierra.storage.internal.TrimTombstoneMetadata;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -44,12 +44,15 @@ public final class OrderFields {
      * @param user the requesting user; null if the server has no named users
      */
     public static byte[] write(Erasure tombstone, PartitionKey key, @Nullable String user) {
-        return write(tombstone, key, user, TrimDetails.NONE);
+        return write(tombstone, key, user, TrimTombstoneMetadata.NONE);
     }
 
     /** Encodes a tombstone's payload, including the optional fields of a trim. */
     public static byte[] write(
-            Erasure tombstone, PartitionKey key, @Nullable String user, TrimDetails details) {
+            Erasure tombstone,
+            PartitionKey key,
+            @Nullable String user,
+            TrimTombstoneMetadata details) {
         ByteArrayOutputStream text = new ByteArrayOutputStream();
         try (JsonGenerator json = JSON.createGenerator(text)) {
             json.writeStartObject();

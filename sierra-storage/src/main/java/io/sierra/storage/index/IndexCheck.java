@@ -1,6 +1,6 @@
 package io.sierra.storage.index;
 
-import io.sierra.storage.index.ComparingDevice.DifferenceException;
+import io.sierra.storage.index.IndexComparingDevice.DifferenceException;
 import io.sierra.storage.io.Device;
 import io.sierra.storage.io.DeviceFile;
 import io.sierra.storage.segment.FrameReader;
@@ -272,7 +272,7 @@ public final class IndexCheck {
     }
 
     private IndexBuilder comparing(LongConsumer bytesRead) {
-        return new IndexBuilder(new ComparingDevice(device, bytesRead), () -> false);
+        return new IndexBuilder(new IndexComparingDevice(device, bytesRead), () -> false);
     }
 
     /**

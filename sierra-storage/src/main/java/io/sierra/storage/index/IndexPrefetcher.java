@@ -119,7 +119,7 @@ final class IndexPrefetcher {
     }
 
     private long locate(int n) throws IOException {
-        CandidateTables candidates =
+        CandidateTableIterator candidates =
                 lookups.candidates(
                         snapshot, wanted.firstTable(n), wanted.kind(n), wanted.keyHigh(n));
         candidates.startWith(wanted.testedEnd(n), wanted.candidates(n));

@@ -7,7 +7,7 @@ import org.jspecify.annotations.Nullable;
 /** Runs lookups against an {@link IndexSnapshot}, searching the newest segments first. */
 final class IndexSearcher {
     /** Null except in tests: a counter shared by all threads would cost more than a lookup. */
-    private @Nullable LookupCost cost;
+    private @Nullable IndexLookupCounters cost;
 
     /** Returns the last number of a series, or -1 if the series is empty. */
     long last(IndexSnapshot snapshot, IndexKind kind, long keyHigh, long keyLow)
@@ -16,7 +16,7 @@ final class IndexSearcher {
             long last = index.series(kind).lastNumber(keyHigh, keyLow);
             if (last >= 0) return last;
         }
-        CandidateTables candidates = candidates(snapshot, kind, keyHigh);
+        CandidateTableIterator candidates = candidates(snapshot, kind, keyHigh);
         while (candidates.next()) {
             SeriesIndexFile series = candidates.table().series(kind);
             long last = series.lastNumber(keyHigh, keyLow);
@@ -42,7 +42,7 @@ final class IndexSearcher {
             end = series.locate(keyHigh, keyLow, first, end, index.segmentNumber(), locations);
             if (end <= first) return countLocated(locations, max);
         }
-        CandidateTables candidates = candidates(snapshot, kind, keyHigh);
+        CandidateTableIterator candidates = candidates(snapshot, kind, keyHigh);
         while (candidates.next()) {
             SeriesIndexFile series = candidates.table().series(kind);
             end = series.locate(keyHigh, keyLow, first, end, locations);
@@ -66,7 +66,7 @@ final class IndexSearcher {
             long number,
             FoundEvent found)
             throws IOException {
-        CandidateTables candidates = candidates(snapshot, kind, keyHigh);
+        CandidateTableIterator candidates = candidates(snapshot, kind, keyHigh);
         return lastUpTo(snapshot, kind, keyHigh, keyLow, number, found, candidates);
     }
 
@@ -78,7 +78,7 @@ final class IndexSearcher {
             long keyLow,
             long number,
             FoundEvent found,
-            CandidateTables candidates)
+            CandidateTableIterator candidates)
             throws IOException {
         for (OpenIndex index : snapshot.open()) {
             MemorySeriesIndex series = index.series(kind);
@@ -102,7 +102,7 @@ final class IndexSearcher {
             long found = index.series(kind).firstNumberFrom(keyHigh, keyLow, number);
             if (found >= 0) first = found; // older indexes come later and hold lower numbers
         }
-        CandidateTables candidates = candidates(snapshot, kind, keyHigh);
+        CandidateTableIterator candidates = candidates(snapshot, kind, keyHigh);
         while (candidates.next()) {
             SeriesIndexFile series = candidates.table().series(kind);
             long found = series.firstNumberFrom(keyHigh, keyLow, number);
@@ -114,14 +114,14 @@ final class IndexSearcher {
     /** Offers a hash's locations to the predicate, newest first; true if one is accepted. */
     boolean findEvent(IndexSnapshot snapshot, long hash, LocationPredicate candidate)
             throws IOException {
-        CandidateTables candidates = candidates(snapshot, IndexKind.EVENT, hash);
+        CandidateTableIterator candidates = candidates(snapshot, IndexKind.EVENT, hash);
         return findEvent(snapshot, hash, candidates, candidate);
     }
 
     boolean findEvent(
             IndexSnapshot snapshot,
             long hash,
-            CandidateTables candidates,
+            CandidateTableIterator candidates,
             LocationPredicate candidate)
             throws IOException {
         for (OpenIndex index : snapshot.open()) {
@@ -134,8 +134,8 @@ final class IndexSearcher {
     }
 
     /** Starts counting the cost of lookups. For single-threaded tests. */
-    LookupCost count() {
-        LookupCost fresh = new LookupCost();
+    IndexLookupCounters count() {
+        IndexLookupCounters fresh = new IndexLookupCounters();
         cost = fresh;
         return fresh;
     }
@@ -159,12 +159,12 @@ final class IndexSearcher {
         return false;
     }
 
-    private CandidateTables candidates(IndexSnapshot snapshot, IndexKind kind, long hash) {
+    private CandidateTableIterator candidates(IndexSnapshot snapshot, IndexKind kind, long hash) {
         return candidates(snapshot, snapshot.tablesWithout(kind, hash), kind, hash);
     }
 
     /** Returns the candidate tables for a hash, skipping the {@code from} newest tables. */
-    CandidateTables candidates(IndexSnapshot snapshot, int from, IndexKind kind, long hash) {
-        return new CandidateTables(snapshot.tables(), from, kind, hash, cost);
+    CandidateTableIterator candidates(IndexSnapshot snapshot, int from, IndexKind kind, long hash) {
+        return new CandidateTableIterator(snapshot.tables(), from, kind, hash, cost);
     }
 }

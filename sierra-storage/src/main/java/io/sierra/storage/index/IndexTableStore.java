@@ -122,7 +122,7 @@ final class IndexTableStore {
 
     /** Replays a part's events, and returns the offset at which they end. Throws if cancelled. */
     long replay(int segment, Part part, EventSink sink, LongConsumer readBytes) throws IOException {
-        return CancellableReplay.run(frames, segment, part, sink, readBytes, cancelled);
+        return CancellableSegmentReplay.run(frames, segment, part, sink, readBytes, cancelled);
     }
 
     /** Estimates the number of events between the start of a part and a later segment. */
@@ -294,7 +294,7 @@ final class IndexTableStore {
         writeRun(new IndexBuilder(device, shouldStop, pace), range, inputs, reindexed);
         if (!segmentsWithFiles(range).isEmpty()) {
             writeRun(
-                    new IndexBuilder(new ComparingDevice(device, _ -> {}), shouldStop),
+                    new IndexBuilder(new IndexComparingDevice(device, _ -> {}), shouldStop),
                     range,
                     inputs,
                     reindexed);

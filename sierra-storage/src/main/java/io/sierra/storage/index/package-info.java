@@ -23,8 +23,8 @@
  *   <li><b>Files</b>: {@link IndexBuilder} writes them, and {@link EventIndexFile} and {@link
  *       SeriesIndexFile} read them. See docs/internals/index-format.md#index-files for the layout.
  *   <li><b>Lookups</b>: {@link IndexSearcher} searches an {@link IndexSnapshot}, newest index
- *       first. {@link RecentStreamFilter} and {@link CandidateTables} skip the tables that cannot
- *       contain the key.
+ *       first. {@link RecentStreamFilter} and {@link CandidateTableIterator} skip the tables that
+ *       cannot contain the key.
  *   <li><b>Merging</b>: {@link MergePlan} selects, {@link MergeLanes} schedules, and {@link
  *       WritePace} throttles. All buckets share the threads of {@link IndexMaintenance}.
  *   <li><b>Startup</b>: {@link IndexRecovery}.

@@ -8,7 +8,7 @@ import io.sierra.protocol.version.ExpectedVersion;
 import io.sierra.storage.erase.Erasure;
 import io.sierra.storage.erase.Expiry;
 import io.sierra.storage.erase.OrderFields;
-import io.sierra.storage.internal.TrimDetails;
+import io.sierra.storage.internal.TrimTombstoneMetadata;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.util.Objects;
@@ -54,7 +54,9 @@ public record EraseOrder(
                         watermark,
                         new ScanRange(firstVersion, lastVersion, /* isBackwards= */ false),
                         /* expiry= */ null);
-        return erasure == null ? null : of(erasure, partitionKey, id, user, TrimDetails.NONE);
+        return erasure == null
+                ? null
+                : of(erasure, partitionKey, id, user, TrimTombstoneMetadata.NONE);
     }
 
     /** Describes the events that currently exist in a version range; null if there are none. */
@@ -110,7 +112,7 @@ public record EraseOrder(
             PartitionKey key,
             @Nullable EventId id,
             @Nullable String user,
-            TrimDetails details) {
+            TrimTombstoneMetadata details) {
         NewEvent event =
                 new NewEvent(
                         Erasure.STREAM,
@@ -130,13 +132,13 @@ public record EraseOrder(
     /** Marks this trim as issued by a {@code DAYS} policy, which a restore always reapplies. */
     public EraseOrder byAge() throws IOException {
         byte[] payload = event.payload();
-        TrimDetails details = TrimDetails.parse(payload);
+        TrimTombstoneMetadata details = TrimTombstoneMetadata.parse(payload);
         return of(
                 Objects.requireNonNull(Erasure.parse(partitionKey.hash(), 0, 0, 0, payload)),
                 Erasure.keyIn(payload),
                 event.id(),
                 /* user= */ null,
-                new TrimDetails(
+                new TrimTombstoneMetadata(
                         details.latestMillis(), details.previousNumber(), /* isByAge= */ true));
     }
 

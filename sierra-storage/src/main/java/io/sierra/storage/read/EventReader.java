@@ -5,7 +5,7 @@ import io.sierra.protocol.id.EventId;
 import io.sierra.protocol.id.PartitionKey;
 import io.sierra.protocol.id.Partitioning;
 import io.sierra.protocol.id.StreamId;
-import io.sierra.storage.internal.TrimDetails;
+import io.sierra.storage.internal.TrimTombstoneMetadata;
 import java.io.IOException;
 import java.util.Arrays;
 import java.util.stream.IntStream;
@@ -113,9 +113,9 @@ public interface EventReader {
      * Returns the latest timestamp among a stream's trimmed events, and the number of its newest
      * tombstone, as of a watermark. The stream's next tombstone builds on these values.
      */
-    default TrimDetails trimHistory(StreamId streamId, PartitionKey partitionKey, long watermark)
-            throws IOException {
-        return TrimDetails.NONE;
+    default TrimTombstoneMetadata trimHistory(
+            StreamId streamId, PartitionKey partitionKey, long watermark) throws IOException {
+        return TrimTombstoneMetadata.NONE;
     }
 
     /** Returns the last version assigned in a stream, even if it has expired; -1 if none. */

@@ -7,8 +7,8 @@ import io.sierra.protocol.id.PartitionKey;
 import io.sierra.protocol.id.StreamId;
 import io.sierra.storage.erase.Erasure;
 import io.sierra.storage.erase.Expiry;
-import io.sierra.storage.internal.SnapshotStreams;
-import io.sierra.storage.internal.TrimDetails;
+import io.sierra.storage.internal.SnapshotStreamNaming;
+import io.sierra.storage.internal.TrimTombstoneMetadata;
 import java.io.IOException;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
@@ -96,9 +96,9 @@ public final class ExpiryOrders {
     }
 
     /** Finds the latest timestamp among the events that this trim and earlier ones remove. */
-    private static TrimDetails detailsOf(
+    private static TrimTombstoneMetadata detailsOf(
             Erasure trim, EventReader reader, PartitionKey key, long watermark) throws IOException {
-        TrimDetails history = reader.trimHistory(trim.streamId(), key, watermark);
+        TrimTombstoneMetadata history = reader.trimHistory(trim.streamId(), key, watermark);
         long[] latest = {history.latestMillis()};
         EventVisitor trackLatest =
                 event -> {
@@ -121,13 +121,13 @@ public final class ExpiryOrders {
                     reader.scanStream(
                             trim.streamId(), key, rest, Long.MAX_VALUE, watermark, trackLatest);
         }
-        return new TrimDetails(latest[0], history.previousNumber(), /* isByAge= */ false);
+        return new TrimTombstoneMetadata(latest[0], history.previousNumber(), /* isByAge= */ false);
     }
 
     private static boolean hasSnapshots(
             EventReader reader, StreamId streamId, PartitionKey key, long watermark)
             throws IOException {
-        StreamId snapshots = SnapshotStreams.of(streamId);
+        StreamId snapshots = SnapshotStreamNaming.of(streamId);
         return snapshots != null
                 && reader.scanStream(
                                 snapshots,
@@ -156,7 +156,13 @@ public final class ExpiryOrders {
             List<String> except,
             long firstSequence,
             long endSequence) {
-        return prefix(partitionId, prefix, except, firstSequence, endSequence, TrimDetails.UNKNOWN);
+        return prefix(
+                partitionId,
+                prefix,
+                except,
+                firstSequence,
+                endSequence,
+                TrimTombstoneMetadata.UNKNOWN);
     }
 
     /**
@@ -187,7 +193,7 @@ public final class ExpiryOrders {
                         Erasure.keyOf(partitionId),
                         /* id= */ null,
                         /* user= */ null,
-                        new TrimDetails(
+                        new TrimTombstoneMetadata(
                                 latestMillis, /* previousNumber= */ -1, /* isByAge= */ false))
                 .event();
     }

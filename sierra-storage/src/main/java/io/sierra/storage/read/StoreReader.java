@@ -7,7 +7,7 @@ import io.sierra.protocol.id.PartitionKey;
 import io.sierra.protocol.id.Partitioning;
 import io.sierra.protocol.id.StreamId;
 import io.sierra.storage.index.FoundEvent;
-import io.sierra.storage.internal.TrimDetails;
+import io.sierra.storage.internal.TrimTombstoneMetadata;
 import io.sierra.storage.io.MappedPages;
 import io.sierra.storage.read.internal.TombstoneIndex;
 import java.io.IOException;
@@ -274,8 +274,8 @@ public final class StoreReader implements EventReader {
     }
 
     @Override
-    public TrimDetails trimHistory(StreamId streamId, PartitionKey partitionKey, long watermark)
-            throws IOException {
+    public TrimTombstoneMetadata trimHistory(
+            StreamId streamId, PartitionKey partitionKey, long watermark) throws IOException {
         return lookUp(TombstoneIndex::history, streamId, partitionKey, watermark);
     }
 

@@ -23,29 +23,32 @@ import java.util.Set;
 import java.util.function.LongConsumer;
 
 /**
- * Builds the patches for the losses in a {@link LossPlanner}: segment headers, LOST frames in place
- * of the lost entries, and fillers for the remaining bytes.
+ * Builds the patches for the losses in a {@link DataLossPlanner}: segment headers, LOST frames in
+ * place of the lost entries, and fillers for the remaining bytes.
  *
  * <p>A lost checkpoint is written with all partitions offline. {@link CheckpointPatcher}, which
  * knows their positions, then repairs it like any other checkpoint.
  */
 final class LossPatchBuilder {
     private final StoreFiles view;
-    private final LossPlanner lossPlan;
+    private final DataLossPlanner lossPlan;
     private final long epochNanos;
     private final Map<SegmentId, List<SegmentPatch>> patches = new LinkedHashMap<>();
     private final List<PlacedLoss> placedLosses = new ArrayList<>();
     private final List<SegmentPatch> beforehand = new ArrayList<>();
 
     private record PlacedLoss(
-            SegmentId segment, long fileOffset, SegmentHole.Loss loss, boolean isUpperBound) {}
+            SegmentId segment,
+            long fileOffset,
+            UnrecoverableSegmentRange.Loss loss,
+            boolean isUpperBound) {}
 
-    LossPatchBuilder(StoreFiles view, LossPlanner lossPlan, long epochNanos) {
+    LossPatchBuilder(StoreFiles view, DataLossPlanner lossPlan, long epochNanos) {
         this.view = view;
         this.lossPlan = lossPlan;
         this.epochNanos = epochNanos;
         long previousEnd = 0;
-        for (SegmentHole.Segment segment : lossPlan.segments) {
+        for (UnrecoverableSegmentRange.Segment segment : lossPlan.segments) {
             previousEnd = layOut(segment, previousEnd);
         }
     }
@@ -68,11 +71,11 @@ final class LossPatchBuilder {
     }
 
     /** Lays out a segment's patches; returns the new end of its frames. */
-    private long layOut(SegmentHole.Segment segment, long previousEnd) {
+    private long layOut(UnrecoverableSegmentRange.Segment segment, long previousEnd) {
         SegmentId id = segment.file.id();
         long end = Math.max(segment.framesEnd, segment.file.dataEnd());
         boolean endIsChosen = false;
-        for (SegmentHole hole : segment.holes) {
+        for (UnrecoverableSegmentRange hole : segment.holes) {
             ReplacementFrameBuilder frames = layOut(segment, hole);
             end = hole.range.hasEnd() ? Math.max(end, frames.end()) : frames.end();
             endIsChosen |= !hole.range.hasEnd();
@@ -85,7 +88,8 @@ final class LossPatchBuilder {
         if (isLast && (atTheEnd || endIsChosen)) {
             layOutEnd(segment, end, endIsChosen || segment.hasTornTail, previousEnd);
         }
-        List<SegmentHole.Loss> losses = new ArrayList<>(isLast ? lossPlan.endLosses : List.of());
+        List<UnrecoverableSegmentRange.Loss> losses =
+                new ArrayList<>(isLast ? lossPlan.endLosses : List.of());
         segment.holes.forEach(hole -> losses.addAll(hole.losses));
         header(segment, previousEnd, losses).ifPresent(patch -> add(id, patch));
         return end;
@@ -93,7 +97,9 @@ final class LossPatchBuilder {
 
     /** Returns a new segment header if the old one is corrupt or must record new losses. */
     private Optional<SegmentPatch> header(
-            SegmentHole.Segment segment, long previousEnd, List<SegmentHole.Loss> losses) {
+            UnrecoverableSegmentRange.Segment segment,
+            long previousEnd,
+            List<UnrecoverableSegmentRange.Loss> losses) {
         SegmentHeader old = segment.header;
         SegmentHeader header =
                 old != null
@@ -116,7 +122,8 @@ final class LossPatchBuilder {
                                 : Generated.MARK));
     }
 
-    private ReplacementFrameBuilder layOut(SegmentHole.Segment segment, SegmentHole hole) {
+    private ReplacementFrameBuilder layOut(
+            UnrecoverableSegmentRange.Segment segment, UnrecoverableSegmentRange hole) {
         ReplacementFrameBuilder frames =
                 new ReplacementFrameBuilder(segment.file.id(), hole.range.start());
         if (hole.hasCheckpoint()) {
@@ -128,7 +135,7 @@ final class LossPatchBuilder {
         }
         long filler = paddingOf(lossPlan.leftBytes(hole));
         hole.losses.sort(Comparator.comparingInt(loss -> loss.entries.partitionId()));
-        for (SegmentHole.Loss loss : hole.losses) {
+        for (UnrecoverableSegmentRange.Loss loss : hole.losses) {
             boolean isLast = loss == hole.losses.getLast();
             placedLosses.add(
                     new PlacedLoss(
@@ -151,13 +158,16 @@ final class LossPatchBuilder {
     }
 
     private void layOutEnd(
-            SegmentHole.Segment segment, long end, boolean zeroTheRest, long previousEnd) {
+            UnrecoverableSegmentRange.Segment segment,
+            long end,
+            boolean zeroTheRest,
+            long previousEnd) {
         SegmentId id = segment.file.id();
         ReplacementFrameBuilder frames = new ReplacementFrameBuilder(id, end);
         long longest = Math.max(view.meta().segmentSizeBytes(), segment.file.lengthBytes());
         long availableBytes = longest - end - FrameEncoder.lengthOfEmpty();
         availableBytes -= lossPlan.endLosses.size() * FrameEncoder.lengthOfEmpty();
-        for (SegmentHole.Loss loss : lossPlan.endLosses) {
+        for (UnrecoverableSegmentRange.Loss loss : lossPlan.endLosses) {
             loss.take(
                     lossPlan.lostVersions.of(loss.entries),
                     FrameEncoder.lengthOfEmpty() + Math.max(0, availableBytes));
@@ -188,7 +198,7 @@ final class LossPatchBuilder {
     }
 
     private AcceptedLoss describe(PlacedLoss placed, StreamNameResolver names) {
-        SegmentHole.Loss loss = placed.loss();
+        UnrecoverableSegmentRange.Loss loss = placed.loss();
         LostEntries lost = loss.entries;
         return new AcceptedLoss(
                 view.describe(placed.segment().dataFile()),

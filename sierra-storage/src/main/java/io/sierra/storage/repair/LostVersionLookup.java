@@ -31,7 +31,7 @@ final class LostVersionLookup {
             List<Versions> versions) {}
 
     /** Reads the index entries that point into a segment's holes. */
-    void read(IndexCheck indexes, SegmentHole.Segment damaged) throws IOException {
+    void read(IndexCheck indexes, UnrecoverableSegmentRange.Segment damaged) throws IOException {
         int segment = damaged.file.id().segmentNumber();
         NavigableMap<Long, ByteRange> holes = new TreeMap<>();
         damaged.holes.forEach(hole -> holes.put(hole.range.start(), hole.range));
@@ -70,7 +70,7 @@ final class LostVersionLookup {
     }
 
     /** Returns true if the index places some of the lost entries in this hole. */
-    boolean isIn(SegmentHole hole, LostEntries lost) {
+    boolean isIn(UnrecoverableSegmentRange hole, LostEntries lost) {
         return framesOf(lost).stream()
                 .anyMatch(frame ->
                         frame.segment() == hole.segment.file.id().segmentNumber()

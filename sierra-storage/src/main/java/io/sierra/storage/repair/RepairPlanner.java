@@ -47,7 +47,7 @@ public final class RepairPlanner {
 
     private final StoreFiles store;
     private final LongConsumer bytesRead;
-    private final PatchedStore patched;
+    private final PatchedStoreView patched;
     private final StoreFiles view;
     private final SegmentPatcher patcher;
     private final Optional<Instant> acceptedAt;
@@ -70,7 +70,7 @@ public final class RepairPlanner {
         this.store = store;
         this.acceptedAt = acceptedAt;
         this.bytesRead = bytesRead;
-        this.patched = new PatchedStore(store.device());
+        this.patched = new PatchedStoreView(store.device());
         this.view = StoreFiles.of(patched, store.meta());
         this.patcher = new SegmentPatcher(store, view, backups, bytesRead, problems::add);
     }
@@ -200,7 +200,7 @@ public final class RepairPlanner {
 
     /** Plans the acceptance of a bucket's losses; returns the affected partitions. */
     private Set<Integer> acceptLosses(int bucketId, Instant now) throws IOException {
-        LossPlanner lossPlan = new LossPlanner(view, bucketId, bytesRead, problems::add);
+        DataLossPlanner lossPlan = new DataLossPlanner(view, bucketId, bytesRead, problems::add);
         LossPatchBuilder patches =
                 new LossPatchBuilder(view, lossPlan, now.toEpochMilli() * NANOS_PER_MILLI);
         List<AcceptedLoss> losses = patches.losses(bucketId, bytesRead);

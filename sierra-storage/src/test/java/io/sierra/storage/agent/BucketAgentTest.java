@@ -15,7 +15,7 @@ import io.sierra.storage.SyncPolicy;
 import io.sierra.storage.TestOptions;
 import io.sierra.storage.internal.BackPressureCounts;
 import io.sierra.storage.internal.BackPressureCounts.Cause;
-import io.sierra.storage.io.Faults;
+import io.sierra.storage.io.DiskFaultInjector;
 import io.sierra.storage.io.FaultyDevice;
 import io.sierra.storage.io.FileDevice;
 import java.io.IOException;
@@ -37,7 +37,7 @@ final class BucketAgentTest {
     private static final long INTERVAL = TimeUnit.HOURS.toNanos(1);
 
     @TempDir Path directory;
-    private Faults faults;
+    private DiskFaultInjector faults;
     private EventStore store;
     private long start;
 
@@ -84,7 +84,7 @@ final class BucketAgentTest {
         List<Long> visibleAtSync = new ArrayList<>();
         Thread writer = Thread.currentThread();
         faults.runBefore(
-                Faults.Operation.SYNC,
+                DiskFaultInjector.Operation.SYNC,
                 /* times= */ 1000,
                 () -> {
                     if (Thread.currentThread().equals(writer)) {

@@ -3,10 +3,10 @@ package io.sierra.storage.bucket;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.sierra.storage.io.DeviceFile;
-import io.sierra.storage.io.Faults.Operation;
+import io.sierra.storage.io.DiskFaultInjector.Operation;
+import io.sierra.storage.io.DiskOperationPause;
 import io.sierra.storage.io.FaultyDevice;
 import io.sierra.storage.io.MemoryDevice;
-import io.sierra.storage.io.Pause;
 import io.sierra.storage.segment.SegmentId;
 import io.sierra.testing.Polling;
 import java.io.IOException;
@@ -29,7 +29,7 @@ final class SpareSegmentPreparationTest {
         device.createDirectories(SegmentId.bucketDirectory(0));
         try (ExecutorService background = Executors.newSingleThreadExecutor();
                 SpareSegment spare = new SpareSegment(device, 0, SIZE_BYTES, background)) {
-            try (Pause sync = device.faults().pauseNext(Operation.SYNC)) {
+            try (DiskOperationPause sync = device.faults().pauseNext(Operation.SYNC)) {
                 prepareAll(spare);
                 sync.awaitReached();
                 assertThat(spare.giveTo(TARGET)).isZero();

@@ -59,7 +59,7 @@ class IndexLookupCostTest {
 
     private static void checkCosts(BucketIndex index) throws IOException {
         Random random = new Random(1);
-        LookupCost cost = index.lookups().count();
+        IndexLookupCounters cost = index.lookups().count();
         for (int i = 0; i < 1_000; i++) {
             assertThat(index.findEvent(random.nextLong(), 0, _ -> false)).isFalse();
             assertThat(index.lastStreamVersion(random.nextLong(), 0)).isEqualTo(-1);

@@ -38,8 +38,8 @@ final class IndexModel implements SegmentEvents {
     private final int streamCount;
     private final boolean lossy;
     private final List<List<Item>> segments = new ArrayList<>();
-    private final Map<StreamKey, SeriesModel> streams = new HashMap<>();
-    private final Map<Integer, SeriesModel> partitions = new HashMap<>();
+    private final Map<StreamKey, SeriesIndexReferenceModel> streams = new HashMap<>();
+    private final Map<Integer, SeriesIndexReferenceModel> partitions = new HashMap<>();
     private final Map<Id, List<Long>> ids = new HashMap<>();
     private final List<StreamKey> keys = new ArrayList<>();
     private int replays;
@@ -104,7 +104,7 @@ final class IndexModel implements SegmentEvents {
         int lostEvents = 0;
         for (StreamKey key : keys) {
             if (partitionOf(key) != partitionId || random.nextInt(4) > 0) continue;
-            SeriesModel stream = stream(key);
+            SeriesIndexReferenceModel stream = stream(key);
             int count = 1 + random.nextInt(4);
             if (random.nextBoolean()) {
                 versions.add(new Versions(key.high(), key.low(), stream.end(), count));
@@ -115,7 +115,7 @@ final class IndexModel implements SegmentEvents {
             lostEvents += count;
         }
         lostEvents += 1 + random.nextInt(2); // in unknown streams
-        SeriesModel partition = partition(partitionId);
+        SeriesIndexReferenceModel partition = partition(partitionId);
         long first = partition.end();
         partition.add(location);
         partition.skip(lostEvents - 1);
@@ -137,12 +137,12 @@ final class IndexModel implements SegmentEvents {
         return lastOffset() + 8L * (1 + random.nextInt(40));
     }
 
-    private SeriesModel stream(StreamKey key) {
-        return streams.computeIfAbsent(key, _ -> new SeriesModel());
+    private SeriesIndexReferenceModel stream(StreamKey key) {
+        return streams.computeIfAbsent(key, _ -> new SeriesIndexReferenceModel());
     }
 
-    private SeriesModel partition(int partitionId) {
-        return partitions.computeIfAbsent(partitionId, _ -> new SeriesModel());
+    private SeriesIndexReferenceModel partition(int partitionId) {
+        return partitions.computeIfAbsent(partitionId, _ -> new SeriesIndexReferenceModel());
     }
 
     List<Item> segment(int number) {
@@ -299,7 +299,7 @@ final class IndexModel implements SegmentEvents {
     }
 
     private void checkStream(BucketIndex index, StreamKey key) throws IOException {
-        SeriesModel expected = stream(key);
+        SeriesIndexReferenceModel expected = stream(key);
         long high = key.high();
         long low = key.low();
         assertThat(index.lastStreamVersion(high, low)).isEqualTo(expected.last());
@@ -325,7 +325,8 @@ final class IndexModel implements SegmentEvents {
     }
 
     private void checkPartition(BucketIndex index, int partitionId) throws IOException {
-        SeriesModel expected = partitions.getOrDefault(partitionId, new SeriesModel());
+        SeriesIndexReferenceModel expected =
+                partitions.getOrDefault(partitionId, new SeriesIndexReferenceModel());
         assertThat(index.lastSequence(partitionId)).isEqualTo(expected.last());
         checkPages(
                 expected,
@@ -338,7 +339,7 @@ final class IndexModel implements SegmentEvents {
     }
 
     private static void checkLastUpTo(
-            SeriesModel expected, long number, long last, FoundEvent found) {
+            SeriesIndexReferenceModel expected, long number, long last, FoundEvent found) {
         assertEqual(last, expected.lastUpTo(number));
         if (last >= 0) assertEqual(found.location(), expected.location(last));
     }
@@ -348,7 +349,8 @@ final class IndexModel implements SegmentEvents {
     }
 
     /** Checks paged lookups: from every number in a lossy model, otherwise page after page. */
-    private void checkPages(SeriesModel expected, PagedLookup index) throws IOException {
+    private void checkPages(SeriesIndexReferenceModel expected, PagedLookup index)
+            throws IOException {
         long[] page = new long[MAX_PAGE];
         for (long number = 0; number <= expected.end(); ) {
             int max = 1 + (int) (number % MAX_PAGE);

@@ -56,7 +56,7 @@ class LostVersionLookupTest {
                             Erasures.NONE,
                             _ -> null,
                             _ -> {});
-            LookupCost cost = index.lookups().count();
+            IndexLookupCounters cost = index.lookups().count();
             try (FrameCursor cursor = reader.cursor()) {
                 FoundEvent found = new FoundEvent();
                 long last = reader.lastVersionUpTo(stream, LOST, found);

@@ -138,7 +138,7 @@ class RecentStreamFilterTest {
     }
 
     private double probesForNewStream() throws IOException {
-        LookupCost cost = index.lookups().count();
+        IndexLookupCounters cost = index.lookups().count();
         for (int i = 0; i < 1_000; i++) {
             assertThat(index.lastStreamVersion(keyOf(-2 - i), 0)).isEqualTo(-1);
         }

@@ -3,7 +3,7 @@ package io.sierra.storage.io;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
 
-import io.sierra.storage.io.Faults.Operation;
+import io.sierra.storage.io.DiskFaultInjector.Operation;
 import java.io.IOException;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;

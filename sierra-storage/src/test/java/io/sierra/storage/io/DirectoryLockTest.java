@@ -148,7 +148,7 @@ class DirectoryLockTest {
             device.lock();
             device.requireLock();
             try (DeviceFile file = device.open("LOCK")) {
-                file.write(TestBytes.of("%-19s\n".formatted(OWN_PID)), 0);
+                file.write(AsciiFileHelper.of("%-19s\n".formatted(OWN_PID)), 0);
             }
             assertThatIOException()
                     .isThrownBy(device::requireLock)

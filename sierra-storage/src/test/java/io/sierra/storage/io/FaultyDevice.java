@@ -1,26 +1,26 @@
 package io.sierra.storage.io;
 
-import io.sierra.storage.io.Faults.Operation;
+import io.sierra.storage.io.DiskFaultInjector.Operation;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.List;
 import java.util.Optional;
 
-/** A device wrapper that injects the {@link Faults} that a test requests. */
+/** A device wrapper that injects the {@link DiskFaultInjector} that a test requests. */
 public final class FaultyDevice implements Device {
     private final Device device;
-    private final Faults faults;
+    private final DiskFaultInjector faults;
 
     public FaultyDevice(Device device) {
-        this(device, new Faults());
+        this(device, new DiskFaultInjector());
     }
 
-    private FaultyDevice(Device device, Faults faults) {
+    private FaultyDevice(Device device, DiskFaultInjector faults) {
         this.faults = faults;
         this.device = device;
     }
 
-    public Faults faults() {
+    public DiskFaultInjector faults() {
         return faults;
     }
 

@@ -3,16 +3,16 @@ package io.sierra.storage.io;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatIOException;
 
-import io.sierra.storage.io.Faults.Operation;
+import io.sierra.storage.io.DiskFaultInjector.Operation;
 import java.io.IOException;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
 import org.junit.jupiter.api.Test;
 
-class FaultyDeviceTest extends DeviceContract {
+class FaultyDeviceTest extends AbstractDeviceContractTest {
     private final FaultyDevice device = new FaultyDevice(new MemoryDevice());
-    private final Faults faults = device.faults();
+    private final DiskFaultInjector faults = device.faults();
 
     @Override
     Device newDevice() {
@@ -53,35 +53,35 @@ class FaultyDeviceTest extends DeviceContract {
     void shortenWrite_writesAPartAndFails() throws IOException {
         DeviceFile file = device.create("a");
         faults.shortenWrite(2, 3);
-        file.write(TestBytes.of("one"), 0);
-        assertThatIOException().isThrownBy(() -> file.write(TestBytes.of("three"), 3));
-        assertThat(TestBytes.readFile(device, "a")).isEqualTo("onethr");
-        file.write(TestBytes.of("three"), 3);
-        assertThat(TestBytes.readFile(device, "a")).isEqualTo("onethree");
+        file.write(AsciiFileHelper.of("one"), 0);
+        assertThatIOException().isThrownBy(() -> file.write(AsciiFileHelper.of("three"), 3));
+        assertThat(AsciiFileHelper.readFile(device, "a")).isEqualTo("onethr");
+        file.write(AsciiFileHelper.of("three"), 3);
+        assertThat(AsciiFileHelper.readFile(device, "a")).isEqualTo("onethree");
     }
 
     @Test
     void setUsableBytes_simulatesFullDiskAndFreedSpace() throws IOException {
         DeviceFile file = device.create("a");
         faults.setUsableBytes(4);
-        file.write(TestBytes.of("123"), 0);
+        file.write(AsciiFileHelper.of("123"), 0);
         assertThat(device.usableBytes()).isEqualTo(1);
         assertThatIOException()
-                .isThrownBy(() -> file.write(TestBytes.of("456"), 3))
+                .isThrownBy(() -> file.write(AsciiFileHelper.of("456"), 3))
                 .withMessageContaining("No space left");
         assertThat(device.usableBytes()).isZero();
-        assertThat(TestBytes.readFile(device, "a")).isEqualTo("1234");
+        assertThat(AsciiFileHelper.readFile(device, "a")).isEqualTo("1234");
         faults.setUsableBytes(100);
-        file.write(TestBytes.of("456"), 3);
-        assertThat(TestBytes.readFile(device, "a")).isEqualTo("123456");
+        file.write(AsciiFileHelper.of("456"), 3);
+        assertThat(AsciiFileHelper.readFile(device, "a")).isEqualTo("123456");
     }
 
     @Test
     void crashAfter_failsEverythingFromThenOn() throws IOException {
         DeviceFile file = device.create("a");
         faults.crashAfter(1);
-        file.write(TestBytes.of("1"), 0);
-        assertThatIOException().isThrownBy(() -> file.write(TestBytes.of("2"), 1));
+        file.write(AsciiFileHelper.of("1"), 0);
+        assertThatIOException().isThrownBy(() -> file.write(AsciiFileHelper.of("2"), 1));
         assertThatIOException().isThrownBy(file::sync);
         assertThatIOException().isThrownBy(device::usableBytes);
     }
@@ -90,14 +90,14 @@ class FaultyDeviceTest extends DeviceContract {
     void pauseNext_blocksOneSyncWhileWritesContinue() throws Exception {
         DeviceFile file = device.create("a");
         try (ExecutorService thread = Executors.newSingleThreadExecutor();
-                Pause pause = faults.pauseNext(Operation.SYNC)) {
+                DiskOperationPause pause = faults.pauseNext(Operation.SYNC)) {
             Future<?> sync =
                     thread.submit(() -> {
                         file.sync();
                         return null;
                     });
             pause.awaitReached();
-            file.write(TestBytes.of("meanwhile"), 0);
+            file.write(AsciiFileHelper.of("meanwhile"), 0);
             file.sync();
             assertThat(sync.isDone()).isFalse();
             pause.release();
@@ -107,25 +107,25 @@ class FaultyDeviceTest extends DeviceContract {
 
     @Test
     void setReadOnlyAfter_rejectsChangesAndServesReads() throws IOException {
-        TestBytes.createFile(device, "a", "abc");
+        AsciiFileHelper.createFile(device, "a", "abc");
         DeviceFile file = device.open("a");
         faults.setReadOnlyAfter(1);
         file.sync();
         assertThatIOException()
-                .isThrownBy(() -> file.write(TestBytes.of("x"), 0))
+                .isThrownBy(() -> file.write(AsciiFileHelper.of("x"), 0))
                 .withMessageContaining("Read-only file system");
         assertThatIOException().isThrownBy(() -> device.create("b"));
         assertThatIOException().isThrownBy(() -> device.delete("a"));
-        assertThat(TestBytes.readFile(device, "a")).isEqualTo("abc");
+        assertThat(AsciiFileHelper.readFile(device, "a")).isEqualTo("abc");
         assertThat(faults.hits()).isEqualTo(3);
         faults.heal();
-        file.write(TestBytes.of("x"), 0);
+        file.write(AsciiFileHelper.of("x"), 0);
     }
 
     @Test
     void flipBits_changesOneByte() throws IOException {
-        TestBytes.createFile(device, "a", "abc");
+        AsciiFileHelper.createFile(device, "a", "abc");
         device.flipBits("a", 1, 0x01);
-        assertThat(TestBytes.readFile(device, "a")).isEqualTo("acc");
+        assertThat(AsciiFileHelper.readFile(device, "a")).isEqualTo("acc");
     }
 }

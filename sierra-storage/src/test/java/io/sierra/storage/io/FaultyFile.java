@@ -1,6 +1,6 @@
 package io.sierra.storage.io;
 
-import io.sierra.storage.io.Faults.Operation;
+import io.sierra.storage.io.DiskFaultInjector.Operation;
 import java.io.IOException;
 import java.lang.foreign.Arena;
 import java.lang.foreign.MemorySegment;
@@ -11,14 +11,14 @@ import org.jspecify.annotations.Nullable;
 final class FaultyFile implements DeviceFile {
     private final String path;
     private final DeviceFile file;
-    private final Faults faults;
+    private final DiskFaultInjector faults;
     private final int blockBytes;
 
-    FaultyFile(String path, DeviceFile file, Faults faults) {
+    FaultyFile(String path, DeviceFile file, DiskFaultInjector faults) {
         this(path, file, faults, /* blockBytes= */ 1);
     }
 
-    FaultyFile(String path, DeviceFile file, Faults faults, int blockBytes) {
+    FaultyFile(String path, DeviceFile file, DiskFaultInjector faults, int blockBytes) {
         this.blockBytes = blockBytes;
         this.path = path;
         this.file = file;

@@ -10,7 +10,7 @@ import java.nio.file.Path;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-class FileDeviceTest extends DeviceContract {
+class FileDeviceTest extends AbstractDeviceContractTest {
     @TempDir private Path directory;
 
     @Override
@@ -44,11 +44,11 @@ class FileDeviceTest extends DeviceContract {
         try (Device device = FileDevice.open(directory, _ -> 2 * Device.MAX_BLOCK_BYTES)) {
             try (DeviceFile file = device.createUncached("a")) {
                 assertThat(file.blockBytes()).isEqualTo(1);
-                file.write(TestBytes.of("hello"), 3);
+                file.write(AsciiFileHelper.of("hello"), 3);
             }
             try (DeviceFile file = device.openUncachedForReading("a")) {
                 assertThat(file.blockBytes()).isEqualTo(1);
-                assertThat(TestBytes.read(file, 3, 5)).isEqualTo("hello");
+                assertThat(AsciiFileHelper.read(file, 3, 5)).isEqualTo("hello");
             }
         }
     }
@@ -60,7 +60,7 @@ class FileDeviceTest extends DeviceContract {
         try (Device device = FileDevice.open(directory, _ -> 0);
                 DeviceFile file = device.openUncachedForReading("a")) {
             assertThat(file.blockBytes()).isEqualTo(1);
-            assertThat(TestBytes.read(file, 0, 5)).isEqualTo("hello");
+            assertThat(AsciiFileHelper.read(file, 0, 5)).isEqualTo("hello");
         }
     }
 

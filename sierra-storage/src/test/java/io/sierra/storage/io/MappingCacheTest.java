@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatIOException;
 import static org.assertj.core.api.Assertions.assertThatIllegalStateException;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.sierra.storage.io.Faults.Operation;
+import io.sierra.storage.io.DiskFaultInjector.Operation;
 import io.sierra.storage.io.MappingCache.Counters;
 import io.sierra.storage.io.MappingCache.Lease;
 import io.sierra.testing.IntegrationTest;
@@ -40,14 +40,14 @@ class MappingCacheTest {
     @BeforeEach
     void createFiles() throws IOException {
         for (String name : List.of("a", "b", "c"))
-            TestBytes.createFile(device, name, "file " + name);
+            AsciiFileHelper.createFile(device, name, "file " + name);
     }
 
     @Test
     void acquire_twice_sharesTheMapping() throws IOException {
         try (Lease first = cache.acquire("a");
                 Lease second = cache.acquire("a")) {
-            assertThat(TestBytes.of(first.segment())).isEqualTo("file a");
+            assertThat(AsciiFileHelper.of(first.segment())).isEqualTo("file a");
             assertThat(second.segment()).isSameAs(first.segment());
         }
         cache.acquire("a").close();
@@ -110,7 +110,7 @@ class MappingCacheTest {
     void invalidate_idleMapping_unmapsImmediatelyAndRemaps() throws IOException {
         MemorySegment old = use("a");
         device.delete("a");
-        TestBytes.createFile(device, "a", "longer file a");
+        AsciiFileHelper.createFile(device, "a", "longer file a");
         cache.invalidate("a");
         assertThat(old.scope().isAlive()).isFalse();
         assertThat(use("a").byteSize()).isEqualTo(13);
@@ -125,10 +125,10 @@ class MappingCacheTest {
         cache.invalidate("a");
         try (Lease fresh = cache.acquire("a")) {
             assertThat(fresh.segment()).isNotSameAs(segment);
-            assertThat(TestBytes.of(segment)).isEqualTo("file a");
+            assertThat(AsciiFileHelper.of(segment)).isEqualTo("file a");
             old.close();
             assertThat(segment.scope().isAlive()).isFalse();
-            assertThat(TestBytes.of(fresh.segment())).isEqualTo("file a");
+            assertThat(AsciiFileHelper.of(fresh.segment())).isEqualTo("file a");
         }
         cache.invalidate("never mapped");
         assertThat(cache.counters().mappedBytes()).isEqualTo(6);
@@ -154,7 +154,7 @@ class MappingCacheTest {
             try (Lease fresh = file.acquire()) {
                 assertThat(fresh.segment()).isNotSameAs(old.segment());
             }
-            assertThat(TestBytes.of(old.segment())).isEqualTo("file a");
+            assertThat(AsciiFileHelper.of(old.segment())).isEqualTo("file a");
         }
         assertThat(cache.counters().mappings()).isEqualTo(1);
     }
@@ -170,7 +170,7 @@ class MappingCacheTest {
         use("c");
         assertThat(old.scope().isAlive()).isFalse();
         try (Lease fresh = file.acquire()) {
-            assertThat(TestBytes.of(fresh.segment())).isEqualTo("file a");
+            assertThat(AsciiFileHelper.of(fresh.segment())).isEqualTo("file a");
         }
     }
 
@@ -189,7 +189,7 @@ class MappingCacheTest {
         assertThatIOException().isThrownBy(() -> cache.acquire("a"));
         assertThatIOException().isThrownBy(() -> cache.acquire("missing"));
         assertThat(cache.counters()).isEqualTo(new Counters(0, 2, 0, 0, 0));
-        assertThat(TestBytes.of(use("a"))).isEqualTo("file a");
+        assertThat(AsciiFileHelper.of(use("a"))).isEqualTo("file a");
     }
 
     @Test
@@ -197,7 +197,7 @@ class MappingCacheTest {
         FutureTask<String> bystander =
                 new FutureTask<>(() -> {
                     try (Lease lease = cache.acquire("a")) {
-                        return TestBytes.of(lease.segment());
+                        return AsciiFileHelper.of(lease.segment());
                     }
                 });
         Thread thread = new Thread(bystander);
@@ -236,7 +236,7 @@ class MappingCacheTest {
         try (Device files = FileDevice.open(directory);
                 ExecutorService threads = Executors.newFixedThreadPool(4)) {
             MappingCache hammered = new MappingCache(files, 3);
-            for (int i = 0; i < 8; i++) TestBytes.createFile(files, "f" + i, "file " + i);
+            for (int i = 0; i < 8; i++) AsciiFileHelper.createFile(files, "f" + i, "file " + i);
             List<MappingCache.MappedFile> mapped =
                     IntStream.range(0, 8).mapToObj(i -> hammered.file("f" + i)).toList();
             List<Future<Void>> results = new ArrayList<>();
@@ -258,7 +258,8 @@ class MappingCacheTest {
         try (FileDevice files = FileDevice.open(directory);
                 ExecutorService threads = Executors.newFixedThreadPool(2);
                 MappingCache small = new MappingCache(files, 1)) {
-            for (String name : List.of("a", "b", "grows")) TestBytes.createFile(files, name, name);
+            for (String name : List.of("a", "b", "grows"))
+                AsciiFileHelper.createFile(files, name, name);
             AtomicBoolean end = new AtomicBoolean();
             List<Future<?>> evicting = new ArrayList<>();
             for (String name : List.of("a", "b")) {
@@ -299,9 +300,9 @@ class MappingCacheTest {
                 boolean byPath = random.nextBoolean();
                 try (Lease lease =
                         byPath ? cache.acquire("f" + file) : mapped.get(file).acquire()) {
-                    assertThat(TestBytes.of(lease.segment())).isEqualTo("file " + file);
+                    assertThat(AsciiFileHelper.of(lease.segment())).isEqualTo("file " + file);
                     if (random.nextInt(10) == 0) cache.invalidate("f" + random.nextInt(8));
-                    assertThat(TestBytes.of(lease.segment())).isEqualTo("file " + file);
+                    assertThat(AsciiFileHelper.of(lease.segment())).isEqualTo("file " + file);
                 }
             }
             return null;

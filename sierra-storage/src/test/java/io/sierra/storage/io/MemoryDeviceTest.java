@@ -12,7 +12,7 @@ import java.util.random.RandomGenerator;
 import java.util.random.RandomGeneratorFactory;
 import org.junit.jupiter.api.Test;
 
-class MemoryDeviceTest extends DeviceContract {
+class MemoryDeviceTest extends AbstractDeviceContractTest {
     private static final int CRASHES = 200;
 
     @Override
@@ -23,7 +23,7 @@ class MemoryDeviceTest extends DeviceContract {
     @Test
     void crash_keepsSyncedData() throws IOException {
         for (MemoryDevice after : allCrashesOf(MemoryDeviceTest::synced)) {
-            assertThat(TestBytes.readFile(after, "a")).isEqualTo("old");
+            assertThat(AsciiFileHelper.readFile(after, "a")).isEqualTo("old");
         }
     }
 
@@ -31,7 +31,7 @@ class MemoryDeviceTest extends DeviceContract {
     void crash_keepsOrLosesEachUnsyncedSectorIndependently() throws IOException {
         Set<String> seen = new HashSet<>();
         for (MemoryDevice after : allCrashesOf(MemoryDeviceTest::overwrittenSectors)) {
-            String text = TestBytes.readFile(after, "a");
+            String text = AsciiFileHelper.readFile(after, "a");
             assertThat(text).hasSize(1536);
             for (int i = 0; i < 1536; i += 512) {
                 assertThat(text.substring(i, i + 512)).isIn("o".repeat(512), "n".repeat(512));
@@ -47,7 +47,7 @@ class MemoryDeviceTest extends DeviceContract {
     void crash_sectorWrittenTwice_holdsAnyOfItsVersions() throws IOException {
         Set<String> seen = new HashSet<>();
         for (MemoryDevice after : allCrashesOf(MemoryDeviceTest::overwrittenTwice)) {
-            String text = TestBytes.readFile(after, "a");
+            String text = AsciiFileHelper.readFile(after, "a");
             assertThat(text).matches("(o{512}|m{512}|n{512}){2}");
             seen.add("" + text.charAt(0) + text.charAt(512));
         }
@@ -59,7 +59,7 @@ class MemoryDeviceTest extends DeviceContract {
     void crash_unsyncedGrowth_leavesAnyIntermediateLength() throws IOException {
         Set<Integer> lengths = new HashSet<>();
         for (MemoryDevice after : allCrashesOf(MemoryDeviceTest::grown)) {
-            String text = TestBytes.readFile(after, "a");
+            String text = AsciiFileHelper.readFile(after, "a");
             assertThat(text).startsWith("old").matches("old[n\0]*");
             lengths.add(text.length());
         }
@@ -71,7 +71,7 @@ class MemoryDeviceTest extends DeviceContract {
         String old = "o".repeat(2000);
         Set<String> seen = new HashSet<>();
         for (MemoryDevice after : allCrashesOf(MemoryDeviceTest::truncated)) {
-            seen.add(TestBytes.readFile(after, "a"));
+            seen.add(AsciiFileHelper.readFile(after, "a"));
         }
         assertThat(seen).containsExactlyInAnyOrder(old, old.substring(0, 700));
     }
@@ -79,7 +79,7 @@ class MemoryDeviceTest extends DeviceContract {
     @Test
     void crash_survivingTruncation_exposesNoTruncatedBytes() throws IOException {
         for (MemoryDevice after : allCrashesOf(MemoryDeviceTest::truncatedAndRewritten)) {
-            String text = TestBytes.readFile(after, "a");
+            String text = AsciiFileHelper.readFile(after, "a");
             if (text.length() == 2000 && text.substring(700).equals("o".repeat(1300))) continue;
             assertThat(text).matches("o{700}[n\0]*");
         }
@@ -91,7 +91,7 @@ class MemoryDeviceTest extends DeviceContract {
         Set<Character> kept = new HashSet<>();
         Set<Character> lost = new HashSet<>();
         for (MemoryDevice after : allCrashesOf(MemoryDeviceTest::writtenTruncatedAndRewritten)) {
-            String text = TestBytes.readFile(after, "a");
+            String text = AsciiFileHelper.readFile(after, "a");
             if (text.matches("[om]{2048}")) {
                 lost.add(text.charAt(1024));
             } else {
@@ -106,7 +106,7 @@ class MemoryDeviceTest extends DeviceContract {
     @Test
     void crash_syncedTruncationAndRewrite_areDurable() throws IOException {
         for (MemoryDevice after : allCrashesOf(MemoryDeviceTest::truncatedSyncedAndRewritten)) {
-            assertThat(TestBytes.readFile(after, "a"))
+            assertThat(AsciiFileHelper.readFile(after, "a"))
                     .isEqualTo("o".repeat(700) + "n".repeat(1300));
         }
     }
@@ -124,7 +124,7 @@ class MemoryDeviceTest extends DeviceContract {
     void crash_unsyncedRename_isAtomic() throws IOException {
         Set<String> seen = new HashSet<>();
         for (MemoryDevice after : allCrashesOf(MemoryDeviceTest::unsyncedRename)) {
-            seen.add(after.list("") + TestBytes.readFile(after, "a"));
+            seen.add(after.list("") + AsciiFileHelper.readFile(after, "a"));
         }
         assertThat(seen).containsExactlyInAnyOrder("[a]new", "[a, tmp]old");
     }
@@ -159,12 +159,13 @@ class MemoryDeviceTest extends DeviceContract {
 
     @Test
     void crash_losingOrKeepingAllUnsynced_isDeterministic() throws IOException {
-        assertThat(TestBytes.readFile(grown().crashLosingAllUnsynced(), "a")).isEqualTo("old");
-        assertThat(TestBytes.readFile(grown().crashKeepingAllUnsynced(), "a"))
+        assertThat(AsciiFileHelper.readFile(grown().crashLosingAllUnsynced(), "a"))
+                .isEqualTo("old");
+        assertThat(AsciiFileHelper.readFile(grown().crashKeepingAllUnsynced(), "a"))
                 .isEqualTo("old" + "n".repeat(1997));
-        assertThat(TestBytes.readFile(overwrittenTwice().crashLosingAllUnsynced(), "a"))
+        assertThat(AsciiFileHelper.readFile(overwrittenTwice().crashLosingAllUnsynced(), "a"))
                 .isEqualTo("o".repeat(1024));
-        assertThat(TestBytes.readFile(overwrittenTwice().crashKeepingAllUnsynced(), "a"))
+        assertThat(AsciiFileHelper.readFile(overwrittenTwice().crashKeepingAllUnsynced(), "a"))
                 .isEqualTo("n".repeat(1024));
         assertThat(truncated().crashLosingAllUnsynced().openForReading("a").size()).isEqualTo(2000);
         assertThat(truncated().crashKeepingAllUnsynced().openForReading("a").size()).isEqualTo(700);
@@ -173,13 +174,13 @@ class MemoryDeviceTest extends DeviceContract {
     @Test
     void crash_leavesNothingUnsynced() throws IOException {
         MemoryDevice first = grown().crashKeepingAllUnsynced();
-        assertThat(TestBytes.readFile(first.crashLosingAllUnsynced(), "a")).hasSize(2000);
+        assertThat(AsciiFileHelper.readFile(first.crashLosingAllUnsynced(), "a")).hasSize(2000);
     }
 
     @Test
     void crash_sameSeed_givesSameDisk() throws IOException {
-        String once = TestBytes.readFile(overwrittenSectors().crash(random(7)), "a");
-        String again = TestBytes.readFile(overwrittenSectors().crash(random(7)), "a");
+        String once = AsciiFileHelper.readFile(overwrittenSectors().crash(random(7)), "a");
+        String again = AsciiFileHelper.readFile(overwrittenSectors().crash(random(7)), "a");
         assertThat(again).isEqualTo(once);
     }
 
@@ -190,12 +191,12 @@ class MemoryDeviceTest extends DeviceContract {
         try (Arena arena = Arena.ofShared()) {
             MemorySegment map = file.map(0, 3, arena);
             device.crashKeepingAllUnsynced();
-            assertThatIOException().isThrownBy(() -> file.write(TestBytes.of("x"), 0));
+            assertThatIOException().isThrownBy(() -> file.write(AsciiFileHelper.of("x"), 0));
             assertThatIOException().isThrownBy(file::sync);
             assertThatIOException().isThrownBy(() -> device.open("a"));
             assertThatIOException().isThrownBy(() -> device.syncDirectory(""));
             assertThatIOException().isThrownBy(() -> device.exists("a"));
-            assertThat(TestBytes.of(map)).isEqualTo("old");
+            assertThat(AsciiFileHelper.of(map)).isEqualTo("old");
         }
     }
 
@@ -203,8 +204,8 @@ class MemoryDeviceTest extends DeviceContract {
     void flipBits_isVisibleAndSurvivesCrash() throws IOException {
         MemoryDevice device = synced();
         device.flipBits("a", 1, 1);
-        assertThat(TestBytes.readFile(device, "a")).isEqualTo("omd");
-        assertThat(TestBytes.readFile(device.crashLosingAllUnsynced(), "a")).isEqualTo("omd");
+        assertThat(AsciiFileHelper.readFile(device, "a")).isEqualTo("omd");
+        assertThat(AsciiFileHelper.readFile(device.crashLosingAllUnsynced(), "a")).isEqualTo("omd");
     }
 
     /** After a failed sync, ext4 and XFS mark the pages clean, so no later sync writes them. */
@@ -213,13 +214,14 @@ class MemoryDeviceTest extends DeviceContract {
         MemoryDevice device = syncedFile("o".repeat(1024));
         FaultyDevice faulty = new FaultyDevice(device);
         DeviceFile file = faulty.open("a");
-        file.write(TestBytes.of("n".repeat(1024)), 0);
-        faulty.faults().failOnce(Faults.Operation.SYNC, 1);
+        file.write(AsciiFileHelper.of("n".repeat(1024)), 0);
+        faulty.faults().failOnce(DiskFaultInjector.Operation.SYNC, 1);
         assertThatIOException().isThrownBy(file::sync);
-        file.write(TestBytes.of("m".repeat(512)), 512);
+        file.write(AsciiFileHelper.of("m".repeat(512)), 512);
         file.sync();
-        assertThat(TestBytes.readFile(device, "a")).isEqualTo("n".repeat(512) + "m".repeat(512));
-        assertThat(TestBytes.readFile(device.crashLosingAllUnsynced(), "a"))
+        assertThat(AsciiFileHelper.readFile(device, "a"))
+                .isEqualTo("n".repeat(512) + "m".repeat(512));
+        assertThat(AsciiFileHelper.readFile(device.crashLosingAllUnsynced(), "a"))
                 .isEqualTo("o".repeat(512) + "m".repeat(512));
     }
 
@@ -228,7 +230,7 @@ class MemoryDeviceTest extends DeviceContract {
         Set<Character> forgotten = new HashSet<>();
         for (MemoryDevice after :
                 allCrashesOf(MemoryDeviceTest::halfWrittenAgainAfterAFailedSync)) {
-            String text = TestBytes.readFile(after, "a");
+            String text = AsciiFileHelper.readFile(after, "a");
             forgotten.add(text.charAt(0));
             assertThat(text.substring(512)).isEqualTo("x".repeat(512));
         }
@@ -239,7 +241,7 @@ class MemoryDeviceTest extends DeviceContract {
     @Test
     void failedSync_ofTruncatedFile_restoresNoTruncatedBytes() throws IOException {
         for (MemoryDevice after : allCrashesOf(MemoryDeviceTest::truncatedTwiceAroundFailedSync)) {
-            assertThat(TestBytes.readFile(after, "a")).matches("o{700}\0*");
+            assertThat(AsciiFileHelper.readFile(after, "a")).matches("o{700}\0*");
         }
     }
 
@@ -248,14 +250,14 @@ class MemoryDeviceTest extends DeviceContract {
         MemoryDevice device = syncedFile("o".repeat(5_000));
         device.setUsableBytes(4_096);
         DeviceFile file = device.open("a");
-        file.write(TestBytes.of("n".repeat(8_192)), 0); // overwrites existing bytes
+        file.write(AsciiFileHelper.of("n".repeat(8_192)), 0); // overwrites existing bytes
         assertThat(device.usableBytes()).isEqualTo(4_096);
         file.setSize(1 << 20);
         assertThat(device.usableBytes()).isEqualTo(4_096);
         assertThatIOException()
-                .isThrownBy(() -> file.write(TestBytes.of("n".repeat(8_192)), 8_192))
+                .isThrownBy(() -> file.write(AsciiFileHelper.of("n".repeat(8_192)), 8_192))
                 .withMessageContaining("No space left");
-        assertThat(TestBytes.read(file, 8_192, 8_192))
+        assertThat(AsciiFileHelper.read(file, 8_192, 8_192))
                 .isEqualTo("n".repeat(4_096) + "\0".repeat(4_096));
         assertThatIOException().isThrownBy(() -> device.create("b"));
         device.delete("a");
@@ -267,8 +269,8 @@ class MemoryDeviceTest extends DeviceContract {
     void copy_isIndependentOfOriginal() throws IOException {
         MemoryDevice device = grown();
         MemoryDevice copy = device.copy();
-        device.open("a").write(TestBytes.of("x"), 0);
-        assertThat(TestBytes.readFile(copy.crashLosingAllUnsynced(), "a"))
+        device.open("a").write(AsciiFileHelper.of("x"), 0);
+        assertThat(AsciiFileHelper.readFile(copy.crashLosingAllUnsynced(), "a"))
                 .isEqualTo("old" + "n".repeat(1997));
     }
 
@@ -297,7 +299,7 @@ class MemoryDeviceTest extends DeviceContract {
     private static MemoryDevice syncedFile(String text) throws IOException {
         MemoryDevice device = new MemoryDevice();
         try (DeviceFile file = device.create("a")) {
-            file.write(TestBytes.of(text), 0);
+            file.write(AsciiFileHelper.of(text), 0);
             file.sync();
         }
         device.syncDirectory("");
@@ -306,15 +308,15 @@ class MemoryDeviceTest extends DeviceContract {
 
     private static MemoryDevice overwrittenSectors() throws IOException {
         MemoryDevice device = syncedFile("o".repeat(1536));
-        device.open("a").write(TestBytes.of("n".repeat(1536)), 0);
+        device.open("a").write(AsciiFileHelper.of("n".repeat(1536)), 0);
         return device;
     }
 
     private static MemoryDevice overwrittenTwice() throws IOException {
         MemoryDevice device = syncedFile("o".repeat(1024));
         try (DeviceFile file = device.open("a")) {
-            file.write(TestBytes.of("m".repeat(1024)), 0);
-            file.write(TestBytes.of("n".repeat(1024)), 0);
+            file.write(AsciiFileHelper.of("m".repeat(1024)), 0);
+            file.write(AsciiFileHelper.of("n".repeat(1024)), 0);
         }
         return device;
     }
@@ -323,7 +325,7 @@ class MemoryDeviceTest extends DeviceContract {
         MemoryDevice device = overwrittenTwice();
         failSync(device);
         try (DeviceFile file = device.open("a")) {
-            file.write(TestBytes.of("x".repeat(512)), 512);
+            file.write(AsciiFileHelper.of("x".repeat(512)), 512);
             file.sync();
         }
         return device;
@@ -342,13 +344,13 @@ class MemoryDeviceTest extends DeviceContract {
 
     private static void failSync(MemoryDevice device) throws IOException {
         FaultyDevice faulty = new FaultyDevice(device);
-        faulty.faults().failOnce(Faults.Operation.SYNC, 1);
+        faulty.faults().failOnce(DiskFaultInjector.Operation.SYNC, 1);
         assertThatIOException().isThrownBy(() -> faulty.open("a").sync());
     }
 
     private static MemoryDevice grown() throws IOException {
         MemoryDevice device = synced();
-        device.open("a").write(TestBytes.of("n".repeat(1997)), 3);
+        device.open("a").write(AsciiFileHelper.of("n".repeat(1997)), 3);
         return device;
     }
 
@@ -360,16 +362,16 @@ class MemoryDeviceTest extends DeviceContract {
 
     private static MemoryDevice truncatedAndRewritten() throws IOException {
         MemoryDevice device = truncated();
-        device.open("a").write(TestBytes.of("n".repeat(1300)), 700);
+        device.open("a").write(AsciiFileHelper.of("n".repeat(1300)), 700);
         return device;
     }
 
     private static MemoryDevice writtenTruncatedAndRewritten() throws IOException {
         MemoryDevice device = syncedFile("o".repeat(2048));
         try (DeviceFile file = device.open("a")) {
-            file.write(TestBytes.of("m".repeat(2048)), 0);
+            file.write(AsciiFileHelper.of("m".repeat(2048)), 0);
             file.setSize(1024);
-            file.write(TestBytes.of("n".repeat(1024)), 1024);
+            file.write(AsciiFileHelper.of("n".repeat(1024)), 1024);
         }
         return device;
     }
@@ -390,7 +392,7 @@ class MemoryDeviceTest extends DeviceContract {
         MemoryDevice device = truncated();
         try (DeviceFile file = device.open("a")) {
             file.sync();
-            file.write(TestBytes.of("n".repeat(1300)), 700);
+            file.write(AsciiFileHelper.of("n".repeat(1300)), 700);
             file.sync();
         }
         return device;
@@ -407,7 +409,7 @@ class MemoryDeviceTest extends DeviceContract {
     private static MemoryDevice unsyncedRename() throws IOException {
         MemoryDevice device = synced();
         try (DeviceFile file = device.create("tmp")) {
-            file.write(TestBytes.of("new"), 0);
+            file.write(AsciiFileHelper.of("new"), 0);
             file.sync();
         }
         device.syncDirectory("");

@@ -37,7 +37,7 @@ final class MemoryFileImage {
     }
 
     private final List<MemorySegment> blocks = new ArrayList<>();
-    private final NavigableMap<Long, SectorHistory> unsyncedSectors = new TreeMap<>();
+    private final NavigableMap<Long, UnsyncedSectorHistory> unsyncedSectors = new TreeMap<>();
     private final Set<Long> forgottenSectors = new HashSet<>();
 
     /** The units of {@link MemoryDiskSpace#UNIT_BYTES} for which disk space is allocated. */
@@ -178,7 +178,7 @@ final class MemoryFileImage {
             unsyncedSectors.clear();
         } else {
             unsyncedSectors.keySet().retainAll(forgottenSectors);
-            unsyncedSectors.values().forEach(SectorHistory::commitTruncation);
+            unsyncedSectors.values().forEach(UnsyncedSectorHistory::commitTruncation);
         }
         syncedSize = size;
         truncatedAt = Long.MAX_VALUE;
@@ -269,7 +269,7 @@ final class MemoryFileImage {
         for (long sector = start / SECTOR_BYTES; sector * SECTOR_BYTES < usedEnd; sector++) {
             long offset = sector * SECTOR_BYTES;
             unsyncedSectors
-                    .computeIfAbsent(sector, _ -> new SectorHistory())
+                    .computeIfAbsent(sector, _ -> new UnsyncedSectorHistory())
                     .add(current().asSlice(offset, SECTOR_BYTES));
             if (!forgottenSectors.isEmpty()) forgottenSectors.remove(sector);
         }

@@ -2,7 +2,7 @@ package io.sierra.storage.io;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.sierra.storage.io.Faults.Operation;
+import io.sierra.storage.io.DiskFaultInjector.Operation;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
@@ -14,7 +14,7 @@ final class PackedFileTest {
     private static final int LENGTH = 20_000;
 
     private final MemoryDevice disk = new MemoryDevice();
-    private final Faults faults = new Faults();
+    private final DiskFaultInjector faults = new DiskFaultInjector();
 
     private DeviceFile open() throws IOException {
         return PackedFile.of(new FaultyFile(PATH, disk.open(PATH), faults), PATH);

@@ -3,7 +3,7 @@ package io.sierra.storage.segment;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.sierra.storage.io.DeviceFile;
-import io.sierra.storage.io.Faults.Operation;
+import io.sierra.storage.io.DiskFaultInjector.Operation;
 import io.sierra.storage.io.FaultyDevice;
 import io.sierra.storage.io.FileWindow;
 import io.sierra.storage.io.MemoryDevice;

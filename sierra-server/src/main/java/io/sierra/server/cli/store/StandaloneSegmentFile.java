@@ -1,6 +1,6 @@
 package io.sierra.server.cli.store;
 
-import io.sierra.storage.backup.internal.TargetLayout;
+import io.sierra.storage.backup.internal.BackupDirectoryLayout;
 import io.sierra.storage.bucket.internal.ArchiveOwnerFile;
 import io.sierra.storage.check.FrameScan;
 import io.sierra.storage.check.FrameScan.Step;
@@ -67,7 +67,7 @@ record StandaloneSegmentFile(Path path, SegmentId id) {
             if (!log.isEmpty()) {
                 return List.of(log);
             }
-            if (Files.exists(root.resolve(TargetLayout.STORE_ID))) {
+            if (Files.exists(root.resolve(BackupDirectoryLayout.STORE_ID))) {
                 // The copies come from different backups, so each one counts as a log of its own.
                 return copiesIn(root).stream().map(List::of).toList();
             }
@@ -91,10 +91,10 @@ record StandaloneSegmentFile(Path path, SegmentId id) {
     }
 
     private List<StandaloneSegmentFile> copiesIn(Path target) throws IOException {
-        Path directory = target.resolve(TargetLayout.segmentsDirectory(id.bucketId()));
+        Path directory = target.resolve(BackupDirectoryLayout.segmentsDirectory(id.bucketId()));
         List<StandaloneSegmentFile> copies = new ArrayList<>();
         for (String name : list(directory)) {
-            int number = TargetLayout.segmentNumberOf(name);
+            int number = BackupDirectoryLayout.segmentNumberOf(name);
             if (number >= id.segmentNumber()) {
                 copies.add(
                         new StandaloneSegmentFile(directory.resolve(name), idWithNumber(number)));

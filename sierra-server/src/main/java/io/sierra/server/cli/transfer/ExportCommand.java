@@ -4,7 +4,7 @@ import io.sierra.client.resp.RespValue;
 import io.sierra.protocol.id.StreamId;
 import io.sierra.server.cli.tool.CommandFailedException;
 import io.sierra.server.cli.tool.Progress;
-import io.sierra.storage.internal.SnapshotStreams;
+import io.sierra.storage.internal.SnapshotStreamNaming;
 import java.io.BufferedOutputStream;
 import java.io.FileDescriptor;
 import java.io.FileOutputStream;
@@ -133,7 +133,7 @@ final class ExportCommand extends RemoteCommand {
     /** Scans only the stream's current snapshots: later ones could cover unexported events. */
     private @Nullable ExportScanSpec snapshotsOf(StreamId base, ReconnectingClient link)
             throws IOException {
-        StreamId snapshots = SnapshotStreams.of(base);
+        StreamId snapshots = SnapshotStreamNaming.of(base);
         if (snapshots == null || base.toString().startsWith("$")) {
             return null;
         }

@@ -1,7 +1,7 @@
 package io.sierra.server.cli.transfer;
 
 import io.sierra.client.resp.RespValue;
-import io.sierra.storage.internal.SnapshotStreams;
+import io.sierra.storage.internal.SnapshotStreamNaming;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -29,7 +29,8 @@ final class ObsoleteSnapshotFinder {
             if (StreamRef.isSnapshotStream(stream)) {
                 UUID key = UUID.fromString(event.text("partition_key"));
                 StreamRef base = new StreamRef(stream, key).base();
-                SnapshotStreams.Header header = SnapshotStreams.headerOf(event.bytes("metadata"));
+                SnapshotStreamNaming.Header header =
+                        SnapshotStreamNaming.headerOf(event.bytes("metadata"));
                 if (base != null && header != null) {
                     snapshots.add(new Snapshot(element, base, header.coveredVersion()));
                 }

@@ -2,7 +2,7 @@ package io.sierra.server.cli.transfer;
 
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 
-import io.sierra.storage.internal.SnapshotStreams;
+import io.sierra.storage.internal.SnapshotStreamNaming;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
@@ -13,7 +13,7 @@ record SnapshotLine(EventLine line, StreamRef base, long coveredVersion) {
     static final long UNKNOWN = Long.MIN_VALUE;
 
     private static final Pattern VERSION =
-            Pattern.compile("\"" + SnapshotStreams.VERSION_FIELD + "\"\\s*:\\s*\"?(-?\\d+)");
+            Pattern.compile("\"" + SnapshotStreamNaming.VERSION_FIELD + "\"\\s*:\\s*\"?(-?\\d+)");
 
     /** Returns the line as a snapshot, or null if it is not in a snapshot stream. */
     static @Nullable SnapshotLine of(EventLine line) {
@@ -23,7 +23,7 @@ record SnapshotLine(EventLine line, StreamRef base, long coveredVersion) {
     }
 
     private static long versionIn(byte[] metadata) {
-        SnapshotStreams.Header header = SnapshotStreams.headerOf(metadata);
+        SnapshotStreamNaming.Header header = SnapshotStreamNaming.headerOf(metadata);
         return header == null ? UNKNOWN : header.coveredVersion();
     }
 

@@ -1,7 +1,7 @@
 package io.sierra.server.cli.transfer;
 
 import io.sierra.client.resp.RespValue;
-import io.sierra.storage.internal.SnapshotStreams;
+import io.sierra.storage.internal.SnapshotStreamNaming;
 import java.io.IOException;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -127,7 +127,8 @@ final class SnapshotMismatchPredictor {
         if (!(reply instanceof RespValue.Dictionary stored)) {
             return false;
         }
-        SnapshotStreams.Header header = SnapshotStreams.headerOf(stored.bytes("metadata"));
+        SnapshotStreamNaming.Header header =
+                SnapshotStreamNaming.headerOf(stored.bytes("metadata"));
         return header != null && header.coveredVersion() != snapshot.coveredVersion();
     }
 

@@ -3,7 +3,7 @@ package io.sierra.server.cli.transfer;
 import io.sierra.client.resp.RespValue;
 import io.sierra.protocol.id.StreamId;
 import io.sierra.storage.erase.Expiry;
-import io.sierra.storage.internal.SnapshotStreams;
+import io.sierra.storage.internal.SnapshotStreamNaming;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.Collection;
@@ -40,7 +40,7 @@ record StreamRef(String name, @Nullable UUID partitionKey) {
 
     /** Returns the stream whose snapshots this stream holds, or null if it holds no snapshots. */
     @Nullable StreamRef base() {
-        StreamId base = SnapshotStreams.baseOf(StreamId.of(name));
+        StreamId base = SnapshotStreamNaming.baseOf(StreamId.of(name));
         return base == null ? null : new StreamRef(base.toString(), partitionKey);
     }
 

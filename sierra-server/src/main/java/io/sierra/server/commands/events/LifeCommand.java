@@ -13,7 +13,7 @@ import io.sierra.server.connection.ReadContext;
 import io.sierra.server.connection.Request;
 import io.sierra.server.resp.RespWriter;
 import io.sierra.storage.Features;
-import io.sierra.storage.internal.TrimDetails;
+import io.sierra.storage.internal.TrimTombstoneMetadata;
 import io.sierra.storage.read.EventReader;
 import java.io.IOException;
 
@@ -69,7 +69,7 @@ public final class LifeCommand implements ServerCommand {
             long trimmedMillis =
                     withTrimmed && hasExpiredEvents
                             ? reader.trimHistory(streamId, key, context.watermark()).latestMillis()
-                            : TrimDetails.UNKNOWN;
+                            : TrimTombstoneMetadata.UNKNOWN;
             out.mapHeader(withTrimmed ? 5 : 4);
             out.bulk("begins");
             out.integer(generationStart);

@@ -5,7 +5,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import io.sierra.protocol.id.StreamId;
 import io.sierra.server.access.User;
 import io.sierra.server.connection.RefusedException;
-import io.sierra.storage.internal.SnapshotStreams;
+import io.sierra.storage.internal.SnapshotStreamNaming;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -48,7 +48,7 @@ final class RetentionPolicyAuthorizer {
                             .formatted(user.name(), TRIM_COMMAND));
         }
         StreamId snapshots =
-                pattern.endsWith("*") ? null : SnapshotStreams.of(StreamId.of(pattern));
+                pattern.endsWith("*") ? null : SnapshotStreamNaming.of(StreamId.of(pattern));
         if (snapshots != null && !user.mayAppendTo(snapshots)) {
             throw new RefusedException(
                     "%s: the policy also applies to the snapshots in %s"

@@ -20,7 +20,7 @@ import io.sierra.storage.erase.Expiry;
 import io.sierra.storage.read.EraseOrder;
 import io.sierra.storage.read.EventReader;
 import io.sierra.storage.read.EventView;
-import io.sierra.storage.read.internal.StreamTrim;
+import io.sierra.storage.read.internal.StreamTrimOperation;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
@@ -92,7 +92,7 @@ public record StreamOrder(
     private void begin(
             Client client, Maker factory, BiConsumer<@Nullable Stored, RespWriter> reply) {
         requireRight(client.access().limits(), streamId);
-        if (StreamTrim.isReserved(streamId, key)) {
+        if (StreamTrimOperation.isReserved(streamId, key)) {
             throw Words.invalidArgument(
                     "stream " + streamId + " is a system stream and cannot be erased or trimmed");
         }
@@ -126,8 +126,8 @@ public record StreamOrder(
     public @Nullable Stored store(Node node, String user, Maker factory) throws IOException {
         int partitionId = node.partitioning().partitionOf(key);
         EventReader reader = node.reader();
-        StreamTrim.Outcome outcome =
-                StreamTrim.append(
+        StreamTrimOperation.Outcome outcome =
+                StreamTrimOperation.append(
                         () -> {
                             // Catch up first, or the tombstone could miss events that other nodes
                             // acknowledged.
@@ -177,8 +177,8 @@ public record StreamOrder(
         };
     }
 
-    StreamTrim trim() {
-        return new StreamTrim(streamId, key, id);
+    StreamTrimOperation trim() {
+        return new StreamTrimOperation(streamId, key, id);
     }
 
     /** Returns the tombstone that an earlier attempt stored with this event id, or null. */

@@ -4,7 +4,7 @@ import io.sierra.protocol.event.EventSelection;
 import io.sierra.protocol.id.PartitionKey;
 import io.sierra.protocol.id.StreamId;
 import io.sierra.server.connection.ReadContext;
-import io.sierra.storage.internal.TrimDetails;
+import io.sierra.storage.internal.TrimTombstoneMetadata;
 import io.sierra.storage.read.EventReader;
 import io.sierra.storage.read.EventView;
 import io.sierra.storage.read.EventVisitor;
@@ -91,7 +91,9 @@ public final class EntryPosition {
             return id;
         }
         long millis = reader.trimHistory(streamId, key, watermark).latestMillis();
-        return millis == TrimDetails.UNKNOWN ? EntryId.MIN : new EntryId(millis, lastVersion);
+        return millis == TrimTombstoneMetadata.UNKNOWN
+                ? EntryId.MIN
+                : new EntryId(millis, lastVersion);
     }
 
     /** Returns the first version after an id, or the stream's next version if no entry follows. */
@@ -147,7 +149,7 @@ public final class EntryPosition {
         }
         long latest = reader.trimHistory(streamId, key, watermark).latestMillis();
         // Release 0.2.0 wrote tombstones without a time. An id that is only a time has version 0.
-        return latest == TrimDetails.UNKNOWN ? id.version() > 0 : id.millis() <= latest;
+        return latest == TrimTombstoneMetadata.UNKNOWN ? id.version() > 0 : id.millis() <= latest;
     }
 
     /** Runs one bounded step of a search; returns true if the search has finished. */

@@ -4,7 +4,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.sierra.protocol.id.StreamId;
 import io.sierra.server.access.User;
-import io.sierra.storage.internal.SnapshotStreams;
+import io.sierra.storage.internal.SnapshotStreamNaming;
 import org.jspecify.annotations.Nullable;
 
 /** What a user may learn about retention policies. A null user is unrestricted. */
@@ -21,7 +21,7 @@ public record PolicyVisibility(@Nullable User user) {
             return user == null || user.seesAllWith(prefixOf(pattern));
         }
         StreamId stream = StreamId.of(pattern);
-        StreamId snapshots = SnapshotStreams.of(stream);
+        StreamId snapshots = SnapshotStreamNaming.of(stream);
         return sees(stream) && (snapshots == null || sees(snapshots));
     }
 

@@ -8,7 +8,7 @@ import io.sierra.server.testing.RealServer;
 import io.sierra.server.testing.Reply;
 import io.sierra.server.testing.RespClient;
 import io.sierra.storage.StoreOptions;
-import io.sierra.storage.internal.SnapshotStreams;
+import io.sierra.storage.internal.SnapshotStreamNaming;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
@@ -140,7 +140,8 @@ final class TransferServerFixture implements AutoCloseable {
             byte[] metadata =
                     snapshots.getLast().get("metadata").text().getBytes(StandardCharsets.UTF_8);
             long covered =
-                    Objects.requireNonNull(SnapshotStreams.headerOf(metadata)).coveredVersion();
+                    Objects.requireNonNull(SnapshotStreamNaming.headerOf(metadata))
+                            .coveredVersion();
             if (begins == 0 || covered >= begins) {
                 version = covered;
                 state = snapshots.getLast().get("payload").text();

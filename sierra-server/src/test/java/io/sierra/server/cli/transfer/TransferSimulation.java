@@ -1,6 +1,6 @@
 package io.sierra.server.cli.transfer;
 
-import io.sierra.storage.Simulate;
+import io.sierra.storage.SimulationLauncher;
 import io.sierra.storage.SimulationTrace;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -20,7 +20,7 @@ public final class TransferSimulation {
 
     public static void main(String[] args) throws Exception {
         String[] rest = Stream.of(args).filter(arg -> !arg.equals(OPTION)).toArray(String[]::new);
-        Simulate.run(OPTION, TransferSimulation::run, rest);
+        SimulationLauncher.run(OPTION, TransferSimulation::run, rest);
     }
 
     static void run(long seed, SimulationTrace trace) throws IOException {

@@ -46,7 +46,7 @@ public final class StallDetector {
 
     /** Wraps a file so that each read counts as progress of the reading thread. */
     public DeviceFile reporting(DeviceFile file) {
-        return new ObservedFile(file, this::onProgress);
+        return new ReadCallbackFile(file, this::onProgress);
     }
 
     /** Returns true if a watched thread has made no progress for {@link #TIMEOUT}. */

@@ -5,7 +5,7 @@ import io.sierra.storage.erase.Erasure;
 import io.sierra.storage.erase.Expiry;
 import io.sierra.storage.index.BucketIndex;
 import io.sierra.storage.index.FoundEvent;
-import io.sierra.storage.internal.TrimDetails;
+import io.sierra.storage.internal.TrimTombstoneMetadata;
 import io.sierra.storage.read.FrameCursor;
 import io.sierra.storage.read.StreamKey;
 import io.sierra.storage.segment.FrameReader;
@@ -64,12 +64,13 @@ public final class TombstoneIndex {
     }
 
     /** Returns the latest trimmed timestamp and the newest tombstone number of a stream. */
-    public TrimDetails history(FrameCursor cursor, int partitionId, StreamId stream, long watermark)
+    public TrimTombstoneMetadata history(
+            FrameCursor cursor, int partitionId, StreamId stream, long watermark)
             throws IOException {
         TombstoneIterator trims =
                 new TombstoneIterator(cursor, streamKey(stream, partitionId), watermark);
         Erasure newest = trims.next();
-        long latest = newest == null ? TrimDetails.UNKNOWN : latestMillis(trims);
+        long latest = newest == null ? TrimTombstoneMetadata.UNKNOWN : latestMillis(trims);
         String name = stream.toString();
         for (int end = 0; end <= name.length(); end++) {
             if (end == name.length() || !Character.isLowSurrogate(name.charAt(end))) {
@@ -82,12 +83,14 @@ public final class TombstoneIndex {
                 }
             }
         }
-        return new TrimDetails(latest, newest == null ? -1 : newest.number(), /* isByAge= */ false);
+        return new TrimTombstoneMetadata(
+                latest, newest == null ? -1 : newest.number(), /* isByAge= */ false);
     }
 
     /**
      * Returns a stream's latest trimmed timestamp if its newest tombstone removed its last event,
-     * or else {@link TrimDetails#UNKNOWN}. Reads no frame unless a tombstone follows that event.
+     * or else {@link TrimTombstoneMetadata#UNKNOWN}. Reads no frame unless a tombstone follows that
+     * event.
      */
     public long latestMillisIfEmptied(
             FrameCursor cursor,
@@ -100,15 +103,15 @@ public final class TombstoneIndex {
                 new TombstoneIterator(cursor, streamKey(stream, partitionId), Long.MAX_VALUE);
         Erasure newest = trims.nextLocation() > lastLocation ? trims.next() : null;
         return newest == null || newest.lastVersion() < lastVersion
-                ? TrimDetails.UNKNOWN
+                ? TrimTombstoneMetadata.UNKNOWN
                 : latestMillis(trims);
     }
 
     /** Returns the latest timestamp of the current tombstone and those created concurrently. */
     private static long latestMillis(TombstoneIterator trims) throws IOException {
-        TrimDetails newest = trims.details;
+        TrimTombstoneMetadata newest = trims.details;
         long latest = newest.latestMillis();
-        while (latest != TrimDetails.UNKNOWN
+        while (latest != TrimTombstoneMetadata.UNKNOWN
                 && trims.nextNumber > newest.previousNumber()
                 && trims.next() != null) {
             latest = Math.max(latest, trims.details.latestMillis());
@@ -125,7 +128,7 @@ public final class TombstoneIndex {
         private long nextNumber;
 
         /** Details of the tombstone that {@link #next} returned last. */
-        private TrimDetails details = TrimDetails.NONE;
+        private TrimTombstoneMetadata details = TrimTombstoneMetadata.NONE;
 
         TombstoneIterator(FrameCursor cursor, StreamKey key, long watermark) throws IOException {
             this.cursor = cursor;
@@ -149,7 +152,7 @@ public final class TombstoneIndex {
                     frame.moveToEvent(0);
                     byte[] payload = new byte[frame.payloadLengthBytes()];
                     frame.copyPayload(payload, 0);
-                    details = TrimDetails.parse(payload);
+                    details = TrimTombstoneMetadata.parse(payload);
                     return tombstone;
                 }
             }

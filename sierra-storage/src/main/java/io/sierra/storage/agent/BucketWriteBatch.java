@@ -1,0 +1,85 @@
+package io.sierra.storage.agent;
+
+import io.sierra.protocol.reply.AppendResult;
+import io.sierra.protocol.reply.Failure;
+import io.sierra.storage.bucket.Bucket;
+import io.sierra.storage.bucket.BucketStore;
+import io.sierra.storage.concurrent.OwnedBy;
+import org.jspecify.annotations.Nullable;
+
+/** One bucket's share of a batch: a linked list of requests with their staged results. */
+@OwnedBy(OwnedBy.Role.BUCKET)
+final class BucketWriteBatch {
+    private final Bucket bucket;
+
+    /** Preallocated result for a request that an error prevented from being staged or answered. */
+    private final AppendResult.Refused unfinished;
+
+    private @Nullable AppendRequest first;
+    private @Nullable AppendRequest last;
+
+    BucketWriteBatch(Bucket bucket) {
+        this.bucket = bucket;
+        this.unfinished =
+                new AppendResult.Refused(
+                        new Failure.WriteFailed(
+                                bucket.bucketId(),
+                                "the write was interrupted by an internal error"));
+    }
+
+    Bucket bucket() {
+        return bucket;
+    }
+
+    /** Returns the bucket's store. The bucket is open whenever it has requests. */
+    BucketStore store() {
+        return bucket.store();
+    }
+
+    boolean isEmpty() {
+        return first == null;
+    }
+
+    void add(AppendRequest request) {
+        if (last == null) {
+            first = request;
+        } else {
+            last.next = request;
+        }
+        last = request;
+    }
+
+    /**
+     * Delivers the results of all requests except those in {@link ArchiveWaitQueue}. Rejections
+     * wait until now because they may depend on an append of the batch. After an exception, the
+     * remaining requests stay in the batch for the next call.
+     */
+    void answer(AnsweredSinks sinks) {
+        for (AppendRequest request = first; request != null; request = first) {
+            AppendResult result = answerTo(request);
+            first = request.next;
+            last = first == null ? null : last;
+            request.next = null;
+            if (!BucketStore.waitsForArchive(request.staged)) {
+                sinks.answer(request, result);
+            }
+        }
+        sinks.flush();
+    }
+
+    private AppendResult answerTo(AppendRequest request) {
+        BucketStore store = store();
+        AppendResult staged = request.staged;
+        if (staged != null && store.failure() == null && !store.waitsForRoom()) {
+            return staged;
+        }
+        try {
+            if (store.failure() != null) {
+                return store.writeFailed();
+            }
+            return staged == null ? unfinished : store.answerWithoutRoom(staged);
+        } catch (OutOfMemoryError | LinkageError _) {
+            return unfinished;
+        }
+    }
+}

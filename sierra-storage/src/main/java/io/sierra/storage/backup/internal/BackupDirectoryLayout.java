@@ -1,0 +1,31 @@
+package io.sierra.storage.backup.internal;
+
+import io.sierra.storage.segment.SegmentId;
+
+/** File names in a backup target, relative to its directory. */
+public final class BackupDirectoryLayout {
+    /** The file that holds the id of the backed-up store. */
+    public static final String STORE_ID = "store-id";
+
+    /** Directory with a subdirectory for each bucket. */
+    public static final String SEGMENTS = "segments";
+
+    private static final String COPY_SUFFIX = ".evts";
+
+    private BackupDirectoryLayout() {}
+
+    /** Directory with the segment copies of a bucket. */
+    public static String segmentsDirectory(int bucketId) {
+        return "%s/%05d".formatted(SEGMENTS, bucketId);
+    }
+
+    /** Returns the file name of an intact, unpacked segment copy. */
+    public static String copyName(int segmentNumber, String identity) {
+        return "%010d-%s%s".formatted(segmentNumber, identity, COPY_SUFFIX);
+    }
+
+    /** Returns the segment number in the file name of a complete copy, or -1 for any other name. */
+    public static int segmentNumberOf(String name) {
+        return name.endsWith(COPY_SUFFIX) ? SegmentId.numberOf(name.split("-", -1)[0]) : -1;
+    }
+}

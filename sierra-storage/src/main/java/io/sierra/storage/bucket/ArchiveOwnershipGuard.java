@@ -1,0 +1,68 @@
+package io.sierra.storage.bucket;
+
+import io.sierra.storage.bucket.internal.ArchiveOwnerFile;
+import io.sierra.storage.io.AtomicFile;
+import io.sierra.storage.io.Device;
+import io.sierra.storage.io.DeviceFile;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.nio.charset.StandardCharsets;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Records which data directory owns a directory in cold storage. Only the owner deletes files
+ * there, because a copied data directory has the same links as the original, which still needs
+ * their targets. A copy cannot be told from a moved store, so after a move the operator deletes the
+ * owner file.
+ */
+final class ArchiveOwnershipGuard {
+    private ArchiveOwnershipGuard() {}
+
+    /** Returns the contents of the owner file that identifies the given store. */
+    static String of(Device store) throws IOException {
+        return store.identityOf(ArchiveOwnerFile.IDENTIFIED) + "\n";
+    }
+
+    /**
+     * Throws unless the store owns the directory, and claims a directory that has no owner. If two
+     * threads claim it concurrently, one may fail and must retry.
+     *
+     * @param remedy advice in the error message, for a server that runs on a copy of the owner
+     */
+    static void require(Device store, Device directory, String remedy) throws IOException {
+        String ours = of(store);
+        String owner = read(directory);
+        if (owner == null) {
+            write(directory, ours);
+        } else if (!owner.equals(ours)) {
+            throw new IOException(
+                    ("the archived files in %s belong to another data directory (%s), so this"
+                         + " server will not erase events in them. If that directory is permanently"
+                         + " gone, delete %s. If this server runs on a copy of it, %s")
+                            .formatted(
+                                    directory.describe(""),
+                                    owner.strip(),
+                                    directory.describe(ArchiveOwnerFile.NAME),
+                                    remedy));
+        }
+    }
+
+    /** Returns null if the owner file is missing or was truncated by a crash. */
+    private static @Nullable String read(Device directory) throws IOException {
+        if (!directory.exists(ArchiveOwnerFile.NAME)) {
+            return null;
+        }
+        String text =
+                new String(
+                        AtomicFile.read(directory, ArchiveOwnerFile.NAME), StandardCharsets.UTF_8);
+        return text.endsWith("\n") && text.indexOf(0) < 0 ? text : null;
+    }
+
+    private static void write(Device directory, String owner) throws IOException {
+        directory.delete(ArchiveOwnerFile.NAME);
+        try (DeviceFile file = directory.create(ArchiveOwnerFile.NAME)) {
+            file.write(ByteBuffer.wrap(owner.getBytes(StandardCharsets.UTF_8)), 0);
+            file.sync();
+        }
+    }
+}

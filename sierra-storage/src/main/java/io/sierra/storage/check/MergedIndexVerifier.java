@@ -1,0 +1,157 @@
+package io.sierra.storage.check;
+
+import io.sierra.storage.index.CheckedRun;
+import io.sierra.storage.index.IndexCheck;
+import io.sierra.storage.index.LiveEntries;
+import io.sierra.storage.index.ScannedIndex;
+import io.sierra.storage.index.SegmentDigests;
+import io.sierra.storage.index.Sources;
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.stream.Stream;
+
+/** Compares a bucket's runs (merged indexes) with its frames, using {@link SegmentDigests}. */
+final class MergedIndexVerifier {
+    /** Attempts to open a run that seems corrupt, as a server may be replacing its files. */
+    private static final int ATTEMPTS = 3;
+
+    private final StoreFiles files;
+    private final int bucketId;
+    private final IndexCheck check;
+    private final Sources sources;
+    private final ExpiryTracker gone;
+    private final boolean running;
+    private final CheckListener listener;
+
+    /** The digests of the segments that have lost no entries. */
+    private final Map<Integer, Long> digests = new HashMap<>();
+
+    /** The runs opened so far; empty for a corrupt or incomplete run. */
+    private final Map<IndexCheck.Run, Optional<CheckedRun>> seen = new HashMap<>();
+
+    /** The runs that were reported as corrupt. */
+    private final Set<IndexCheck.Run> bad = new HashSet<>();
+
+    /** Adds valid runs to {@code sources}. A {@code running} server may merge and delete runs. */
+    MergedIndexVerifier(
+            StoreFiles files,
+            int bucketId,
+            IndexCheck check,
+            Sources sources,
+            ExpiryTracker gone,
+            boolean running,
+            CheckListener listener) {
+        this.files = files;
+        this.bucketId = bucketId;
+        this.check = check;
+        this.sources = sources;
+        this.gone = gone;
+        this.running = running;
+        this.listener = listener;
+    }
+
+    /** Records the digest of an intact segment, from the index built from its frames. */
+    void note(ScannedIndex index) throws IOException {
+        int segment = index.segmentNumber();
+        long digest = SegmentDigests.of(index);
+        digests.put(segment, digest);
+        if (!gone.mayHaveSurplusEntries(segment)) return;
+        for (IndexCheck.Run run : runsOf(segment)) { // digests cannot validate a stale run
+            CheckedRun checked = open(run).orElse(null);
+            if (checked != null
+                    && !checked.has(segment, digest)
+                    && !bad.contains(run)
+                    && !LiveEntries.areIn(checked, index)
+                    && !isRewritten(segment)) {
+                report(run, check.differenceOf(checked.segments(), segment));
+            }
+        }
+    }
+
+    private boolean isRewritten(int segment) throws IOException {
+        return gone.isRewritten(files, files.segment(bucketId, segment));
+    }
+
+    /** Returns true if a run, valid or not, covers the segment, which then needs no index files. */
+    boolean covers(int segment) throws IOException {
+        return !runsOf(segment).isEmpty();
+    }
+
+    /** Uses a matching run as the source of a segment's entries; returns false if there is none. */
+    boolean useRunFor(int segment) throws IOException {
+        Long digest = digests.get(segment);
+        if (digest == null) return false;
+        for (IndexCheck.Run run : runsOf(segment)) {
+            Optional<CheckedRun> found = open(run).filter(checked -> checked.has(segment, digest));
+            if (found.isPresent()) {
+                found.get().use(segment);
+                return true;
+            }
+        }
+        return false;
+    }
+
+    /** Reports every run that differs from the frames. Call after all segments were recorded. */
+    void compareAll() throws IOException {
+        for (IndexCheck.Run run : check.runs()) {
+            CheckedRun checked = open(run).orElse(null);
+            for (int segment = run.firstSegment(); segment <= run.lastSegment(); segment++) {
+                Long digest = digests.get(segment);
+                if (checked != null
+                        && digest != null
+                        && !checked.has(segment, digest)
+                        && !bad.contains(run)
+                        && !gone.mayHaveSurplusEntries(segment)
+                        && !isRewritten(segment)) {
+                    report(run, check.differenceOf(checked.segments(), segment));
+                    break;
+                }
+            }
+        }
+    }
+
+    /** Returns a segment's runs, first those already mapped, which a server may have deleted. */
+    private List<IndexCheck.Run> runsOf(int segment) throws IOException {
+        return Stream.concat(seen.keySet().stream(), check.runs().stream())
+                .filter(run -> run.firstSegment() <= segment && segment <= run.lastSegment())
+                .distinct()
+                .toList();
+    }
+
+    private Optional<CheckedRun> open(IndexCheck.Run run) throws IOException {
+        Optional<CheckedRun> known = seen.get(run);
+        if (known != null) return known;
+        List<IndexCheck.Problem> problems = new ArrayList<>();
+        known = Optional.ofNullable(check.open(run, sources, problems, listener::read));
+        for (int i = 1;
+                i < ATTEMPTS && running && !problems.stream().allMatch(IndexCheck.Problem::missing);
+                i++) {
+            problems.clear();
+            known = Optional.ofNullable(check.open(run, sources, problems, _ -> {}));
+        }
+        for (IndexCheck.Problem problem : problems) {
+            if (!problem.missing()) {
+                report(run, problem);
+            } else if (!running) { // a run's files are written one by one
+                listener.noted(
+                        "the merged index %s has not been written yet; the server writes it at the next startup"
+                                .formatted(files.describe(problem.path())));
+            }
+        }
+        // Do not cache an incomplete run, which a running server may be about to finish.
+        if (known.isPresent() || !running || bad.contains(run)) seen.put(run, known);
+        return known;
+    }
+
+    private void report(IndexCheck.Run run, IndexCheck.Problem problem) {
+        bad.add(run);
+        listener.found(SegmentIndexVerifier.findingOf(files, problem));
+        listener.badIndex(bucketId, run.firstSegment(), run.lastSegment());
+    }
+}

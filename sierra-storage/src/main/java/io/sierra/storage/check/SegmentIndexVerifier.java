@@ -1,0 +1,443 @@
+package io.sierra.storage.check;
+
+import io.sierra.protocol.id.StreamId;
+import io.sierra.storage.check.Finding.Kind;
+import io.sierra.storage.check.Finding.LostVersions;
+import io.sierra.storage.index.Bookmarks;
+import io.sierra.storage.index.FrameLocation;
+import io.sierra.storage.index.IndexCheck;
+import io.sierra.storage.index.IndexCheck.Problem;
+import io.sierra.storage.index.IndexCheck.Run;
+import io.sierra.storage.index.ScannedIndex;
+import io.sierra.storage.index.Sources;
+import io.sierra.storage.io.Scratch;
+import io.sierra.storage.read.StreamKey;
+import io.sierra.storage.segment.FrameReader;
+import io.sierra.storage.segment.FrameSearch;
+import io.sierra.storage.segment.SegmentId;
+import java.io.IOException;
+import java.nio.file.NoSuchFileException;
+import java.util.ArrayList;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.NavigableMap;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Compares the indexes of a bucket with its frames, then uses the indexes to find gaps in stream
+ * versions and duplicate event ids across segments. Segments without a valid index get a temporary
+ * one in a scratch directory. The heap holds nothing per stream or event.
+ */
+final class SegmentIndexVerifier implements AutoCloseable {
+    static final int MAX_REPORTED_STREAMS = 1_000;
+
+    private final StoreFiles files;
+    private final int bucketId;
+    private final boolean running;
+    private final CheckListener listener;
+    private final Scratch scratch;
+    private final IndexCheck check;
+    private final long heapBytes;
+    private final Sources sources;
+    private final Set<StreamKey> reported = new HashSet<>();
+    private final ExpiryTracker gone = new ExpiryTracker();
+    private final MergedIndexVerifier runs;
+
+    /** The cumulative count of expired or accepted-as-lost events, by segment number. */
+    private final NavigableMap<Integer, Long> explainedEvents = new TreeMap<>();
+
+    /** The temporary index of the current segment. */
+    private @Nullable ScannedIndex scanned;
+
+    /** Missing indexes, not reported yet because the newest ones may still be written. */
+    private final List<BadIndex> missing = new ArrayList<>();
+
+    private record BadIndex(Problem problem, Run segments) {}
+
+    /** Temporary indexes use up to {@code heapBytes} each, and otherwise {@code scratch}. */
+    SegmentIndexVerifier(
+            StoreFiles files,
+            int bucketId,
+            Scratch scratch,
+            long heapBytes,
+            boolean running,
+            CheckListener listener) {
+        this.files = files;
+        this.bucketId = bucketId;
+        this.scratch = scratch;
+        this.heapBytes = heapBytes;
+        this.running = running;
+        this.listener = listener;
+        this.check = new IndexCheck(files.device(), SegmentId.bucketDirectory(bucketId));
+        this.sources = new Sources(check);
+        this.runs =
+                new MergedIndexVerifier(files, bucketId, check, sources, gone, running, listener);
+    }
+
+    /** Returns the tracker of expired events, which the caller must feed with frames. */
+    ExpiryTracker gone() {
+        return gone;
+    }
+
+    static Finding findingOf(StoreFiles files, Problem problem) {
+        String file = files.describe(problem.path());
+        String text =
+                problem.missing()
+                        ? file + " " + problem.text()
+                        : "%s at offset %d: %s"
+                                .formatted(file, problem.fileOffset(), problem.text());
+        return new Finding(Kind.INDEX, file, problem.fileOffset(), text, List.of());
+    }
+
+    /** Starts the temporary index of a segment, and closes that of the previous segment. */
+    ScannedIndex begin(int segment) {
+        if (scanned != null) {
+            scanned.close();
+        }
+        scanned = new ScannedIndex(check, segment, scratch, heapBytes);
+        return scanned;
+    }
+
+    /**
+     * Compares a sealed segment's index files with {@code index}, which was built from its frames.
+     *
+     * @param isIntact false if the segment has lost entries; then only checksums are verified,
+     *     since the index files may date from before or after the loss
+     */
+    void compare(ScannedIndex index, long dataEnd, boolean isIntact) throws IOException {
+        int segment = index.segmentNumber();
+        List<Problem> problems =
+                isIntact
+                        ? check.compareSegment(index, dataEnd)
+                        : check.verifyChecksums(new Run(segment, segment), listener::read);
+        boolean isSource = isIntact && problems.isEmpty() && addFiles(segment);
+        if (isIntact) {
+            runs.note(index);
+            if (gone.mayHaveSurplusEntries(segment)
+                    && !problems.stream().allMatch(Problem::missing)) {
+                problems = check.compareStale(index);
+            }
+        }
+        if ((running || !problems.stream().allMatch(Problem::missing))
+                && gone.isRewritten(files, files.segment(bucketId, segment))) {
+            // The index may be newer than the frames that were read, and lack any of their events.
+            problems = check.verifyChecksums(new Run(segment, segment), _ -> {});
+            noteLost(segment, dataEnd);
+        }
+        boolean isInRun = runs.covers(segment);
+        if (isInRun || problems.stream().noneMatch(Problem::missing)) {
+            reportMissing(); // a later index exists, so these are overdue
+        }
+        for (Problem problem : problems) {
+            if (!problem.missing()) {
+                report(new BadIndex(problem, new Run(segment, segment)));
+            } else if (!isInRun) {
+                missing.add(new BadIndex(problem, new Run(segment, segment)));
+            }
+        }
+        if (!isSource && !runs.useRunFor(segment)) {
+            sources.addCopy(scratch.device(), index, dataEnd);
+        }
+    }
+
+    /** Adds a segment's index files to the sources; returns false if they were merged meanwhile. */
+    private boolean addFiles(int segment) throws IOException {
+        try {
+            sources.add(files.device(), segment);
+            return true;
+        } catch (NoSuchFileException _) {
+            return false;
+        }
+    }
+
+    /** Reports the missing indexes, unless they exist as partial indexes or were merged since. */
+    private void reportMissing() throws IOException {
+        String bucketDirectory = SegmentId.bucketDirectory(bucketId);
+        for (BadIndex index : missing) {
+            int segment = index.segments().firstSegment();
+            // Check in the order in which a server moves an index, to avoid a race.
+            if (!new Bookmarks(files.device(), bucketDirectory, segment).hasParts()
+                    && !files.device().exists(index.problem().path())
+                    && !runs.covers(segment)) {
+                report(index);
+            }
+        }
+        missing.clear();
+    }
+
+    private void report(BadIndex bad) {
+        listener.found(findingOf(files, bad.problem()));
+        listener.badIndex(bucketId, bad.segments().firstSegment(), bad.segments().lastSegment());
+    }
+
+    /** Records events of the current segment that have expired or were accepted as lost. */
+    void noteLost(int segment, long events) {
+        explainedEvents.put(segment, acceptedUpTo(segment) + events);
+    }
+
+    private long acceptedUpTo(int segment) {
+        Map.Entry<Integer, Long> last = explainedEvents.floorEntry(segment);
+        return last == null ? 0 : last.getValue();
+    }
+
+    /** Adds the temporary index of the open segment, which has no index files. */
+    void addOpen(ScannedIndex index) {
+        sources.add(index);
+    }
+
+    void reportDuplicateVersion(
+            StreamKey key, int segment, long fileOffset, long expected, long actual)
+            throws IOException {
+        LocatedStream stream = streamAt(FrameLocation.pack(segment, fileOffset), key);
+        if (stream != null) {
+            reportVersions(key, stream, expected, actual);
+        }
+    }
+
+    /** Reports duplicate or missing versions of a stream. */
+    private void reportVersions(StreamKey key, LocatedStream stream, long expected, long actual) {
+        if (reported.size() >= MAX_REPORTED_STREAMS || !reported.add(key)) {
+            return;
+        }
+        String what =
+                actual < expected
+                        ? "version %d is duplicated".formatted(actual)
+                        : actual == expected + 1
+                                ? "version %d is missing".formatted(expected)
+                                : "versions %d to %d are missing".formatted(expected, actual - 1);
+        listener.found(
+                new Finding(
+                        Kind.DATA,
+                        stream.file(),
+                        stream.fileOffset(),
+                        "%s at offset %d: version of stream '%s' in partition %d should be %d but is %d: %s"
+                                .formatted(
+                                        stream.file(),
+                                        stream.fileOffset(),
+                                        stream.streamId(),
+                                        stream.partitionId(),
+                                        expected,
+                                        actual,
+                                        what),
+                        List.of()));
+    }
+
+    /** Runs the cross-segment checks after all segments were compared; returns the stream count. */
+    long end(LogFindingCollector logs) throws IOException {
+        noteUnwrittenIndexes();
+        runs.compareAll();
+        VersionGapFinder gaps = new VersionGapFinder(logs);
+        sources.forEachStream(gaps, listener::read);
+        gaps.endStream();
+        sources.forEachEqualId(this::checkPair, listener::read);
+        return gaps.streams;
+    }
+
+    /** Indexes are written oldest first, so missing ones at the end are only worth a note. */
+    private void noteUnwrittenIndexes() {
+        missing.stream()
+                .map(index -> index.problem().path())
+                .map(path -> path.substring(0, path.lastIndexOf('/')))
+                .distinct()
+                .forEach(directory ->
+                        listener.noted(
+                                "the index in %s has not been written yet%s"
+                                        .formatted(
+                                                files.describe(directory),
+                                                running
+                                                        ? ""
+                                                        : "; the server writes it at the next"
+                                                                + " startup")));
+    }
+
+    /** Counts the streams and finds gaps in their versions across all segments. */
+    private final class VersionGapFinder implements Sources.StreamVisitor {
+        private final LogFindingCollector logs;
+        private long streams;
+        private long keyHigh;
+        private long keyLow;
+        private long next;
+        private long lastLocation = FrameLocation.NONE;
+
+        VersionGapFinder(LogFindingCollector logs) {
+            this.logs = logs;
+        }
+
+        @Override
+        public void stream(Sources.StreamPiece piece) throws IOException {
+            if (lastLocation == FrameLocation.NONE
+                    || piece.keyHigh() != keyHigh
+                    || piece.keyLow() != keyLow) {
+                endStream();
+                keyHigh = piece.keyHigh();
+                keyLow = piece.keyLow();
+                next = 0;
+                lastLocation = FrameLocation.NONE;
+            }
+            if (piece.firstVersion() != next) {
+                onGap(new StreamKey(keyHigh, keyLow), piece.firstVersion(), piece.location(0));
+            }
+            next = piece.firstVersion() + piece.count();
+            lastLocation = piece.location(piece.count() - 1);
+        }
+
+        /** Counts the current stream, unless all its events have expired. */
+        void endStream() throws IOException {
+            if (lastLocation == FrameLocation.NONE) {
+                return;
+            }
+            StreamKey key = new StreamKey(keyHigh, keyLow);
+            Function<FrameReader, @Nullable Boolean> isLast =
+                    event ->
+                            event.streamVersion() == next - 1
+                                    && !event.isExpired()
+                                    && StreamKey.of(event.streamId(), event.partitionId())
+                                            .equals(key);
+            if (!gone.mayHaveDeadKeys(FrameLocation.segmentNumber(lastLocation))
+                    || eventsAt(lastLocation, isLast).contains(true)) {
+                streams++;
+            }
+        }
+
+        private void onGap(StreamKey key, long actual, long location) throws IOException {
+            long accepted = acceptedLosses(lastLocation, location);
+            if ((actual > next && actual - next <= accepted) || reported.contains(key)) {
+                return;
+            }
+            LocatedStream stream = streamAt(location, key);
+            if (stream == null && lastLocation != FrameLocation.NONE) {
+                stream = streamAt(lastLocation, key); // a LOST frame has no stream id
+            }
+            if (stream == null) {
+                return;
+            }
+            LostVersions gap =
+                    new LostVersions(
+                            stream.streamId().toString(), stream.partitionId(), next, actual);
+            if (actual < next || !logs.explains(gap, accepted, lastLocation, location)) {
+                reportVersions(key, stream, next, actual);
+            }
+        }
+    }
+
+    /** Counts the expired or accepted-as-lost events in the segments between two locations. */
+    private long acceptedLosses(long after, long before) {
+        int first = after == FrameLocation.NONE ? 0 : FrameLocation.segmentNumber(after);
+        int last = FrameLocation.segmentNumber(before);
+        return acceptedUpTo(Math.max(first, last)) - acceptedUpTo(Math.min(first, last) - 1);
+    }
+
+    /** The id of a stream and the location of a frame with one of its events. */
+    private record LocatedStream(
+            StreamId streamId, int partitionId, String file, long fileOffset) {}
+
+    private @Nullable LocatedStream streamAt(long location, StreamKey key) throws IOException {
+        return eventsAt(
+                        location,
+                        event ->
+                                StreamKey.of(event.streamId(), event.partitionId()).equals(key)
+                                        ? new LocatedStream(
+                                                event.streamId(),
+                                                event.partitionId(),
+                                                event.file(),
+                                                event.fileOffset())
+                                        : null)
+                .stream()
+                .findFirst()
+                .orElse(null);
+    }
+
+    private void checkPair(long location, long laterLocation) throws IOException {
+        List<LocatedEvent> events = eventsAt(location);
+        List<LocatedEvent> later = location == laterLocation ? events : eventsAt(laterLocation);
+        for (LocatedEvent event : events) {
+            for (LocatedEvent other : later) {
+                // Compaction frees an id for reuse, but a replica or a segment restored from a
+                // backup may still have the expired event.
+                boolean mayBeForgotten = gone.mayHaveExpired(event.partitionId(), event.sequence());
+                if (event.isDuplicatedBy(other) && !mayBeForgotten) {
+                    reportDuplicateId(event, other);
+                    return;
+                }
+            }
+        }
+    }
+
+    private record LocatedEvent(
+            String file, long fileOffset, int partitionId, long sequence, long high, long low) {
+        /** Returns true if {@code other} is a later event with this id in the same partition. */
+        boolean isDuplicatedBy(LocatedEvent other) {
+            return high == other.high
+                    && low == other.low
+                    && partitionId == other.partitionId
+                    && sequence < other.sequence;
+        }
+    }
+
+    private List<LocatedEvent> eventsAt(long location) throws IOException {
+        return eventsAt(
+                location,
+                event ->
+                        event.isExpired()
+                                ? null
+                                : new LocatedEvent(
+                                        event.file(),
+                                        event.fileOffset(),
+                                        event.partitionId(),
+                                        event.partitionSequence(),
+                                        event.eventIdMostSignificantBits(),
+                                        event.eventIdLeastSignificantBits()));
+    }
+
+    /** Maps the events of a frame, dropping null results; returns nothing for a corrupt frame. */
+    private <T> List<T> eventsAt(long location, Function<FrameReader, @Nullable T> function)
+            throws IOException {
+        List<T> results = new ArrayList<>();
+        try (FrameSearch search =
+                files.lookInto(files.segment(bucketId, FrameLocation.segmentNumber(location)))) {
+            boolean isValid =
+                    search.look(FrameLocation.fileOffset(location)) == FrameReader.Verdict.VALID;
+            while (isValid && search.frame().nextEvent()) {
+                T result = function.apply(search.frame());
+                if (result != null) {
+                    results.add(result);
+                }
+            }
+        } catch (NoSuchFileException _) {
+            // The missing segment is reported separately.
+        }
+        return results;
+    }
+
+    private void reportDuplicateId(LocatedEvent event, LocatedEvent other) {
+        listener.found(
+                new Finding(
+                        Kind.DATA,
+                        other.file(),
+                        other.fileOffset(),
+                        "%s at offset %d: duplicate event id %016x%016x in partition %d: at sequence %d, and at sequence %d in %s at offset %d"
+                                .formatted(
+                                        other.file(),
+                                        other.fileOffset(),
+                                        event.high(),
+                                        event.low(),
+                                        event.partitionId(),
+                                        other.sequence(),
+                                        event.sequence(),
+                                        event.file(),
+                                        event.fileOffset()),
+                        List.of()));
+    }
+
+    @Override
+    public void close() {
+        sources.close();
+        if (scanned != null) {
+            scanned.close();
+        }
+    }
+}

@@ -1,0 +1,200 @@
+package io.sierra.storage.index;
+
+import io.sierra.storage.io.Device;
+import io.sierra.storage.io.DeviceFile;
+import java.io.IOException;
+import java.lang.foreign.Arena;
+import java.lang.foreign.MemorySegment;
+import java.nio.ByteBuffer;
+import java.util.Arrays;
+import java.util.HexFormat;
+import java.util.List;
+import java.util.function.LongConsumer;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * A device that compares written bytes with the existing index file instead of storing them. This
+ * works because the same frames always produce a byte-identical index.
+ */
+final class IndexComparingDevice implements Device {
+    private final Device device;
+    private final LongConsumer bytesRead;
+
+    private @Nullable ComparingFile currentFile;
+
+    /** Wraps a device. {@code bytesRead} receives the byte count of each read. */
+    IndexComparingDevice(Device device, LongConsumer bytesRead) {
+        this.device = device;
+        this.bytesRead = bytesRead;
+    }
+
+    /** Thrown when the existing file differs from the bytes being written. */
+    static final class DifferenceException extends IOException {
+        private static final long serialVersionUID = 1L;
+
+        private final long fileOffset;
+
+        DifferenceException(long fileOffset, String problem) {
+            super(problem);
+            this.fileOffset = fileOffset;
+        }
+
+        long fileOffset() {
+            return fileOffset;
+        }
+    }
+
+    /** Opens the existing file that the temporary file would replace. */
+    @Override
+    public DeviceFile create(String temporaryPath) throws IOException {
+        String path =
+                temporaryPath.substring(
+                        0, temporaryPath.length() - IndexPaths.TEMPORARY_SUFFIX.length());
+        ComparingFile file = new ComparingFile(device.openForReading(path), bytesRead);
+        currentFile = file;
+        return file;
+    }
+
+    private static final class ComparingFile implements DeviceFile {
+        private final DeviceFile actual;
+        private final LongConsumer bytesRead;
+        private long end;
+
+        ComparingFile(DeviceFile actual, LongConsumer bytesRead) {
+            this.actual = actual;
+            this.bytesRead = bytesRead;
+        }
+
+        @Override
+        public void write(ByteBuffer expected, long fileOffset) throws IOException {
+            byte[] wanted = new byte[expected.remaining()];
+            expected.get(wanted);
+            byte[] found = new byte[wanted.length];
+            int count = actual.read(ByteBuffer.wrap(found), fileOffset);
+            int difference = Arrays.mismatch(wanted, 0, count, found, 0, count);
+            if (difference >= 0) {
+                int at = difference & -Long.BYTES;
+                throw new DifferenceException(
+                        fileOffset + at,
+                        "should be %s but is %s".formatted(word(wanted, at), word(found, at)));
+            }
+            if (count < wanted.length) {
+                throw new DifferenceException(fileOffset + count, "the file is truncated");
+            }
+            end = Math.max(end, fileOffset + wanted.length);
+            bytesRead.accept(count);
+        }
+
+        private static String word(byte[] bytes, int at) {
+            return HexFormat.of().formatHex(bytes, at, Math.min(at + Long.BYTES, bytes.length));
+        }
+
+        @Override
+        public void sync() {
+            // nothing is written
+        }
+
+        void requireEnd() throws IOException {
+            if (actual.size() != end) {
+                throw new DifferenceException(
+                        end,
+                        "should be the end of the file, but the file is %d bytes long"
+                                .formatted(actual.size()));
+            }
+        }
+
+        @Override
+        public String name() {
+            return actual.name();
+        }
+
+        @Override
+        public long size() throws IOException {
+            return actual.size();
+        }
+
+        @Override
+        public void setSize(long sizeBytes) {
+            throw new UnsupportedOperationException();
+        }
+
+        @Override
+        public int read(ByteBuffer target, long fileOffset) throws IOException {
+            return actual.read(target, fileOffset);
+        }
+
+        @Override
+        public MemorySegment map(long fileOffset, long lengthBytes, Arena arena)
+                throws IOException {
+            return actual.map(fileOffset, lengthBytes, arena);
+        }
+
+        @Override
+        public void close() throws IOException {
+            actual.close();
+        }
+    }
+
+    /** Checks that the existing file has no bytes beyond those compared. */
+    @Override
+    public void rename(String from, String to) throws IOException {
+        if (currentFile != null) {
+            currentFile.requireEnd();
+        }
+    }
+
+    @Override
+    public void delete(String path) {
+        // nothing was created
+    }
+
+    @Override
+    public void createDirectories(String directory) {
+        // nothing is created
+    }
+
+    @Override
+    public void syncDirectory(String directory) {
+        // nothing was changed
+    }
+
+    @Override
+    public void lock() {
+        throw new UnsupportedOperationException();
+    }
+
+    @Override
+    public DeviceFile open(String path) {
+        throw new UnsupportedOperationException();
+    }
+
+    @Override
+    public DeviceFile openForReading(String path) throws IOException {
+        return device.openForReading(path);
+    }
+
+    @Override
+    public boolean exists(String path) throws IOException {
+        return device.exists(path);
+    }
+
+    @Override
+    public List<String> list(String directory) throws IOException {
+        return device.list(directory);
+    }
+
+    @Override
+    public long usableBytes() throws IOException {
+        return device.usableBytes();
+    }
+
+    @Override
+    public String describe(String path) {
+        return device.describe(path);
+    }
+
+    @Override
+    public void close() {
+        // the caller owns the wrapped device
+    }
+}

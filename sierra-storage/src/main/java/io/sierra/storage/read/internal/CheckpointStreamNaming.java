@@ -1,0 +1,70 @@
+package io.sierra.storage.read.internal;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import io.sierra.protocol.id.OwnEvents;
+import io.sierra.protocol.id.OwnStreams;
+import io.sierra.protocol.id.PartitionKey;
+import io.sierra.protocol.id.StreamId;
+import io.sierra.storage.read.EventReader;
+import io.sierra.storage.read.ScanRange;
+import java.io.IOException;
+
+/** Recognizes the streams that hold the checkpoints of consumer groups and client processors. */
+public final class CheckpointStreamNaming {
+    private static final String PROCESSOR_PREFIX = "$processor-";
+    private static final String PROCESSOR_EVENT = "ProcessorChanged";
+
+    private CheckpointStreamNaming() {}
+
+    /** Returns true if the name is that of a consumer group's or a processor's stream. */
+    public static boolean contains(String stream) {
+        return isOfProcessor(stream) || stream.startsWith(OwnStreams.GROUP_PREFIX);
+    }
+
+    public static boolean isOfProcessor(String stream) {
+        return stream.startsWith(PROCESSOR_PREFIX);
+    }
+
+    /** Returns true if an event with this name in this stream is a checkpoint. */
+    public static boolean isCheckpoint(String stream, String eventName) {
+        return isOfProcessor(stream)
+                ? eventName.equals(PROCESSOR_EVENT)
+                : stream.startsWith(OwnStreams.GROUP_PREFIX)
+                        && (eventName.equals(OwnEvents.GROUP_CHANGED)
+                                || eventName.equals(OwnEvents.GROUP_DELETED));
+    }
+
+    /** Returns the version of a stream's newest checkpoint, or {@link Long#MAX_VALUE} if none. */
+    public static long lastCheckpoint(
+            EventReader reader, StreamId streamId, PartitionKey key, long watermark)
+            throws IOException {
+        return checkpointAmongLast(Long.MAX_VALUE, reader, streamId, key, watermark);
+    }
+
+    /** Like {@link #lastCheckpoint}, but searches only the newest {@code count} events. */
+    public static long checkpointAmongLast(
+            long count, EventReader reader, StreamId streamId, PartitionKey key, long watermark)
+            throws IOException {
+        String stream = streamId.toString();
+        long[] version = {Long.MAX_VALUE};
+        if (contains(stream)) {
+            var _ =
+                    reader.scanStream(
+                            streamId,
+                            key,
+                            new ScanRange(0, Long.MAX_VALUE, /* isBackwards= */ true),
+                            count,
+                            watermark,
+                            event -> {
+                                if (!event.isErased()
+                                        && isCheckpoint(
+                                                stream, new String(event.storedName(), UTF_8))) {
+                                    version[0] = event.streamVersion();
+                                }
+                                return version[0] == Long.MAX_VALUE;
+                            });
+        }
+        return version[0];
+    }
+}
