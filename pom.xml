@@ -413,7 +413,7 @@
           <argLine>${jvm.flags} -ea -Xmx1g -XX:+UseSerialGC ${tests.compiler} @{tests.agent}</argLine>
           <trimStackTrace>false</trimStackTrace>
           <forkCount>${tests.forks}</forkCount>
-          <!-- Output goes to target/surefire-reports; OutputOnFailure reports failed tests on the console. -->
+          <!-- Output goes to target/surefire-reports; FailedTestOutputPrinter reports failed tests on the console. -->
           <redirectTestOutputToFile>true</redirectTestOutputToFile>
           <statelessTestsetInfoReporter>
             <disable>true</disable>

@@ -68,7 +68,8 @@ final class ApiCheck {
         for (Map.Entry<Path, List<ClassModel>> module : modules.entrySet()) {
             check.compare(new SignatureFile(module.getKey()), module.getValue());
         }
-        return check.report(AcceptedBreaks.read(home.resolve(AcceptedBreaks.FILE_NAME)));
+        return check.report(
+                AcceptedBreaksReader.read(home.resolve(AcceptedBreaksReader.FILE_NAME)));
     }
 
     private void compare(SignatureFile file, List<ClassModel> module) throws IOException {

@@ -40,7 +40,7 @@ final class SampleProject {
     }
 
     void accept(String breaks) throws IOException {
-        Files.writeString(home.resolve(AcceptedBreaks.FILE_NAME), breaks);
+        Files.writeString(home.resolve(AcceptedBreaksReader.FILE_NAME), breaks);
     }
 
     String check() throws IOException {

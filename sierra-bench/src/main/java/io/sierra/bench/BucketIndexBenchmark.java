@@ -34,11 +34,11 @@ public class BucketIndexBenchmark {
     @Param({"1", "10", "100", "1000"})
     public int segments;
 
-    private FilledIndex index;
+    private PopulatedIndexFixture index;
 
     @Setup(Level.Trial)
     public void open() throws IOException {
-        index = new FilledIndex(segments);
+        index = new PopulatedIndexFixture(segments);
     }
 
     @TearDown(Level.Trial)

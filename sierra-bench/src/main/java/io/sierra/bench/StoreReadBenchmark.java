@@ -34,11 +34,11 @@ public class StoreReadBenchmark {
     @Param({"1", "10", "100", "1000"})
     public int segments;
 
-    private FilledStore store;
+    private PopulatedStoreFixture store;
 
     @Setup(Level.Trial)
     public void open() throws IOException {
-        store = new FilledStore(segments);
+        store = new PopulatedStoreFixture(segments);
     }
 
     @TearDown(Level.Trial)

@@ -1,7 +1,7 @@
 package io.sierra.client;
 
 import io.sierra.client.internal.Utf8;
-import io.sierra.client.internal.codec.FlatJson;
+import io.sierra.client.internal.codec.MetadataJsonCodec;
 import java.util.Collections;
 import java.util.LinkedHashMap;
 import java.util.Map;
@@ -32,7 +32,7 @@ public final class Metadata {
     }
 
     private Metadata(byte[] stored) {
-        this.source = () -> Collections.unmodifiableMap(FlatJson.read(Utf8.of(stored)));
+        this.source = () -> Collections.unmodifiableMap(MetadataJsonCodec.read(Utf8.of(stored)));
     }
 
     /** Wraps stored metadata, which is parsed lazily because few handlers read it. */
@@ -80,7 +80,7 @@ public final class Metadata {
     }
 
     byte[] toBytes() {
-        return entries().isEmpty() ? new byte[0] : Utf8.bytes(FlatJson.write(entries()));
+        return entries().isEmpty() ? new byte[0] : Utf8.bytes(MetadataJsonCodec.write(entries()));
     }
 
     @Override

@@ -1,8 +1,8 @@
 package io.sierra.client;
 
 import io.sierra.client.internal.Utf8;
-import io.sierra.client.internal.codec.FlatJson;
 import io.sierra.client.internal.codec.LostFieldDetector;
+import io.sierra.client.internal.codec.MetadataJsonCodec;
 import io.sierra.client.resp.StoredEvent;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -200,10 +200,10 @@ final class SealedEventTypes<E> extends EventTypes<E> {
     @Override
     Metadata metadataOf(E event, Metadata given) {
         int version = nameAnnotation(event.getClass()).version();
-        boolean hasVersionKey = given.entries().containsKey(FlatJson.EVENT_VERSION);
+        boolean hasVersionKey = given.entries().containsKey(MetadataJsonCodec.EVENT_VERSION);
         return version == 1 && !hasVersionKey
                 ? given
-                : given.with(FlatJson.EVENT_VERSION, Integer.toString(version));
+                : given.with(MetadataJsonCodec.EVENT_VERSION, Integer.toString(version));
     }
 
     @Override
@@ -232,10 +232,11 @@ final class SealedEventTypes<E> extends EventTypes<E> {
     @Override
     boolean isNewer(StoredEvent stored) {
         Class<?> type = classes.get(stored.name());
-        if (type == null || !Utf8.of(stored.metadata()).contains(FlatJson.EVENT_VERSION)) {
+        if (type == null || !Utf8.of(stored.metadata()).contains(MetadataJsonCodec.EVENT_VERSION)) {
             return false; // the common case, which avoids parsing the metadata
         }
-        String version = Metadata.ofStored(stored.metadata()).entries().get(FlatJson.EVENT_VERSION);
+        String version =
+                Metadata.ofStored(stored.metadata()).entries().get(MetadataJsonCodec.EVENT_VERSION);
         return version != null
                 && NUMBER.matcher(version).matches()
                 && Integer.parseInt(version) > nameAnnotation(type).version();
@@ -255,7 +256,7 @@ final class SealedEventTypes<E> extends EventTypes<E> {
                             .formatted(
                                     describe(stored),
                                     stored.name(),
-                                    metadata.entries().get(FlatJson.EVENT_VERSION),
+                                    metadata.entries().get(MetadataJsonCodec.EVENT_VERSION),
                                     nameAnnotation(type).version()));
         }
         try {
@@ -275,7 +276,7 @@ final class SealedEventTypes<E> extends EventTypes<E> {
         if (current == 1) {
             return payload;
         }
-        String stored = metadata.entries().get(FlatJson.EVENT_VERSION);
+        String stored = metadata.entries().get(MetadataJsonCodec.EVENT_VERSION);
         Map<String, Object> fields = null;
         for (int version = stored == null ? 1 : Integer.parseInt(stored);
                 version < current;

@@ -14,7 +14,7 @@ import io.sierra.storage.read.EraseOrder;
 import io.sierra.storage.read.EventReader;
 import io.sierra.storage.read.ExpiryOrders;
 import io.sierra.testing.IntegrationTest;
-import io.sierra.testing.Polling;
+import io.sierra.testing.PollingSupport;
 import java.nio.file.Path;
 import java.util.Arrays;
 import java.util.List;
@@ -95,7 +95,7 @@ final class FullDiskClusterTest {
                             node.erasures(null).stream()
                                     .allMatch(one -> EraseStatus.NOTHING.equals(one.status())));
             while (!(append(node, StreamId.of("order-1")) instanceof AppendResult.Appended)) {
-                Polling.pause(); // until the nodes learn that space was freed
+                PollingSupport.pause(); // until the nodes learn that space was freed
             }
             for (int i = 0; i < NODES; i++) {
                 EventReader reader = cluster.node(i).reader();

@@ -16,7 +16,7 @@ import io.sierra.storage.index.IndexOptions;
 import io.sierra.storage.read.PartitionFailedException;
 import io.sierra.storage.segment.CorruptSegmentException;
 import io.sierra.testing.IntegrationTest;
-import io.sierra.testing.Polling;
+import io.sierra.testing.PollingSupport;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
@@ -58,7 +58,7 @@ final class SegmentScrubberTest {
             }
             BucketStore bucket = store.bucket(0);
             while (bucket.status().index().pendingSeals() > 0) {
-                Polling.pause();
+                PollingSupport.pause();
             }
             assertThat(bucket.status().index().segmentTables())
                     .isBetween(1, IndexOptions.DEFAULT_FAN_OUT - 1);
@@ -104,7 +104,7 @@ final class SegmentScrubberTest {
     private static LocalNode scrubbed(LocalNode node) {
         node.startScrub(FAST);
         while (node.scrubStatus().passes() == 0) {
-            Polling.pause();
+            PollingSupport.pause();
         }
         return node;
     }
@@ -159,7 +159,7 @@ final class SegmentScrubberTest {
             node.startScrub(
                     new ScrubOptions(Duration.ZERO, 200_000, Duration.ofHours(1), Duration.ZERO));
             while (failed(node).isEmpty()) {
-                Polling.pause();
+                PollingSupport.pause();
             }
             ScrubStatus status = node.scrubStatus();
             assertThat(status.readBytes()).isLessThan(status.plannedBytes() / 2);
@@ -204,7 +204,7 @@ final class SegmentScrubberTest {
             scrubber.onDamagedFrame(0, FrameLocation.pack(0, 5_000));
             scrubber.onDamagedFrame(0, FrameLocation.pack(1, 5_000));
             while (store.failureOf(0) == null && store.failureOf(2) == null) {
-                Polling.pause();
+                PollingSupport.pause();
             }
             assertThat(scrubber.status().findings()).isEqualTo(1);
             assertThat(scrubber.status().lastFinding()).startsWith(second.toString());

@@ -50,7 +50,7 @@ class DebianPackageTest {
 
     @BeforeAll
     static void read() throws IOException {
-        Path file = Path.of(Installation.property("sierra.debian"));
+        Path file = Path.of(UnpackedTarball.property("sierra.debian"));
         try (ArArchiveInputStream parts =
                 new ArArchiveInputStream(new BufferedInputStream(Files.newInputStream(file)))) {
             ArArchiveEntry part = parts.getNextEntry();
@@ -70,7 +70,7 @@ class DebianPackageTest {
         assertThat(entry(CONTROL, "control").text())
                 .contains(
                         "Package: sierradb\n",
-                        "Version: " + Installation.VERSION.replace('-', '~') + "\n")
+                        "Version: " + UnpackedTarball.VERSION.replace('-', '~') + "\n")
                 .containsPattern("Maintainer: The SierraDB project <\\S+@\\S+>\n");
         assertThat(entry(CONTROL, "conffiles").text().lines())
                 .containsExactlyInAnyOrder("/etc/sierradb/sierra.toml", "/etc/default/sierradb");
@@ -83,8 +83,8 @@ class DebianPackageTest {
         assertThat(entry(DATA, "usr/bin/sierradb").link())
                 .isEqualTo("/usr/share/sierradb/bin/sierradb");
         assertThat(isExecutable(entry(DATA, "usr/share/sierradb/bin/sierradb"))).isTrue();
-        try (InputStream archive = Files.newInputStream(Installation.ARCHIVE)) {
-            String root = "sierradb-" + Installation.VERSION + "/";
+        try (InputStream archive = Files.newInputStream(UnpackedTarball.ARCHIVE)) {
+            String root = "sierradb-" + UnpackedTarball.VERSION + "/";
             assertThat(entries(archive).keySet())
                     .filteredOn(name -> name.matches(".*(\\.jar|/bin/.+)"))
                     .hasSizeGreaterThan(20)

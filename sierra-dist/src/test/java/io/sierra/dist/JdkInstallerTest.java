@@ -144,7 +144,7 @@ class JdkInstallerTest {
 
     @Test
     void packagedLauncher_printsTheHint() throws Exception {
-        Path home = Installation.in(folder).home();
+        Path home = UnpackedTarball.in(folder).home();
         ScriptRunner.write(
                 home.resolve("bin/find-jdk.sh"),
                 Files.readString(checkout.resolve("bin/find-jdk.sh")));

@@ -28,11 +28,11 @@ class TarballTest {
             Pattern.compile("ready to receive connections on \\S+:(\\d+): ");
 
     @TempDir static Path folder;
-    private static Installation installation = new Installation(Path.of(""));
+    private static UnpackedTarball installation = new UnpackedTarball(Path.of(""));
 
     @BeforeAll
     static void install() throws Exception {
-        installation = Installation.in(Files.createDirectory(folder.resolve("my programs")));
+        installation = UnpackedTarball.in(Files.createDirectory(folder.resolve("my programs")));
     }
 
     @Test
@@ -78,17 +78,17 @@ class TarballTest {
     void version_isTheSameEverywhere() throws Exception {
         assertThat(startPage("install.md"))
                 .contains(
-                        "sierradb-" + Installation.VERSION + "/bin/sierradb",
-                        "sierradb:" + Installation.VERSION);
+                        "sierradb-" + UnpackedTarball.VERSION + "/bin/sierradb",
+                        "sierradb:" + UnpackedTarball.VERSION);
         for (String page : List.of("client.md", "embedding.md", "spring.md", "testing.md")) {
             assertThat(Files.readString(installation.home().resolve("docs/java/" + page)))
-                    .contains("<version>" + Installation.VERSION + "</version>");
+                    .contains("<version>" + UnpackedTarball.VERSION + "</version>");
         }
 
         Process process = installation.sierradb(folder, "--version").start();
 
         assertThat(new String(process.getInputStream().readAllBytes(), UTF_8))
-                .contains("sierradb " + Installation.VERSION + "\n");
+                .contains("sierradb " + UnpackedTarball.VERSION + "\n");
     }
 
     @Test

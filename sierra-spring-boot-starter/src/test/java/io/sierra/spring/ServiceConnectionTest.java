@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.sierra.client.TypedEvents;
 import io.sierra.protocol.version.ExpectedVersion;
-import io.sierra.testcontainers.BuiltImage;
+import io.sierra.testcontainers.DockerImageBuilder;
 import io.sierra.testcontainers.SierraContainer;
 import io.sierra.testing.SystemTest;
 import java.io.IOException;
@@ -41,7 +41,7 @@ class ServiceConnectionTest {
 
     @BeforeAll
     static void buildImage() throws IOException, InterruptedException {
-        image = BuiltImage.name();
+        image = DockerImageBuilder.name();
     }
 
     @Test

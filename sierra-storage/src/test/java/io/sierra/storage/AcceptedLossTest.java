@@ -29,7 +29,7 @@ import io.sierra.storage.segment.FrameKind;
 import io.sierra.storage.segment.SegmentHeader;
 import io.sierra.storage.segment.SegmentId;
 import io.sierra.testing.IntegrationTest;
-import io.sierra.testing.Scaled;
+import io.sierra.testing.ScaledTest;
 import io.sierra.testing.SystemTest;
 import java.io.IOException;
 import java.time.Instant;
@@ -567,7 +567,7 @@ final class AcceptedLossTest {
 
     /** Only the segment's index records the loss, and the repair invalidates that index. */
     @Test
-    @Scaled
+    @ScaledTest
     void repairKilledAtAnyStep_stillRecordsTheLostVersions() throws IOException {
         loseAWholeStream();
         killAnywhere(

@@ -10,7 +10,7 @@ import io.sierra.protocol.reply.AppendResult;
 import io.sierra.protocol.reply.Failure;
 import io.sierra.protocol.version.ExpectedVersion;
 import io.sierra.storage.bucket.BucketStore;
-import io.sierra.testing.Polling;
+import io.sierra.testing.PollingSupport;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
@@ -125,7 +125,7 @@ final class AppendPrefetchTest {
                 return result;
             }
             disk.confirm(); // lets the segment be sealed
-            Polling.pause();
+            PollingSupport.pause();
         }
     }
 }

@@ -33,8 +33,8 @@ import io.sierra.storage.repair.RepairPlanner;
 import io.sierra.storage.repair.RepairRun;
 import io.sierra.storage.segment.EncodedEntry;
 import io.sierra.testing.IntegrationTest;
-import io.sierra.testing.Scale;
-import io.sierra.testing.Scaled;
+import io.sierra.testing.ScaledTest;
+import io.sierra.testing.TestScale;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -429,7 +429,7 @@ final class ArchiveTest {
     /** Kills the process, or cuts the power of both disks, before each I/O operation in turn. */
     @ParameterizedTest(name = "erasing: {0}")
     @ValueSource(booleans = {false, true})
-    @Scaled
+    @ScaledTest
     void crashAtAnyStep_losesNoEventsAndLeavesNoOrphanFiles(boolean isErasing) throws IOException {
         if (isErasing) {
             move();
@@ -447,7 +447,7 @@ final class ArchiveTest {
                         .filter(point -> point >= first)
                         .toArray();
         assertThat(points).hasSizeGreaterThan(30);
-        for (int point : Scale.sample(points, 5)) {
+        for (int point : TestScale.sample(points, 5)) {
             for (int kind = 0; kind < 3; kind++) {
                 close();
                 startOn(diskBefore.copy(), archiveBefore.copy());

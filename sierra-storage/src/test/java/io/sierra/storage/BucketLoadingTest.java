@@ -19,7 +19,7 @@ import io.sierra.storage.io.MemoryDevice;
 import io.sierra.storage.read.PartitionFailedException;
 import io.sierra.storage.read.PartitionLoadingException;
 import io.sierra.storage.segment.SegmentId;
-import io.sierra.testing.Polling;
+import io.sierra.testing.PollingSupport;
 import java.io.IOException;
 import java.lang.reflect.InvocationTargetException;
 import java.lang.reflect.Proxy;
@@ -62,7 +62,7 @@ final class BucketLoadingTest {
             }
             for (Bucket bucket : first.buckets()) {
                 while (bucket.store().status().index().pendingSeals() > 0) {
-                    Polling.pause();
+                    PollingSupport.pause();
                 }
             }
         }
@@ -93,7 +93,7 @@ final class BucketLoadingTest {
         AppendResult result =
                 store.append(key(partitionId), List.of(TestStore.event(partitionId, payload)));
         while (result instanceof AppendResult.Refused(Failure.MailboxFull _)) {
-            Polling.pause(); // indexes are being written
+            PollingSupport.pause(); // indexes are being written
             result = store.append(key(partitionId), List.of(TestStore.event(partitionId, payload)));
         }
         return result;
@@ -319,7 +319,7 @@ final class BucketLoadingTest {
         pause.awaitReached();
         Thread closing = Thread.ofPlatform().start(this::closeStore);
         while (closing.getState() != Thread.State.WAITING) {
-            Polling.pause(); // waits for the running rebuild
+            PollingSupport.pause(); // waits for the running rebuild
         }
         pause.release();
         closing.join();

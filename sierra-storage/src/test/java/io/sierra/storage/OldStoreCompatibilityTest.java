@@ -22,7 +22,7 @@ import io.sierra.storage.io.DeviceFile;
 import io.sierra.storage.io.MemoryDevice;
 import io.sierra.storage.read.EventView;
 import io.sierra.testing.IntegrationTest;
-import io.sierra.testing.Polling;
+import io.sierra.testing.PollingSupport;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
@@ -273,7 +273,7 @@ final class OldStoreCompatibilityTest {
                                 new byte[10_000]);
                 AppendResult result = store.append(event.key(), List.of(next));
                 while (result instanceof AppendResult.Refused(Failure.MailboxFull _)) {
-                    Polling.pause(); // until indexes are written
+                    PollingSupport.pause(); // until indexes are written
                     result = store.append(event.key(), List.of(next));
                 }
                 assertThat(result)

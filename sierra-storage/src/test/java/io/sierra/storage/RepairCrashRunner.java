@@ -7,7 +7,7 @@ import io.sierra.storage.io.FaultyDevice;
 import io.sierra.storage.io.MemoryDevice;
 import io.sierra.storage.repair.RepairPlan;
 import io.sierra.storage.repair.RepairRun;
-import io.sierra.testing.Scale;
+import io.sierra.testing.TestScale;
 import java.io.IOException;
 import java.time.Instant;
 
@@ -31,7 +31,7 @@ final class RepairCrashRunner {
         FaultyDevice whole = new FaultyDevice(damaged.copy());
         RepairRun.carryOut(StoreFiles.of(whole, meta), plan, at, _ -> {});
         int end = Math.toIntExact(whole.faults().count());
-        for (int operations : Scale.sample(whole.faults().crashPoints(), 5)) {
+        for (int operations : TestScale.sample(whole.faults().crashPoints(), 5)) {
             MemoryDevice attempt = damaged.copy();
             FaultyDevice faulty = new FaultyDevice(attempt);
             faulty.faults().crashAfter(operations);

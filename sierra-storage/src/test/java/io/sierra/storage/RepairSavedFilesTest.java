@@ -11,7 +11,7 @@ import io.sierra.storage.io.MemoryDevice;
 import io.sierra.storage.repair.MetaPatcher;
 import io.sierra.storage.repair.RepairPlan;
 import io.sierra.storage.repair.RepairPlanner;
-import io.sierra.testing.Scaled;
+import io.sierra.testing.ScaledTest;
 import java.io.IOException;
 import java.time.Instant;
 import java.util.Arrays;
@@ -23,7 +23,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
 /** Cuts the power at each step of a repair, and checks the saved copies of the replaced files. */
-@Scaled
+@ScaledTest
 final class RepairSavedFilesTest {
     private static final Instant NOON = Instant.parse("2026-11-21T12:00:00Z");
     private static final String NOTES = "buckets/00000/damage.json";

@@ -23,8 +23,8 @@ import io.sierra.storage.repair.RepairRun;
 import io.sierra.storage.segment.FrameKind;
 import io.sierra.storage.segment.SegmentHeader;
 import io.sierra.testing.IntegrationTest;
-import io.sierra.testing.Polling;
-import io.sierra.testing.Scaled;
+import io.sierra.testing.PollingSupport;
+import io.sierra.testing.ScaledTest;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.time.Instant;
@@ -251,7 +251,7 @@ final class RepairTest {
     @EnumSource(
             value = CorruptionKind.class,
             names = {"TWO_PLACES", "MISSING", "OPEN_BODY"})
-    @Scaled
+    @ScaledTest
     void repairKilledAtAnyStep_isCompletedByTheNextRepair(CorruptionKind corruption)
             throws IOException {
         backUp();
@@ -374,7 +374,7 @@ final class RepairTest {
                         TestStore.key(i % PARTITIONS),
                         List.of(TestStore.event(i % PARTITIONS, "z".repeat(9_000))));
                 while (store.bucket(0).status().index().pendingSeals() > 0) {
-                    Polling.pause();
+                    PollingSupport.pause();
                 }
             }
         }

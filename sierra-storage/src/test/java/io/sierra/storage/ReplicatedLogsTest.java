@@ -12,7 +12,7 @@ import io.sierra.storage.internal.BackPressureCounts.Cause;
 import io.sierra.storage.io.MemoryDevice;
 import io.sierra.storage.segment.EncodedEntry;
 import io.sierra.storage.segment.FrameKind;
-import io.sierra.testing.Polling;
+import io.sierra.testing.PollingSupport;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.time.InstantSource;
@@ -95,7 +95,7 @@ final class ReplicatedLogsTest {
 
         void awaitIndexes() {
             while (bucket().status().index().pendingSeals() > 0) {
-                Polling.pause();
+                PollingSupport.pause();
             }
         }
 

@@ -3,8 +3,8 @@ package io.sierra.storage;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.sierra.testing.IntegrationTest;
-import io.sierra.testing.Scaled;
-import io.sierra.testing.Seeds;
+import io.sierra.testing.RandomTestSeeds;
+import io.sierra.testing.ScaledTest;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
@@ -22,22 +22,22 @@ import org.junit.jupiter.params.provider.ValueSource;
 final class SimulationTest {
     @Test
     @Timeout(value = 10, unit = TimeUnit.MINUTES)
-    @Scaled
+    @ScaledTest
     void acknowledgedTransactions_surviveAllDiskFaults() {
         SimulationRun.assertPasses(
                 "",
                 (seed, trace) -> new StoreSimulation(seed, trace).run(),
-                Seeds.from(0, 100, 600));
+                RandomTestSeeds.from(0, 100, 600));
     }
 
     @Test
     @Timeout(value = 5, unit = TimeUnit.MINUTES)
-    @Scaled
+    @ScaledTest
     void expiry_removesExactlyTheEventsThatTombstonesCover() {
         SimulationRun.assertPasses(
                 SimulationLauncher.EXPIRY,
                 (seed, trace) -> new StoreSimulation(seed, trace).withExpiry().run(),
-                Seeds.from(0, 10, 100));
+                RandomTestSeeds.from(0, 10, 100));
     }
 
     /** Seeds in which compaction rewrites a segment with a corrupt {@code GONE} frame. */

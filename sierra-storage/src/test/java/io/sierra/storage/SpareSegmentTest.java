@@ -6,9 +6,9 @@ import io.sierra.protocol.reply.AppendResult;
 import io.sierra.storage.io.DeviceFile;
 import io.sierra.storage.io.DiskFaultInjector.Operation;
 import io.sierra.testing.IntegrationTest;
-import io.sierra.testing.Polling;
-import io.sierra.testing.Scale;
-import io.sierra.testing.Scaled;
+import io.sierra.testing.PollingSupport;
+import io.sierra.testing.ScaledTest;
+import io.sierra.testing.TestScale;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
@@ -43,7 +43,7 @@ final class SpareSegmentTest {
 
     private static void awaitSpare(TestStore disk) throws IOException {
         while (!disk.disk().exists(SPARE) || sizeOf(disk, SPARE) < SEGMENT_BYTES) {
-            Polling.pause();
+            PollingSupport.pause();
         }
         LockSupport.parkNanos(
                 TimeUnit.MILLISECONDS.toNanos(20)); // the spare is then most likely synced
@@ -126,10 +126,10 @@ final class SpareSegmentTest {
 
     @ParameterizedTest
     @ValueSource(booleans = {true, false})
-    @Scaled
+    @ScaledTest
     void crashWhileSwitchingToTheSpareFile_losesNoEvents(boolean powerIsLost) throws IOException {
         boolean finished = false;
-        for (int operations = 0; !finished; operations += Scale.choose(5, 1)) {
+        for (int operations = 0; !finished; operations += TestScale.choose(5, 1)) {
             try (TestStore disk = new TestStore(OPTIONS)) {
                 List<String> appended = appendUntilWanted(disk);
                 awaitSpare(disk);
@@ -168,7 +168,7 @@ final class SpareSegmentTest {
                 }
                 assertThat(disk.payloads(0)).hasSize(appended).hasSizeGreaterThan(56);
                 while (disk.disk().exists(SPARE)) {
-                    Polling.pause(); // an attempt is still running
+                    PollingSupport.pause(); // an attempt is still running
                 }
             }
         }

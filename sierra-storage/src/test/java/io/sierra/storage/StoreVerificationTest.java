@@ -26,8 +26,8 @@ import io.sierra.storage.segment.FrameKind;
 import io.sierra.storage.segment.FrameStamp;
 import io.sierra.storage.segment.LogEntry;
 import io.sierra.testing.IntegrationTest;
-import io.sierra.testing.Scale;
-import io.sierra.testing.Scaled;
+import io.sierra.testing.ScaledTest;
+import io.sierra.testing.TestScale;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
@@ -354,10 +354,10 @@ final class StoreVerificationTest {
     }
 
     @Test
-    @Scaled
+    @ScaledTest
     void flippedByteOfASegment_isOneFinding() throws IOException {
         long end = disk.frames(4).getLast().end();
-        for (long offset = 0; offset < end; offset += 197 * Scale.choose(5, 1)) {
+        for (long offset = 0; offset < end; offset += 197 * TestScale.choose(5, 1)) {
             disk.flip(4, offset);
             assertThat(verify().findings).as("byte %d of %d", offset, end).hasSizeLessThan(2);
             disk.flip(4, offset);

@@ -11,8 +11,8 @@ import io.sierra.storage.io.MemoryDevice;
 import io.sierra.storage.read.EventCounts;
 import io.sierra.storage.read.StreamRange;
 import io.sierra.testing.IntegrationTest;
-import io.sierra.testing.Scaled;
-import io.sierra.testing.Seeds;
+import io.sierra.testing.RandomTestSeeds;
+import io.sierra.testing.ScaledTest;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.time.InstantSource;
@@ -124,12 +124,12 @@ final class StreamPrefixCountTest {
     }
 
     static LongStream seeds() {
-        return Seeds.from(1, 1, 3);
+        return RandomTestSeeds.from(1, 1, 3);
     }
 
     @ParameterizedTest
     @MethodSource("seeds")
-    @Scaled
+    @ScaledTest
     void eachEventIsCountedOnce_acrossMergesCrashesAndCorruption(long seed) throws IOException {
         Random random = new Random(seed);
         for (int round = 0; round < 130; round++) {

@@ -20,7 +20,7 @@ import io.sierra.storage.io.FaultyDevice;
 import io.sierra.storage.io.MemoryDevice;
 import io.sierra.storage.segment.FrameKind;
 import io.sierra.storage.segment.SegmentId;
-import io.sierra.testing.Polling;
+import io.sierra.testing.PollingSupport;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
@@ -95,7 +95,7 @@ final class TestStore implements AutoCloseable {
     AppendResult.Appended append(PartitionKey key, List<NewEvent> events) {
         AppendResult result = store.append(key, events);
         while (result instanceof AppendResult.Refused(Failure.MailboxFull _)) {
-            Polling.pause();
+            PollingSupport.pause();
             result = store.append(key, events);
         }
         assertThat(result).isInstanceOf(AppendResult.Appended.class);
@@ -247,7 +247,7 @@ final class TestStore implements AutoCloseable {
     /** Waits until the indexes of all sealed segments are written. */
     void awaitIndexes() {
         while (bucket().status().index().pendingSeals() > 0) {
-            Polling.pause();
+            PollingSupport.pause();
         }
     }
 
@@ -255,7 +255,7 @@ final class TestStore implements AutoCloseable {
     void awaitMerges() {
         awaitIndexes();
         while (bucket().status().index().segmentTables() >= IndexOptions.DEFAULT_FAN_OUT) {
-            Polling.pause();
+            PollingSupport.pause();
         }
     }
 

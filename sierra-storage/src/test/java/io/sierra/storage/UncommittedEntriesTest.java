@@ -17,7 +17,7 @@ import io.sierra.storage.segment.FrameReader;
 import io.sierra.storage.segment.FrameStamp;
 import io.sierra.storage.segment.LogEntry;
 import io.sierra.storage.segment.SegmentId;
-import io.sierra.testing.Polling;
+import io.sierra.testing.PollingSupport;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
@@ -115,7 +115,7 @@ final class UncommittedEntriesTest {
             AppendResult result = append(HEALTHY, payload);
             if (result instanceof AppendResult.Refused(Failure failure)) {
                 assertThat(failure).isInstanceOf(Failure.MailboxFull.class); // index back-pressure
-                Polling.pause();
+                PollingSupport.pause();
             }
         }
     }
@@ -171,7 +171,7 @@ final class UncommittedEntriesTest {
 
     private void awaitIndexes() {
         while (bucket().status().index().pendingSeals() > 0) {
-            Polling.pause();
+            PollingSupport.pause();
         }
     }
 

@@ -12,7 +12,7 @@ import io.sierra.storage.segment.FrameReader;
 import io.sierra.storage.segment.SegmentHeader;
 import io.sierra.storage.segment.SegmentId;
 import io.sierra.testing.IntegrationTest;
-import io.sierra.testing.Polling;
+import io.sierra.testing.PollingSupport;
 import io.sierra.testing.SystemTest;
 import java.io.IOException;
 import java.lang.foreign.MemorySegment;
@@ -111,7 +111,7 @@ final class UnreadablePagesTest {
             fill(EVENTS, rounds);
             // An idle bucket writes a durable-end marker, which would extend the truncated file.
             while (endsWithEvents()) {
-                Polling.pause();
+                PollingSupport.pause();
             }
             cut("data.evts", 2L * (PAYLOAD.length() + OVERHEAD_BYTES));
             for (int i = 2; i < EVENTS; i++) {
@@ -136,7 +136,7 @@ final class UnreadablePagesTest {
         private void loseIndex(int rounds) throws IOException {
             fill(2 * EVENTS, rounds);
             while (store.bucket(0).status().index().segmentTables() == 0) {
-                Polling.pause();
+                PollingSupport.pause();
             }
             fill(0, rounds);
             for (String name : List.of("index.eidx", "partition.pidx", "stream.sidx")) {

@@ -25,7 +25,7 @@ class SierraContainerTest {
 
     @BeforeAll
     static void buildImage() throws Exception {
-        image = BuiltImage.name();
+        image = DockerImageBuilder.name();
     }
 
     @Test

@@ -8,7 +8,7 @@ import picocli.CommandLine.Command;
         name = "load",
         subcommands = {
             AppendCommand.class,
-            FillCommand.class,
+            BulkLoadCommand.class,
             SubscribeCommand.class,
             RedisFillCommand.class,
             RedisScanCommand.class,

@@ -32,7 +32,7 @@ final class MemoryConnection {
     /** The commands queued between {@code MULTI} and {@code EXEC}, which are applied atomically. */
     private static final class Transaction {
         private final List<Check> checks = new ArrayList<>();
-        private final List<MemoryAppend> appends = new ArrayList<>();
+        private final List<ParsedAppendCommand> appends = new ArrayList<>();
         private @Nullable CommandException firstError;
     }
 
@@ -93,7 +93,7 @@ final class MemoryConnection {
             case "HELLO" -> out.map(1).bulk("num_partitions").number(MemoryStore.PARTITIONS);
             case "PING" -> out.simple("PONG");
             case "EAPPEND", "EMAPPEND" -> {
-                MemoryAppend append = MemoryAppend.of(command, words);
+                ParsedAppendCommand append = ParsedAppendCommand.of(command, words);
                 append.answer(store.append(append.key(), append.checks(), append.events()), out);
             }
             case "EERASE" -> erase(words, out);
@@ -128,10 +128,10 @@ final class MemoryConnection {
         switch (command) {
             case "ECHECK" -> {
                 String stream = words.next("stream id");
-                transaction.checks.add(new Check(stream, MemoryAppend.expectedIn(words)));
+                transaction.checks.add(new Check(stream, ParsedAppendCommand.expectedIn(words)));
             }
             case "EAPPEND", "EMAPPEND" -> {
-                MemoryAppend append = MemoryAppend.of(command, words);
+                ParsedAppendCommand append = ParsedAppendCommand.of(command, words);
                 if (!append.checks().isEmpty()) {
                     throw new CommandException(
                             "INVALIDARG IF_EXISTS is not allowed inside MULTI: use ECHECK"
@@ -164,7 +164,7 @@ final class MemoryConnection {
             out.array(transaction.checks.size() + transaction.appends.size());
             transaction.checks.forEach(check -> out.simple("OK"));
             int next = 0;
-            for (MemoryAppend append : transaction.appends) {
+            for (ParsedAppendCommand append : transaction.appends) {
                 int end = next + append.events().size();
                 append.answer(stored.subList(next, end), out);
                 next = end;

@@ -48,12 +48,12 @@ final class MemoryReadHandler {
             }
             case "ESCAN" -> {
                 String stream = words.next("stream id");
-                MemoryScan scan = new MemoryScan(words, /* ofStream= */ true);
+                MemoryScanCommand scan = new MemoryScanCommand(words, /* ofStream= */ true);
                 scan.answer(store.log(stream, MemoryStore.keyOf(stream, scan.key())), out);
             }
             case "EPSCAN" -> {
                 int partition = words.partition();
-                new MemoryScan(words, /* ofStream= */ false)
+                new MemoryScanCommand(words, /* ofStream= */ false)
                         .answer(store.partition(partition), out);
             }
             case "ESVER" -> {

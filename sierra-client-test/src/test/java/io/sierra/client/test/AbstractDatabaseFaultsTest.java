@@ -49,8 +49,8 @@ abstract class AbstractDatabaseFaultsTest {
     final String kind;
     private final DataSource database;
     private final SierraClient client = TestStore.open(/* nodes= */ null);
-    private final TypedEvents<Orders.Event> orders = client.store(Orders.TYPES);
-    private final Processor<Orders.Event> customers =
+    private final TypedEvents<OrderFixture.Event> orders = client.store(OrderFixture.TYPES);
+    private final Processor<OrderFixture.Event> customers =
             orders.processor("customers", 1).retry(1, Duration.ofMillis(1));
 
     AbstractDatabaseFaultsTest(String kind) throws IOException, SQLException {
@@ -60,7 +60,9 @@ abstract class AbstractDatabaseFaultsTest {
 
     /** Starts a projection with the transaction mechanism under test. */
     abstract Subscription intoSql(
-            Processor<Orders.Event> processor, DataSource source, SqlHandler<Orders.Event> handler);
+            Processor<OrderFixture.Event> processor,
+            DataSource source,
+            SqlHandler<OrderFixture.Event> handler);
 
     @BeforeEach
     void createTable() throws SQLException {
@@ -75,9 +77,9 @@ abstract class AbstractDatabaseFaultsTest {
 
     /** Appends one order per customer to each stream, and returns each stream's last position. */
     private List<Appended> place(int streams) {
-        List<Orders.Event> events = new ArrayList<>();
+        List<OrderFixture.Event> events = new ArrayList<>();
         for (int i = 0; i < CUSTOMERS; i++) {
-            events.add(new Orders.Placed("c-" + i, BigDecimal.TEN, "EUR"));
+            events.add(new OrderFixture.Placed("c-" + i, BigDecimal.TEN, "EUR"));
         }
         return IntStream.range(0, streams)
                 .mapToObj(i -> {
@@ -124,13 +126,14 @@ abstract class AbstractDatabaseFaultsTest {
         }
     }
 
-    static String customer(Recorded<Orders.Event> order) {
-        return ((Orders.Placed) order.event()).customer();
+    static String customer(Recorded<OrderFixture.Event> order) {
+        return ((OrderFixture.Placed) order.event()).customer();
     }
 
     /** Increments each customer's count by read-modify-write, as an ORM would. */
-    void count(Connection transaction, List<Recorded<Orders.Event>> events) throws SQLException {
-        for (Recorded<Orders.Event> order : events) {
+    void count(Connection transaction, List<Recorded<OrderFixture.Event>> events)
+            throws SQLException {
+        for (Recorded<OrderFixture.Event> order : events) {
             String name = customer(order);
             long before =
                     number(
@@ -147,9 +150,9 @@ abstract class AbstractDatabaseFaultsTest {
     }
 
     /** Increments each customer's count in one statement, which locks the row until commit. */
-    private void add(Connection transaction, List<Recorded<Orders.Event>> events)
+    private void add(Connection transaction, List<Recorded<OrderFixture.Event>> events)
             throws SQLException {
-        for (Recorded<Orders.Event> order : events) {
+        for (Recorded<OrderFixture.Event> order : events) {
             update(
                     transaction,
                     "UPDATE customers SET orders = orders + 1 WHERE name = ?",
@@ -159,7 +162,7 @@ abstract class AbstractDatabaseFaultsTest {
 
     @Test
     void readModifyWriteHandler_twoInstances_appliesEachEventOnce() throws SQLException {
-        Processor<Orders.Event> shared = customers.shareBy(database);
+        Processor<OrderFixture.Event> shared = customers.shareBy(database);
         try (Subscription one = intoSql(shared, database, this::count);
                 Subscription two = intoSql(shared, database, this::count)) {
             for (int round = 1; round <= 8; round++) {
@@ -193,7 +196,7 @@ abstract class AbstractDatabaseFaultsTest {
                         customers,
                         database,
                         (transaction, events) -> {
-                            for (Recorded<Orders.Event> order : events) {
+                            for (Recorded<OrderFixture.Event> order : events) {
                                 try {
                                     update(
                                             transaction,
@@ -227,7 +230,7 @@ abstract class AbstractDatabaseFaultsTest {
                             return true;
                         });
         AtomicInteger attempts = new AtomicInteger();
-        SqlHandler<Orders.Event> handler =
+        SqlHandler<OrderFixture.Event> handler =
                 (transaction, events) -> {
                     attempts.incrementAndGet();
                     count(transaction, events);
@@ -312,7 +315,7 @@ abstract class AbstractDatabaseFaultsTest {
         assumeTrue(!kind.equals("H2"));
         CountDownLatch isLost = new CountDownLatch(1);
         CountDownLatch isBack = new CountDownLatch(1);
-        Processor<Orders.Event> limited = customers.timeLimit(Duration.ofSeconds(2));
+        Processor<OrderFixture.Event> limited = customers.timeLimit(Duration.ofSeconds(2));
         List<Appended> stored = place(4);
         Subscription lost =
                 intoSql(
@@ -368,7 +371,9 @@ abstract class AbstractDatabaseFaultsTest {
     private List<Appended> placeOne() {
         return List.of(
                 orders.append(
-                        "a", ExpectedVersion.any(), new Orders.Placed("c", BigDecimal.TEN, "EUR")));
+                        "a",
+                        ExpectedVersion.any(),
+                        new OrderFixture.Placed("c", BigDecimal.TEN, "EUR")));
     }
 
     @Test
@@ -411,7 +416,7 @@ abstract class AbstractDatabaseFaultsTest {
     void handlerNumberingRows_repeatableRead_producesNoDuplicates() throws SQLException {
         TestDatabases.run(database, "CREATE TABLE invoices (serial INT)");
         DataSource pool = FaultyDatabase.isolated(database, Connection.TRANSACTION_REPEATABLE_READ);
-        SqlHandler<Orders.Event> handler =
+        SqlHandler<OrderFixture.Event> handler =
                 (transaction, _) -> {
                     long last = number(transaction, "SELECT MAX(serial) FROM invoices");
                     TimeUnit.MILLISECONDS.sleep(
@@ -499,7 +504,7 @@ abstract class AbstractDatabaseFaultsTest {
     void lockTimeouts_parkNothing() throws SQLException {
         assumeTrue(kind.equals("PostgreSQL"));
         AtomicInteger attempts = new AtomicInteger();
-        SqlHandler<Orders.Event> impatient =
+        SqlHandler<OrderFixture.Event> impatient =
                 (transaction, events) -> {
                     if (attempts.incrementAndGet() < 12) {
                         update(transaction, "SET LOCAL statement_timeout = 20");
@@ -526,7 +531,7 @@ abstract class AbstractDatabaseFaultsTest {
             TestDatabases.run(database, "INSERT INTO customers VALUES ('c-%d', 1)".formatted(i));
         }
         List<Appended> stored = place(16);
-        Processor<Orders.Event> serializable =
+        Processor<OrderFixture.Event> serializable =
                 customers.parallel(4).isolation(Connection.TRANSACTION_SERIALIZABLE);
         try (Subscription running = intoSql(serializable, database, this::count)) {
             awaitPast(running, stored);
@@ -545,7 +550,7 @@ abstract class AbstractDatabaseFaultsTest {
         PGSimpleDataSource clerk = new PGSimpleDataSource();
         clerk.setURL(((PGSimpleDataSource) database).getURL());
         clerk.setUser("clerk");
-        Processor<Orders.Event> shared = customers.shareBy(clerk);
+        Processor<OrderFixture.Event> shared = customers.shareBy(clerk);
         IllegalStateException refused =
                 assertThrows(
                         IllegalStateException.class, () -> intoSql(shared, clerk, this::count));

@@ -25,12 +25,13 @@ class ClientClusterTest {
     private static final int NODES = 3;
     private static final int STREAMS = 20;
     private static final long TIMEOUT_NANOS = TimeUnit.MINUTES.toNanos(1);
-    private static final Orders.Event PLACED = new Orders.Placed("c", BigDecimal.TEN, "EUR");
+    private static final OrderFixture.Event PLACED =
+            new OrderFixture.Placed("c", BigDecimal.TEN, "EUR");
 
     @TempDir Path directory;
 
     /** Pipelines appends to all streams, and asserts that each stream keeps their order. */
-    private static void append(TypedEvents<Orders.Event> orders, int from, int to) {
+    private static void append(TypedEvents<OrderFixture.Event> orders, int from, int to) {
         List<CompletableFuture<Appended>> answers = new ArrayList<>();
         for (int version = from; version < to; version++) {
             for (int stream = 0; stream < STREAMS; stream++) {
@@ -44,7 +45,7 @@ class ClientClusterTest {
         }
     }
 
-    private static void appendOneByOne(TypedEvents<Orders.Event> orders, int from, int to) {
+    private static void appendOneByOne(TypedEvents<OrderFixture.Event> orders, int from, int to) {
         for (int version = from; version < to; version++) {
             append(orders, version, version + 1);
         }
@@ -67,7 +68,7 @@ class ClientClusterTest {
                             .nodes(cluster.address(0), cluster.address(1), cluster.address(2))
                             .name("shop")
                             .connect()) {
-                TypedEvents<Orders.Event> orders = client.store(Orders.TYPES);
+                TypedEvents<OrderFixture.Event> orders = client.store(OrderFixture.TYPES);
                 int version = 0;
                 long deadline = System.nanoTime() + TIMEOUT_NANOS;
                 for (int node = 0; node < NODES; node++) {

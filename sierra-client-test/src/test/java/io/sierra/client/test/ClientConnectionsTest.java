@@ -43,7 +43,8 @@ import org.junit.jupiter.api.io.TempDir;
 /** Tests reconnection, and what the client logs and reports while the store is unreachable. */
 @IntegrationTest
 class ClientConnectionsTest {
-    private static final Orders.Event PLACED = new Orders.Placed("c", BigDecimal.TEN, "EUR");
+    private static final OrderFixture.Event PLACED =
+            new OrderFixture.Placed("c", BigDecimal.TEN, "EUR");
     private static final Duration TIMEOUT = Duration.ofSeconds(30);
 
     private static final Logger LOG = Logger.getLogger("io.sierra.client");
@@ -89,7 +90,7 @@ class ClientConnectionsTest {
     @Test
     void silentConnections_areReplacedWellBeforeTimeout() {
         try (SierraClient client = builder().timeout(TIMEOUT).connect()) {
-            TypedEvents<Orders.Event> orders = client.store(Orders.TYPES);
+            TypedEvents<OrderFixture.Event> orders = client.store(OrderFixture.TYPES);
             for (int i = 0; i < 3; i++) {
                 orders.append("s", ExpectedVersion.any(), PLACED);
                 assertThat(orders.read("s")).hasSize(2 * i + 1);
@@ -110,7 +111,7 @@ class ClientConnectionsTest {
         proxy.isDown = true;
         List<String> seen = new CopyOnWriteArrayList<>();
         try (SierraClient client = builder().timeout(Duration.ofSeconds(3)).lazy().connect()) {
-            TypedEvents<Orders.Event> orders = client.store(Orders.TYPES);
+            TypedEvents<OrderFixture.Event> orders = client.store(OrderFixture.TYPES);
             Subscription followed = orders.follow().start(event -> seen.add("followed"));
             Subscription processed =
                     orders.processor("p", 1).forEach(folder, event -> seen.add("processed"));
@@ -134,7 +135,7 @@ class ClientConnectionsTest {
     @Test
     void outageAndReconnect_logOneLineEach() {
         try (SierraClient client = builder().connect()) {
-            TypedEvents<Orders.Event> orders = client.store(Orders.TYPES);
+            TypedEvents<OrderFixture.Event> orders = client.store(OrderFixture.TYPES);
             Subscription subscription = orders.follow().start(_ -> {});
             ProcessorTest.await(() -> subscription.state().status() == Status.RUNNING);
             proxy.cut();
@@ -160,7 +161,7 @@ class ClientConnectionsTest {
     @Test
     void failedSubscription_reportsAndLogsReason() {
         try (SierraClient client = builder().connect()) {
-            TypedEvents<Orders.Event> orders = client.store(Orders.TYPES);
+            TypedEvents<OrderFixture.Event> orders = client.store(OrderFixture.TYPES);
             Subscription subscription = orders.follow().streamsWithPrefix("order-").start(_ -> {});
             client.command("EAPPEND", "order-2", "OrderPlaced", "no JSON").join();
             assertThatThrownBy(subscription::join).isInstanceOf(UnreadableEventException.class);
@@ -185,7 +186,7 @@ class ClientConnectionsTest {
                                 .login("default", "another")
                                 .lazy()
                                 .connect()) {
-                    TypedEvents<Orders.Event> orders = client.store(Orders.TYPES);
+                    TypedEvents<OrderFixture.Event> orders = client.store(OrderFixture.TYPES);
                     Subscription subscription = orders.follow().start(_ -> {});
                     Appended placed = orders.append("s" + i, ExpectedVersion.any(), PLACED);
                     assertThat(subscription.awaitPast(placed, TIMEOUT)).isTrue();
@@ -197,7 +198,7 @@ class ClientConnectionsTest {
                                     .login("default", "another")
                                     .lazy()
                                     .connect()
-                                    .store(Orders.TYPES)
+                                    .store(OrderFixture.TYPES)
                                     .append("s", ExpectedVersion.any(), PLACED))
                     .isInstanceOf(RefusedException.class);
         }
@@ -213,7 +214,7 @@ class ClientConnectionsTest {
                                 "-Djdk.net.hosts.file=" + hosts,
                                 "-cp",
                                 Java17Test.classPath(),
-                                "src/test/resources/Connect.java",
+                                "src/test/resources/PingProgram.java",
                                 "db:" + server.address().getPort())
                         .redirectErrorStream(true)
                         .start();

@@ -39,7 +39,8 @@ import org.junit.jupiter.api.Test;
 /** Tests the client against nodes that are down, frozen, or fail in the middle of a call. */
 @SystemTest
 class ClientFaultsTest {
-    private static final Orders.Event PLACED = new Orders.Placed("c", BigDecimal.TEN, "EUR");
+    private static final OrderFixture.Event PLACED =
+            new OrderFixture.Placed("c", BigDecimal.TEN, "EUR");
     private static final Duration SHORT_TIMEOUT = Duration.ofMillis(300);
 
     private static RealServer server;
@@ -121,7 +122,7 @@ class ClientFaultsTest {
     void append_connectionsKeepBreaking_storesOnceAndInOrder() {
         int count = 1_000;
         try (SierraClient client = connect(Duration.ofSeconds(30), first, second)) {
-            TypedEvents<Orders.Event> orders = client.store(Orders.TYPES);
+            TypedEvents<OrderFixture.Event> orders = client.store(OrderFixture.TYPES);
             Thread cutter = Thread.ofVirtual().start(() -> cutPeriodically(first, second));
             for (int i = 0; i < count; i++) {
                 ExpectedVersion expected =
@@ -152,12 +153,13 @@ class ClientFaultsTest {
     @Test
     void appendAsync_fasterThanServer_blocksAndKeepsOrder() throws IOException {
         int count = 20_000;
-        Orders.Event large = new Orders.Placed("c".repeat(1_500), BigDecimal.TEN, "EUR");
+        OrderFixture.Event large =
+                new OrderFixture.Placed("c".repeat(1_500), BigDecimal.TEN, "EUR");
         try (RealServer node = RealServer.withLongSegments();
                 FaultyProxy proxy = new FaultyProxy(node.address());
                 SierraClient client = connect(Duration.ofMinutes(10), proxy)) {
             int connections = proxy.connections.get() + 1; // plus the connection for appends
-            TypedEvents<Orders.Event> orders = client.store(Orders.TYPES);
+            TypedEvents<OrderFixture.Event> orders = client.store(OrderFixture.TYPES);
             List<CompletableFuture<Appended>> appended = new ArrayList<>();
             for (int i = 0; i < count; i++) {
                 appended.add(orders.appendAsync(stream, ExpectedVersion.any(), List.of(large)));
@@ -187,7 +189,7 @@ class ClientFaultsTest {
                 };
         try (MemoryServer lone = new MemoryServer(store);
                 SierraClient client = SierraClient.builder().nodes(lone.address()).connect()) {
-            TypedEvents<Orders.Event> orders = client.store(Orders.TYPES);
+            TypedEvents<OrderFixture.Event> orders = client.store(OrderFixture.TYPES);
             leader.close();
             CompletableFuture<Appended> waits =
                     orders.appendAsync("waits", ExpectedVersion.any(), List.of(PLACED));
@@ -206,7 +208,7 @@ class ClientFaultsTest {
     @Test
     void append_frozenNode_failsOver() {
         try (SierraClient client = connect(Duration.ofSeconds(30), first, second)) {
-            TypedEvents<Orders.Event> orders = client.store(Orders.TYPES);
+            TypedEvents<OrderFixture.Event> orders = client.store(OrderFixture.TYPES);
             for (FaultyProxy frozen : List.of(first, second)) {
                 frozen.gate.close();
                 List<CompletableFuture<Appended>> appended = new ArrayList<>();
@@ -223,7 +225,7 @@ class ClientFaultsTest {
     @Test
     void append_noReply_distinguishesUnknownOutcomeFromUnavailable() throws IOException {
         try (SierraClient client = connect(SHORT_TIMEOUT, first)) {
-            TypedEvents<Orders.Event> orders = client.store(Orders.TYPES);
+            TypedEvents<OrderFixture.Event> orders = client.store(OrderFixture.TYPES);
             orders.append(stream, ExpectedVersion.any(), PLACED);
             first.gate.close();
             assertThatThrownBy(() -> orders.append(stream, ExpectedVersion.any(), PLACED))
@@ -243,7 +245,7 @@ class ClientFaultsTest {
         }
     }
 
-    private SierraException failureOf(TypedEvents<Orders.Event> orders) {
+    private SierraException failureOf(TypedEvents<OrderFixture.Event> orders) {
         try {
             orders.append(stream, ExpectedVersion.any(), PLACED);
             throw new AssertionError("nobody can have taken this");
@@ -255,7 +257,7 @@ class ClientFaultsTest {
     @Test
     void interruptAndClose_unblockWaitingCallers() throws InterruptedException {
         SierraClient client = connect(Duration.ofSeconds(60), first);
-        TypedEvents<Orders.Event> orders = client.store(Orders.TYPES);
+        TypedEvents<OrderFixture.Event> orders = client.store(OrderFixture.TYPES);
         Subscription subscription = orders.follow().start(_ -> {});
         first.gate.close();
         List<SierraException> failures = new ArrayList<>();
@@ -285,11 +287,12 @@ class ClientFaultsTest {
         try (SierraClient client = connect(Duration.ofSeconds(30), first, second);
                 SierraClient writer = direct()) {
             Subscription subscription =
-                    client.store(Orders.TYPES)
+                    client.store(OrderFixture.TYPES)
                             .follow()
                             .streamsWithPrefix(stream)
-                            .start((Recorded<Orders.Event> event) -> versions.add(event.version()));
-            TypedEvents<Orders.Event> orders = writer.store(Orders.TYPES);
+                            .start((Recorded<OrderFixture.Event> event) ->
+                                    versions.add(event.version()));
+            TypedEvents<OrderFixture.Event> orders = writer.store(OrderFixture.TYPES);
             Appended last = orders.append(stream, ExpectedVersion.empty(), PLACED);
             for (int i = 1; i < count; i++) {
                 if (i % 50 == 0) {

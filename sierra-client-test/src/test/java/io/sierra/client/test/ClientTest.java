@@ -48,21 +48,21 @@ import org.junit.jupiter.params.provider.ValueSource;
 @ValueSource(booleans = {false, true})
 @IntegrationTest
 class ClientTest {
-    private static final Orders.Event PLACED =
-            new Orders.Placed("客户-9", new BigDecimal("12.50"), "EUR");
+    private static final OrderFixture.Event PLACED =
+            new OrderFixture.Placed("客户-9", new BigDecimal("12.50"), "EUR");
     private static final Duration TIMEOUT = Duration.ofSeconds(20);
 
     private static RealServer server;
 
     private final SierraClient client;
-    private final TypedEvents<Orders.Event> orders;
+    private final TypedEvents<OrderFixture.Event> orders;
     private final String stream = "größe-" + UUID.randomUUID();
 
     ClientTest(boolean isReal) {
         client =
                 TestStore.open(
                         isReal ? "127.0.0.1:" + server.address().getPort() : /* nodes= */ null);
-        orders = client.store(Orders.TYPES);
+        orders = client.store(OrderFixture.TYPES);
     }
 
     @BeforeAll
@@ -88,15 +88,15 @@ class ClientTest {
                 orders.append(
                         stream,
                         ExpectedVersion.at(placed.lastVersion()),
-                        List.of(new Orders.Paid("p-1")),
+                        List.of(new OrderFixture.Paid("p-1")),
                         CommandId.of("request" + stream),
                         Metadata.correlation("basket \"3\"\n").with("traceparent", "00-ü"));
 
-        List<Recorded<Orders.Event>> events = orders.read(stream).listAsync().join();
+        List<Recorded<OrderFixture.Event>> events = orders.read(stream).listAsync().join();
         assertThat(events)
                 .extracting(Recorded::event)
-                .containsExactly(PLACED, new Orders.Paid("p-1"));
-        Recorded<Orders.Event> last = events.getLast();
+                .containsExactly(PLACED, new OrderFixture.Paid("p-1"));
+        Recorded<OrderFixture.Event> last = events.getLast();
         assertThat(last.stream()).isEqualTo(stream);
         assertThat(last.version()).isEqualTo(paid.lastVersion()).isOne();
         assertThat(last.sequence()).isEqualTo(paid.lastSequence());
@@ -125,7 +125,7 @@ class ClientTest {
     @Test
     void append_sameCommandId_isStoredOnce() {
         CommandId id = CommandId.of("request-4711" + stream);
-        List<Orders.Event> both = List.of(PLACED, new Orders.Paid("p-1"));
+        List<OrderFixture.Event> both = List.of(PLACED, new OrderFixture.Paid("p-1"));
         Appended first = orders.append(stream, ExpectedVersion.empty(), both, id, Metadata.NONE);
         orders.append(stream, ExpectedVersion.any(), PLACED);
 
@@ -143,7 +143,7 @@ class ClientTest {
                         orders.append(
                                 stream,
                                 ExpectedVersion.any(),
-                                List.of(new Orders.Paid("p-2")),
+                                List.of(new OrderFixture.Paid("p-2")),
                                 id,
                                 Metadata.NONE))
                 .isInstanceOf(IdConflictException.class);
@@ -156,7 +156,10 @@ class ClientTest {
         Appended stored =
                 orders.transaction()
                         .append(order, ExpectedVersion.empty(), PLACED)
-                        .append(order + ":payment", ExpectedVersion.empty(), new Orders.Paid("p"))
+                        .append(
+                                order + ":payment",
+                                ExpectedVersion.empty(),
+                                new OrderFixture.Paid("p"))
                         .commit();
         assertThat(stored.stream()).isEqualTo(order + ":payment");
         assertThat(orders.read(order).stream()).hasSize(1);
@@ -186,7 +189,7 @@ class ClientTest {
                     orders.appendAsync(
                             stream,
                             i == 0 ? ExpectedVersion.empty() : ExpectedVersion.at(i - 1),
-                            List.of(i % 2 == 0 ? PLACED : new Orders.Paid("p" + i))));
+                            List.of(i % 2 == 0 ? PLACED : new OrderFixture.Paid("p" + i))));
             if (i >= 100) {
                 appended.get(i - 100)
                         .join(); // the timeout of an append includes its time in the queue
@@ -198,10 +201,16 @@ class ClientTest {
         assertThat(orders.read(stream).backwards().stream().map(Recorded::version))
                 .containsExactlyElementsOf(
                         IntStream.range(0, count).mapToObj(i -> count - 1L - i).toList());
-        assertThat(orders.read(stream).only(Orders.Paid.class).from(1001).limit(1200).stream())
+        assertThat(
+                        orders
+                                .read(stream)
+                                .only(OrderFixture.Paid.class)
+                                .from(1001)
+                                .limit(1200)
+                                .stream())
                 .hasSize(750)
                 .extracting(Recorded::event)
-                .startsWith(new Orders.Paid("p1001"));
+                .startsWith(new OrderFixture.Paid("p1001"));
         assertThat(orders.read(stream).backwards().from(7).limit(3).listAsync().join())
                 .extracting(Recorded::version)
                 .containsExactly(7L, 6L, 5L);
@@ -226,8 +235,8 @@ class ClientTest {
         assertThat(orders.read(stream).notBefore(settled))
                 .extracting(Recorded::event)
                 .containsExactly(
-                        new Orders.Placed("c", new BigDecimal("1.10"), "EUR"),
-                        new Orders.Paid("p"));
+                        new OrderFixture.Placed("c", new BigDecimal("1.10"), "EUR"),
+                        new OrderFixture.Paid("p"));
 
         raw.append(stream, ExpectedVersion.at(1), event("OrderPaid", "{\"payment\":{}}"));
         assertThatThrownBy(() -> orders.read(stream).from(2).stream().toList())
@@ -248,7 +257,7 @@ class ClientTest {
     @Test
     void follow_deliversStoredAndLiveEvents_andResumesFromCheckpoint() throws InterruptedException {
         orders.append(stream, ExpectedVersion.empty(), List.of(PLACED, PLACED));
-        BlockingQueue<Recorded<Orders.Event>> events = new LinkedBlockingQueue<>();
+        BlockingQueue<Recorded<OrderFixture.Event>> events = new LinkedBlockingQueue<>();
         BlockingQueue<Positions> caughtUp = new LinkedBlockingQueue<>();
         Positions left;
         try (Subscription subscription =
@@ -261,8 +270,9 @@ class ClientTest {
             assertThat(caughtUp.poll(TIMEOUT.toSeconds(), TimeUnit.SECONDS)).isNotNull();
             client.store(EventTypes.raw())
                     .append(stream, ExpectedVersion.any(), event("Unknown", ""));
-            Appended later = orders.append(stream, ExpectedVersion.any(), new Orders.Paid("客"));
-            assertThat(next(events).event()).isEqualTo(new Orders.Paid("客"));
+            Appended later =
+                    orders.append(stream, ExpectedVersion.any(), new OrderFixture.Paid("客"));
+            assertThat(next(events).event()).isEqualTo(new OrderFixture.Paid("客"));
             assertThat(subscription.awaitPast(later, TIMEOUT)).isTrue();
             left = subscription.positions();
         }
@@ -287,7 +297,7 @@ class ClientTest {
     @Test
     void follow_fromLatest_deliversOnlyNewEvents() throws InterruptedException {
         orders.append(stream, ExpectedVersion.empty(), PLACED);
-        BlockingQueue<Recorded<Orders.Event>> events = new LinkedBlockingQueue<>();
+        BlockingQueue<Recorded<OrderFixture.Event>> events = new LinkedBlockingQueue<>();
         try (var _ = orders.follow().from(Positions.latest()).start(events::add)) {
             Appended first = orders.append(stream, ExpectedVersion.at(0), PLACED);
             assertThat(next(events).id()).isEqualTo(first.ids().getFirst());
@@ -297,13 +307,15 @@ class ClientTest {
     @Test
     void followStream_startsAtVersion_andEndsWhenHandlerThrows() {
         orders.append(
-                stream, ExpectedVersion.empty(), List.of(PLACED, PLACED, new Orders.Paid("x")));
+                stream,
+                ExpectedVersion.empty(),
+                List.of(PLACED, PLACED, new OrderFixture.Paid("x")));
         List<Long> versions = new ArrayList<>();
         Subscription subscription =
                 orders.follow().stream(stream, 1)
                         .start(event -> {
                             versions.add(event.version());
-                            if (event.event() instanceof Orders.Paid) {
+                            if (event.event() instanceof OrderFixture.Paid) {
                                 throw new IllegalArgumentException("no");
                             }
                         });
@@ -313,45 +325,46 @@ class ClientTest {
 
     @Test
     void handler_afterConcurrentWrite_decidesOnCurrentState() {
-        CommandHandler<Orders.Command, Orders.State, Orders.Event> one =
-                orders.handler(Orders.RULES);
-        CommandHandler<Orders.Command, Orders.State, Orders.Event> other =
-                orders.handler(Orders.RULES);
-        one.handle(stream, new Orders.Place("c", BigDecimal.TEN));
-        other.handle(stream, new Orders.Add(BigDecimal.ONE));
-        Outcome<Orders.State, Orders.Event> added =
-                one.handle(stream, new Orders.Add(BigDecimal.ONE));
-        assertThat(added.state()).isEqualTo(new Orders.State(BigDecimal.valueOf(12), 3));
+        CommandHandler<OrderFixture.Command, OrderFixture.State, OrderFixture.Event> one =
+                orders.handler(OrderFixture.RULES);
+        CommandHandler<OrderFixture.Command, OrderFixture.State, OrderFixture.Event> other =
+                orders.handler(OrderFixture.RULES);
+        one.handle(stream, new OrderFixture.Place("c", BigDecimal.TEN));
+        other.handle(stream, new OrderFixture.Add(BigDecimal.ONE));
+        Outcome<OrderFixture.State, OrderFixture.Event> added =
+                one.handle(stream, new OrderFixture.Add(BigDecimal.ONE));
+        assertThat(added.state()).isEqualTo(new OrderFixture.State(BigDecimal.valueOf(12), 3));
         assertThat(added.version()).isEqualTo(2);
 
-        one.handle(stream, new Orders.Pay("p"));
-        assertThatThrownBy(() -> other.handle(stream, new Orders.Pay("p")))
+        one.handle(stream, new OrderFixture.Pay("p"));
+        assertThatThrownBy(() -> other.handle(stream, new OrderFixture.Pay("p")))
                 .isInstanceOf(IllegalStateException.class)
                 .hasMessage("nothing to pay");
-        other.handle(stream, new Orders.Add(BigDecimal.ONE));
-        assertThat(one.handle(stream, new Orders.Pay("q")).events())
+        other.handle(stream, new OrderFixture.Add(BigDecimal.ONE));
+        assertThat(one.handle(stream, new OrderFixture.Pay("q")).events())
                 .as("a refusal by a state that has passed")
-                .containsExactly(new Orders.Paid("q"));
-        assertThat(one.handle(stream, new Orders.Place("c", BigDecimal.TEN)).events()).isEmpty();
+                .containsExactly(new OrderFixture.Paid("q"));
+        assertThat(one.handle(stream, new OrderFixture.Place("c", BigDecimal.TEN)).events())
+                .isEmpty();
         assertThat(other.state(stream).events()).isEqualTo(6);
     }
 
     @Test
     void handler_sameCommandTwice_executesOnce() {
         CommandId id = CommandId.of("pay" + stream);
-        var handler = orders.handler(Orders.RULES);
-        handler.handle(stream, new Orders.Place("c", BigDecimal.TEN));
-        assertThat(handler.handle(stream, new Orders.Pay("p"), id, Metadata.NONE).repeated())
+        var handler = orders.handler(OrderFixture.RULES);
+        handler.handle(stream, new OrderFixture.Place("c", BigDecimal.TEN));
+        assertThat(handler.handle(stream, new OrderFixture.Pay("p"), id, Metadata.NONE).repeated())
                 .isFalse();
-        handler.handle(stream, new Orders.Add(BigDecimal.ONE));
+        handler.handle(stream, new OrderFixture.Add(BigDecimal.ONE));
 
-        for (var repeating : List.of(handler, orders.handler(Orders.RULES))) {
-            Outcome<Orders.State, Orders.Event> again =
+        for (var repeating : List.of(handler, orders.handler(OrderFixture.RULES))) {
+            Outcome<OrderFixture.State, OrderFixture.Event> again =
                     repeating.handle(
-                            stream, new Orders.Pay("p"), id, Metadata.correlation("another"));
+                            stream, new OrderFixture.Pay("p"), id, Metadata.correlation("another"));
             assertThat(again.repeated()).isTrue();
-            assertThat(again.events()).containsExactly(new Orders.Paid("p"));
-            assertThat(again.state()).isEqualTo(new Orders.State(BigDecimal.ONE, 3));
+            assertThat(again.events()).containsExactly(new OrderFixture.Paid("p"));
+            assertThat(again.state()).isEqualTo(new OrderFixture.State(BigDecimal.ONE, 3));
         }
         assertThat(orders.read(stream)).hasSize(3);
     }
@@ -364,24 +377,30 @@ class ClientTest {
         orders.append(customer, ExpectedVersion.empty(), PLACED);
         CommandId id = CommandId.of("pay" + stream);
 
-        Outcome<Orders.State, Orders.Event> paid =
+        Outcome<OrderFixture.State, OrderFixture.Event> paid =
                 orders.within(stream)
-                        .decide(Orders.RULES, both, new Orders.Pay("p"), order, id, Metadata.NONE);
-        assertThat(paid.events()).containsExactly(new Orders.Paid("p"));
-        assertThat(paid.state()).isEqualTo(new Orders.State(BigDecimal.ZERO, 2));
+                        .decide(
+                                OrderFixture.RULES,
+                                both,
+                                new OrderFixture.Pay("p"),
+                                order,
+                                id,
+                                Metadata.NONE);
+        assertThat(paid.events()).containsExactly(new OrderFixture.Paid("p"));
+        assertThat(paid.state()).isEqualTo(new OrderFixture.State(BigDecimal.ZERO, 2));
         assertThat(orders.read(order)).hasSize(1);
         assertThat(orders.read(customer)).hasSize(1);
 
         assertThatThrownBy(() ->
                         orders.within(stream)
-                                .decide(Orders.RULES, both, new Orders.Pay("q"), order))
+                                .decide(OrderFixture.RULES, both, new OrderFixture.Pay("q"), order))
                 .hasMessage("nothing to pay");
         assertThat(
                         orders.within(stream)
                                 .decide(
-                                        Orders.RULES,
+                                        OrderFixture.RULES,
                                         both,
-                                        new Orders.Pay("p"),
+                                        new OrderFixture.Pay("p"),
                                         order,
                                         id,
                                         Metadata.NONE)
@@ -397,7 +416,7 @@ class ClientTest {
         assertThat(orders.read(order)).hasSize(1);
         assertThatThrownBy(() ->
                         orders.within("other")
-                                .decide(Orders.RULES, both, new Orders.Pay("q"), order))
+                                .decide(OrderFixture.RULES, both, new OrderFixture.Pay("q"), order))
                 .hasMessage(
                         "stream "
                                 + customer
@@ -424,7 +443,11 @@ class ClientTest {
     private boolean pays(List<String> streams, int i) {
         try {
             orders.within(stream)
-                    .decide(Orders.RULES, streams, new Orders.Pay("p" + i), streams.get(i + 1));
+                    .decide(
+                            OrderFixture.RULES,
+                            streams,
+                            new OrderFixture.Pay("p" + i),
+                            streams.get(i + 1));
             return true;
         } catch (IllegalStateException e) {
             assertThat(e).hasMessage("nothing to pay");
@@ -435,9 +458,9 @@ class ClientTest {
     @Test
     void handler_withSnapshots_resumesFromLatestSnapshot() throws InterruptedException {
         String tagged = "{" + stream + "}"; // the tag puts the snapshots in the same partition
-        var handler = orders.handler(Orders.RULES).snapshots(10, Orders.State.class, 1);
+        var handler = orders.handler(OrderFixture.RULES).snapshots(10, OrderFixture.State.class, 1);
         for (int i = 0; i < 25; i++) {
-            handler.handle(tagged, new Orders.Add(BigDecimal.ONE));
+            handler.handle(tagged, new OrderFixture.Add(BigDecimal.ONE));
         }
         TypedEvents<RawEvent> raw = client.store(EventTypes.raw());
         BlockingQueue<Recorded<RawEvent>> stored = new LinkedBlockingQueue<>();
@@ -463,10 +486,10 @@ class ClientTest {
         String tagged = "{" + stream + "}";
         Thread caller = Thread.currentThread();
         AtomicBoolean isFirst = new AtomicBoolean(true);
-        Decider<Orders.Command, Orders.State, Orders.Event> rules =
+        Decider<OrderFixture.Command, OrderFixture.State, OrderFixture.Event> rules =
                 Decider.of(
-                        Orders.RULES.initial(),
-                        Orders.RULES::decide,
+                        OrderFixture.RULES.initial(),
+                        OrderFixture.RULES::decide,
                         (state, event) -> {
                             if (!Thread.currentThread().equals(caller)
                                     && isFirst.getAndSet(false)) {
@@ -477,11 +500,11 @@ class ClientTest {
                                                 .completeOnTimeout(true, 500, TimeUnit.MILLISECONDS)
                                                 .join();
                             }
-                            return Orders.RULES.evolve(state, event);
+                            return OrderFixture.RULES.evolve(state, event);
                         });
-        var handler = orders.handler(rules).snapshots(1, Orders.State.class, 1);
-        handler.handle(tagged, new Orders.Add(BigDecimal.ONE));
-        handler.handle(tagged, new Orders.Add(BigDecimal.ONE));
+        var handler = orders.handler(rules).snapshots(1, OrderFixture.State.class, 1);
+        handler.handle(tagged, new OrderFixture.Add(BigDecimal.ONE));
+        handler.handle(tagged, new OrderFixture.Add(BigDecimal.ONE));
         BlockingQueue<Recorded<RawEvent>> stored = new LinkedBlockingQueue<>();
         try (var _ =
                 client.store(EventTypes.raw()).follow().stream(tagged + "~", 0)
@@ -491,7 +514,9 @@ class ClientTest {
         }
     }
 
-    private CommandHandler<Orders.Command, Orders.State, Orders.Event> handler(int stateVersion) {
-        return orders.handler(Orders.RULES).snapshots(100, Orders.State.class, stateVersion);
+    private CommandHandler<OrderFixture.Command, OrderFixture.State, OrderFixture.Event> handler(
+            int stateVersion) {
+        return orders.handler(OrderFixture.RULES)
+                .snapshots(100, OrderFixture.State.class, stateVersion);
     }
 }

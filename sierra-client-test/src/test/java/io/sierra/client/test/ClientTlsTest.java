@@ -32,7 +32,8 @@ import org.junit.jupiter.api.io.TempDir;
 /** Tests TLS connections and the errors for untrusted certificates. */
 @SystemTest
 class ClientTlsTest {
-    private static final Orders.Event PLACED = new Orders.Placed("c", BigDecimal.TEN, "EUR");
+    private static final OrderFixture.Event PLACED =
+            new OrderFixture.Placed("c", BigDecimal.TEN, "EUR");
 
     private static SierraServer start(LocalNode node, TestIdentity identity) throws Exception {
         TlsFiles tls = new TlsFiles(identity.certificate(), identity.key(), null, null);
@@ -61,7 +62,7 @@ class ClientTlsTest {
                                 .nodes("127.0.0.1:" + portOf(good), "127.0.0.1:" + portOf(bad))
                                 .tls(identity.certificate())
                                 .connect()) {
-                    TypedEvents<Orders.Event> orders = client.store(Orders.TYPES);
+                    TypedEvents<OrderFixture.Event> orders = client.store(OrderFixture.TYPES);
                     try (Subscription subscription = orders.follow().start(_ -> {})) {
                         Appended placed = orders.append("s" + i, ExpectedVersion.empty(), PLACED);
                         assertThat(subscription.awaitPast(placed, Duration.ofSeconds(20))).isTrue();
@@ -81,7 +82,7 @@ class ClientTlsTest {
             int port = portOf(server);
             SierraClient.Builder builder = SierraClient.builder().nodes("127.0.0.1:" + port);
             try (SierraClient client = builder.tls(identity.certificate()).connect()) {
-                TypedEvents<Orders.Event> orders = client.store(Orders.TYPES);
+                TypedEvents<OrderFixture.Event> orders = client.store(OrderFixture.TYPES);
                 try (Subscription subscription = orders.follow().start(_ -> {})) {
                     Appended placed = orders.append("größe", ExpectedVersion.empty(), PLACED);
                     assertThat(subscription.awaitPast(placed, Duration.ofSeconds(20))).isTrue();

@@ -14,8 +14,8 @@ import io.sierra.client.Transaction;
 import io.sierra.client.TypedEvents;
 import io.sierra.client.Workers;
 import io.sierra.client.resp.RespValue;
-import io.sierra.client.test.Orders.Event;
-import io.sierra.client.test.Orders.Paid;
+import io.sierra.client.test.OrderFixture.Event;
+import io.sierra.client.test.OrderFixture.Paid;
 import io.sierra.protocol.version.ExpectedVersion;
 import io.sierra.server.testing.RealCluster;
 import io.sierra.server.testing.RealServer;
@@ -50,7 +50,7 @@ class ConsumerGroupTest {
     private final RealServer server = new RealServer();
     private final SierraClient client =
             SierraClient.builder().nodes("127.0.0.1:" + server.address().getPort()).connect();
-    private final TypedEvents<Event> orders = client.store(Orders.TYPES);
+    private final TypedEvents<Event> orders = client.store(OrderFixture.TYPES);
     private final Workers<Event> workers =
             orders.workers(GROUP).stream(IN).retryAfter(Duration.ZERO);
 
@@ -363,7 +363,7 @@ class ConsumerGroupTest {
                     SierraClient.builder()
                             .nodes(cluster.address(0), cluster.address(1), cluster.address(2))
                             .connect()) {
-                TypedEvents<Event> shared = three.store(Orders.TYPES);
+                TypedEvents<Event> shared = three.store(OrderFixture.TYPES);
                 append(shared, 60);
                 Subscription running =
                         shared.workers(GROUP).stream(IN)

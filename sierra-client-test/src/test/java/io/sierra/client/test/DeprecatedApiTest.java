@@ -51,7 +51,7 @@ class DeprecatedApiTest {
 
     @Test
     void thenRefused_assertsLikeThenRejected() {
-        var result = Scenario.of(Orders.RULES).when(new Orders.Pay("p"));
+        var result = Scenario.of(OrderFixture.RULES).when(new OrderFixture.Pay("p"));
         result.thenRefused(IllegalStateException.class, "nothing to pay");
         assertThatThrownBy(() -> result.thenRefused(IllegalStateException.class, "other text"))
                 .isInstanceOf(AssertionError.class);

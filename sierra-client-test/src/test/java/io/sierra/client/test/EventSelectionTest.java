@@ -19,8 +19,8 @@ import io.sierra.client.Subscription.Status;
 import io.sierra.client.TypedEvents;
 import io.sierra.protocol.version.ExpectedVersion;
 import io.sierra.testing.IntegrationTest;
-import io.sierra.testing.Scale;
-import io.sierra.testing.Scaled;
+import io.sierra.testing.ScaledTest;
+import io.sierra.testing.TestScale;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.sql.Connection;
@@ -47,7 +47,7 @@ import org.junit.jupiter.params.provider.MethodSource;
 /** Tests application releases that select different events, with each kind of checkpoint store. */
 @ParameterizedClass(name = "{0}")
 @MethodSource("kinds")
-@Scaled
+@ScaledTest
 @IntegrationTest
 class EventSelectionTest {
     private static final Duration TIMEOUT = Duration.ofSeconds(60);
@@ -81,7 +81,7 @@ class EventSelectionTest {
     static Stream<String> kinds() {
         return Stream.concat(
                 TestDatabases.kinds(),
-                Scale.isFull() ? Stream.empty() : Stream.of("folder", "stream"));
+                TestScale.isFull() ? Stream.empty() : Stream.of("folder", "stream"));
     }
 
     EventSelectionTest(String kind) throws IOException, SQLException {

@@ -25,10 +25,11 @@ class FrameworkTransactionsTest {
 
     private final DataSource database = TestDatabases.openH2();
     private final SierraClient client = TestStore.open(/* nodes= */ null);
-    private final Processor<Orders.Event> processor =
-            client.store(Orders.TYPES).processor("größe", 1).retry(0, Duration.ZERO);
+    private final Processor<OrderFixture.Event> processor =
+            client.store(OrderFixture.TYPES).processor("größe", 1).retry(0, Duration.ZERO);
     private final Appended paid =
-            client.store(Orders.TYPES).append("客户", ExpectedVersion.any(), new Orders.Paid("p"));
+            client.store(OrderFixture.TYPES)
+                    .append("客户", ExpectedVersion.any(), new OrderFixture.Paid("p"));
 
     FrameworkTransactionsTest() throws SQLException {}
 

@@ -37,7 +37,7 @@ class Java17Test {
                                 "-Dfile.encoding=UTF-8",
                                 "-cp",
                                 classPath(),
-                                "src/test/resources/OnJava17.java")
+                                "src/test/resources/Java17ClientProgram.java")
                         .redirectErrorStream(true)
                         .start();
         String output = new String(program.getInputStream().readAllBytes(), StandardCharsets.UTF_8);

@@ -4,7 +4,7 @@ import io.sierra.client.Processor;
 import io.sierra.client.Processor.SqlHandler;
 import io.sierra.client.Subscription;
 import io.sierra.testing.IntegrationTest;
-import io.sierra.testing.Scaled;
+import io.sierra.testing.ScaledTest;
 import java.io.IOException;
 import java.sql.SQLException;
 import javax.sql.DataSource;
@@ -14,7 +14,7 @@ import org.junit.jupiter.params.provider.MethodSource;
 /** Runs the database fault tests with plain JDBC transactions. */
 @ParameterizedClass(name = "{0}")
 @MethodSource("io.sierra.client.test.TestDatabases#kinds")
-@Scaled
+@ScaledTest
 @IntegrationTest
 class JdbcFaultsTest extends AbstractDatabaseFaultsTest {
     JdbcFaultsTest(String kind) throws IOException, SQLException {
@@ -23,9 +23,9 @@ class JdbcFaultsTest extends AbstractDatabaseFaultsTest {
 
     @Override
     Subscription intoSql(
-            Processor<Orders.Event> processor,
+            Processor<OrderFixture.Event> processor,
             DataSource source,
-            SqlHandler<Orders.Event> handler) {
+            SqlHandler<OrderFixture.Event> handler) {
         return processor.intoSql(source, handler);
     }
 }

@@ -35,10 +35,10 @@ class OlderClientTest {
     void olderClient_readsAndFollows_butDecidesOnWrongStates() throws Exception {
         try (URLClassLoader older = compile();
                 RealServer server = new RealServer()) {
-            @SuppressWarnings("unchecked") // the type that OlderProgram implements
+            @SuppressWarnings("unchecked") // the type that OlderClientProgram implements
             Function<String, Map<String, String>> program =
                     (Function<String, Map<String, String>>)
-                            older.loadClass("OlderProgram").getConstructor().newInstance();
+                            older.loadClass("OlderClientProgram").getConstructor().newInstance();
 
             Map<String, String> seen = program.apply("127.0.0.1:" + server.address().getPort());
 
@@ -81,7 +81,7 @@ class OlderClientTest {
             sources,
             "-cp",
             String.join(File.pathSeparator, libraries),
-            "src/test/resources/OlderProgram.java"
+            "src/test/resources/OlderClientProgram.java"
         };
         int status =
                 ToolProvider.getSystemJavaCompiler()

@@ -18,7 +18,7 @@ import io.sierra.client.Subscription;
 import io.sierra.client.TypedEvents;
 import io.sierra.protocol.version.ExpectedVersion;
 import io.sierra.testing.IntegrationTest;
-import io.sierra.testing.Scaled;
+import io.sierra.testing.ScaledTest;
 import java.io.IOException;
 import java.math.BigDecimal;
 import java.nio.file.Path;
@@ -51,7 +51,7 @@ import org.junit.jupiter.params.provider.MethodSource;
 /** Tests SQL projections. */
 @ParameterizedClass(name = "{0}")
 @MethodSource("io.sierra.client.test.TestDatabases#kinds")
-@Scaled
+@ScaledTest
 @IntegrationTest
 class ProcessorTest {
     private static final Duration TIMEOUT = Duration.ofSeconds(30);
@@ -60,8 +60,8 @@ class ProcessorTest {
 
     private final DataSource database;
     private final SierraClient client = TestStore.open(/* nodes= */ null);
-    private final TypedEvents<Orders.Event> orders = client.store(Orders.TYPES);
-    private final Processor<Orders.Event> totals =
+    private final TypedEvents<OrderFixture.Event> orders = client.store(OrderFixture.TYPES);
+    private final Processor<OrderFixture.Event> totals =
             orders.processor("größe", 1).retry(1, Duration.ofMillis(1));
 
     ProcessorTest(String kind) throws IOException, SQLException {
@@ -82,9 +82,9 @@ class ProcessorTest {
     }
 
     /** Counts events per stream, and fails on a duplicate or out-of-order event. */
-    private static void count(Connection transaction, List<Recorded<Orders.Event>> events)
+    private static void count(Connection transaction, List<Recorded<OrderFixture.Event>> events)
             throws SQLException {
-        for (Recorded<Orders.Event> event : events) {
+        for (Recorded<OrderFixture.Event> event : events) {
             String sql =
                     event.version() == 0
                             ? "INSERT INTO totals VALUES (?, 1, ?)"
@@ -110,8 +110,8 @@ class ProcessorTest {
         }
     }
 
-    private static Orders.Event placed() {
-        return new Orders.Placed("客户", BigDecimal.TEN, "EUR");
+    private static OrderFixture.Event placed() {
+        return new OrderFixture.Placed("客户", BigDecimal.TEN, "EUR");
     }
 
     /** Appends events to each stream, and returns each stream's last position. */
@@ -169,7 +169,7 @@ class ProcessorTest {
     void shareBy_dividesPartitions_andRebalancesWhenInstanceStops() throws SQLException {
         Set<Integer> first = ConcurrentHashMap.newKeySet();
         Set<Integer> second = ConcurrentHashMap.newKeySet();
-        Processor<Orders.Event> shared = totals.shareBy(database);
+        Processor<OrderFixture.Event> shared = totals.shareBy(database);
         try (Subscription one = shared.intoSql(database, recordingPartitions(first))) {
             awaitPast(one, append(1));
             int all = first.size();
@@ -191,7 +191,7 @@ class ProcessorTest {
         }
     }
 
-    private static SqlHandler<Orders.Event> recordingPartitions(Set<Integer> partitions) {
+    private static SqlHandler<OrderFixture.Event> recordingPartitions(Set<Integer> partitions) {
         return (transaction, events) -> {
             partitions.add(events.getFirst().partition());
             count(transaction, events);
@@ -215,7 +215,7 @@ class ProcessorTest {
     @Test
     void failingEvent_parksItsStream_untilRetried() throws SQLException {
         append(2);
-        Orders.Event bad = new Orders.Paid("refused");
+        OrderFixture.Event bad = new OrderFixture.Paid("refused");
         orders.append("order-7", ExpectedVersion.at(1), bad);
         List<Appended> last = append(2);
         AtomicBoolean isFixed = new AtomicBoolean();
@@ -253,7 +253,7 @@ class ProcessorTest {
         }
         try (SierraClient other = TestStore.open(/* nodes= */ null);
                 Subscription subscription =
-                        other.store(Orders.TYPES)
+                        other.store(OrderFixture.TYPES)
                                 .processor("größe", 1)
                                 .intoSql(database, ProcessorTest::count)) {
             assertThatThrownBy(subscription::join)

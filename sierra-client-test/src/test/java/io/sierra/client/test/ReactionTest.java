@@ -15,8 +15,8 @@ import io.sierra.client.Subscription;
 import io.sierra.client.TypedEvents;
 import io.sierra.protocol.version.ExpectedVersion;
 import io.sierra.testing.IntegrationTest;
-import io.sierra.testing.Scale;
-import io.sierra.testing.Scaled;
+import io.sierra.testing.ScaledTest;
+import io.sierra.testing.TestScale;
 import java.io.IOException;
 import java.math.BigDecimal;
 import java.nio.file.Path;
@@ -44,18 +44,18 @@ import org.junit.jupiter.params.provider.MethodSource;
 /** Tests {@code forEach} processors with checkpoints in the event store, a file or a database. */
 @ParameterizedClass(name = "{0}")
 @MethodSource("kinds")
-@Scaled
+@ScaledTest
 @IntegrationTest
 class ReactionTest {
     private static final Duration TIMEOUT = Duration.ofSeconds(30);
     private static final int STREAMS = 16;
-    private static final Orders.Event BAD = new Orders.Paid("refused");
+    private static final OrderFixture.Event BAD = new OrderFixture.Paid("refused");
 
     private final String place;
     private final @Nullable DataSource database;
     private final SierraClient client = TestStore.open(/* nodes= */ null);
-    private final TypedEvents<Orders.Event> orders = client.store(Orders.TYPES);
-    private final Processor<Orders.Event> reaction =
+    private final TypedEvents<OrderFixture.Event> orders = client.store(OrderFixture.TYPES);
+    private final Processor<OrderFixture.Event> reaction =
             orders.processor("reaction", 1).retry(9, Duration.ofMillis(1)).parallel(8);
 
     @TempDir private Path folder;
@@ -64,7 +64,7 @@ class ReactionTest {
     static Stream<String> kinds() {
         return Stream.concat(
                 TestDatabases.kinds(),
-                Scale.isFull() ? Stream.empty() : Stream.of("event store", "file"));
+                TestScale.isFull() ? Stream.empty() : Stream.of("event store", "file"));
     }
 
     ReactionTest(String place) throws IOException, SQLException {
@@ -79,7 +79,7 @@ class ReactionTest {
         client.close();
     }
 
-    private Subscription start(EventHandler<Orders.Event> handler) {
+    private Subscription start(EventHandler<OrderFixture.Event> handler) {
         Subscription running =
                 switch (place) {
                     case "event store" -> reaction.forEach(handler);
@@ -100,7 +100,7 @@ class ReactionTest {
 
     /** Appends events to each stream, and returns each stream's last position. */
     private List<Appended> append(int events) {
-        Orders.Event placed = new Orders.Placed("客户", BigDecimal.TEN, "EUR");
+        OrderFixture.Event placed = new OrderFixture.Placed("客户", BigDecimal.TEN, "EUR");
         return IntStream.range(0, STREAMS)
                 .mapToObj(i ->
                         orders.append(
@@ -123,7 +123,7 @@ class ReactionTest {
         private final AtomicInteger running = new AtomicInteger();
         private final AtomicInteger maxConcurrent = new AtomicInteger();
 
-        private void add(Recorded<Orders.Event> event) throws InterruptedException {
+        private void add(Recorded<OrderFixture.Event> event) throws InterruptedException {
             maxConcurrent.accumulateAndGet(running.incrementAndGet(), Math::max);
             TimeUnit.MILLISECONDS.sleep(1);
             if (event.version() > next.getOrDefault(event.stream(), 0L)) {
@@ -191,7 +191,7 @@ class ReactionTest {
         AtomicInteger attempts = new AtomicInteger();
         List<Appended> stored = append(1);
         SierraClient away = TestStore.open(/* nodes= */ null);
-        TypedEvents<Orders.Event> elsewhere = away.store(Orders.TYPES);
+        TypedEvents<OrderFixture.Event> elsewhere = away.store(OrderFixture.TYPES);
         away.close();
         Subscription running =
                 start(event -> {
@@ -242,8 +242,8 @@ class ReactionTest {
 
     @Test
     void commandCausedByRedeliveredEvent_executesOnce() {
-        CommandHandler<Orders.Command, Orders.State, Orders.Event> payments =
-                orders.handler(Orders.RULES);
+        CommandHandler<OrderFixture.Command, OrderFixture.State, OrderFixture.Event> payments =
+                orders.handler(OrderFixture.RULES);
         List<Appended> stored = append(1);
         AtomicInteger attempts = new AtomicInteger();
         Subscription running =
@@ -251,7 +251,7 @@ class ReactionTest {
                     if (event.stream().startsWith("order-")) {
                         payments.handle(
                                 "payment-" + event.stream(),
-                                new Orders.Add(BigDecimal.ONE),
+                                new OrderFixture.Add(BigDecimal.ONE),
                                 CommandId.causedBy("reaction", event),
                                 Metadata.causedBy(event));
                         if (attempts.incrementAndGet() % 2 == 1) {

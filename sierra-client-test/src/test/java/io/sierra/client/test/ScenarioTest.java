@@ -10,32 +10,33 @@ import java.math.BigDecimal;
 import org.junit.jupiter.api.Test;
 
 class ScenarioTest {
-    private static final Orders.Event PLACED = new Orders.Placed("c", BigDecimal.TEN, "EUR");
+    private static final OrderFixture.Event PLACED =
+            new OrderFixture.Placed("c", BigDecimal.TEN, "EUR");
 
-    private final Scenario<Orders.Command, Orders.State, Orders.Event> order =
-            Scenario.of(Orders.RULES, Orders.TYPES);
+    private final Scenario<OrderFixture.Command, OrderFixture.State, OrderFixture.Event> order =
+            Scenario.of(OrderFixture.RULES, OrderFixture.TYPES);
 
     @Test
     void matchingExpectations_pass() {
-        order.when(new Orders.Place("c", BigDecimal.TEN)).then(PLACED);
-        order.given(PLACED).when(new Orders.Place("c", BigDecimal.TEN)).thenNothing();
-        order.given(PLACED, new Orders.Paid("p"))
-                .when(new Orders.Pay("q"))
+        order.when(new OrderFixture.Place("c", BigDecimal.TEN)).then(PLACED);
+        order.given(PLACED).when(new OrderFixture.Place("c", BigDecimal.TEN)).thenNothing();
+        order.given(PLACED, new OrderFixture.Paid("p"))
+                .when(new OrderFixture.Pay("q"))
                 .thenRejected(IllegalStateException.class, "nothing to pay");
     }
 
     @Test
     void failedExpectation_reportsActualOutcome() {
-        assertThatThrownBy(() -> order.given(PLACED).when(new Orders.Pay("p")).thenNothing())
+        assertThatThrownBy(() -> order.given(PLACED).when(new OrderFixture.Pay("p")).thenNothing())
                 .isInstanceOf(AssertionError.class)
                 .hasMessageContaining("but got [Paid[payment=p]]");
-        assertThatThrownBy(() -> order.when(new Orders.Pay("p")).then(PLACED))
+        assertThatThrownBy(() -> order.when(new OrderFixture.Pay("p")).then(PLACED))
                 .isInstanceOf(AssertionError.class)
                 .hasMessageContaining("was rejected")
                 .hasRootCauseMessage("nothing to pay");
         assertThatThrownBy(() ->
                         order.given(PLACED)
-                                .when(new Orders.Pay("p"))
+                                .when(new OrderFixture.Pay("p"))
                                 .thenRejected(IllegalStateException.class, ""))
                 .hasMessageContaining("expected that Pay[payment=p] is rejected");
     }
@@ -49,7 +50,7 @@ class ScenarioTest {
                 .hasMessageContaining("both have the event name A");
         assertThatThrownBy(() -> EventTypes.of(Runnable.class, codec))
                 .hasMessageContaining("must be sealed");
-        assertThatThrownBy(() -> Orders.TYPES.upcast("OrderPlaced", 2, _ -> {}))
+        assertThatThrownBy(() -> OrderFixture.TYPES.upcast("OrderPlaced", 2, _ -> {}))
                 .hasMessageContaining("is at version 2");
     }
 

@@ -38,12 +38,12 @@ import org.junit.jupiter.params.provider.ValueSource;
 @ValueSource(booleans = {false, true})
 class TaggedStreamsTest {
     private static final ExpectedVersion ANY = ExpectedVersion.any();
-    private static final Orders.Event PAID = new Orders.Paid("p");
+    private static final OrderFixture.Event PAID = new OrderFixture.Paid("p");
     private static final Duration TIMEOUT = Duration.ofSeconds(30);
 
     private final @Nullable RealServer server;
     private final SierraClient client;
-    private final TypedEvents<Orders.Event> orders;
+    private final TypedEvents<OrderFixture.Event> orders;
     private final int partition;
 
     /** A stream without the tag in the same partition. */
@@ -52,7 +52,7 @@ class TaggedStreamsTest {
     TaggedStreamsTest(boolean isReal) throws IOException {
         server = isReal ? new RealServer() : null;
         client = TestStore.open(server == null ? null : "127.0.0.1:" + server.address().getPort());
-        orders = client.store(Orders.TYPES);
+        orders = client.store(OrderFixture.TYPES);
         partition = client.partitionOf("{客户}");
         neighbour =
                 IntStream.range(0, 10_000)
@@ -125,7 +125,8 @@ class TaggedStreamsTest {
             Map<String, Appended> first = both(second, "1").commitByStream();
             assertThat(first.keySet()).containsExactly("{客户}:a", second);
             first.forEach((stream, appended) -> {
-                Recorded<Orders.Event> last = orders.read(stream).backwards().iterator().next();
+                Recorded<OrderFixture.Event> last =
+                        orders.read(stream).backwards().iterator().next();
                 assertThat(appended.lastVersion()).isEqualTo(last.version());
                 assertThat(appended.lastSequence()).isEqualTo(last.sequence());
                 assertThat(appended.ids())
@@ -136,8 +137,8 @@ class TaggedStreamsTest {
         }
     }
 
-    private Transaction<Orders.Event> both(String second, String request) {
-        Transaction<Orders.Event> transaction =
+    private Transaction<OrderFixture.Event> both(String second, String request) {
+        Transaction<OrderFixture.Event> transaction =
                 orders.withMetadata(given -> given.with("request", request))
                         .transaction(CommandId.of(second))
                         .append("{客户}:a", ANY, PAID)
@@ -152,7 +153,7 @@ class TaggedStreamsTest {
     void eventWithItsOwnIdAndTime_keepsThem_andIsStoredOnce() {
         UUID id = UUID.randomUUID();
         Instant time = Instant.parse("1999-12-31T23:59:59.123Z");
-        TypedEvents<Orders.Event> traced =
+        TypedEvents<OrderFixture.Event> traced =
                 orders.withMetadata(given -> given.with("user", "größe"));
         Appended first =
                 traced.transaction().append("a", ANY, PAID, Metadata.NONE, id, time).commit();

@@ -3,8 +3,8 @@ package io.sierra.client.test;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
-import io.sierra.testing.Scale;
-import io.sierra.testing.Scaled;
+import io.sierra.testing.ScaledTest;
+import io.sierra.testing.TestScale;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.net.InetAddress;
@@ -31,9 +31,9 @@ public final class TestDatabases {
 
     private TestDatabases() {}
 
-    /** Returns the kinds of database for a {@link Scaled} test: the servers only at full scale. */
+    /** Returns the kinds of database for a {@link ScaledTest}: the servers only at full scale. */
     public static Stream<String> kinds() {
-        return Scale.isFull() ? Stream.of("PostgreSQL", "MariaDB") : Stream.of("H2");
+        return TestScale.isFull() ? Stream.of("PostgreSQL", "MariaDB") : Stream.of("H2");
     }
 
     /** Opens an empty database, or skips the test if the server is not installed. */

@@ -20,8 +20,8 @@ import io.sierra.protocol.id.OwnStreams;
 import io.sierra.protocol.version.ExpectedVersion;
 import io.sierra.server.testing.RealServer;
 import io.sierra.testing.IntegrationTest;
-import io.sierra.testing.Scaled;
-import io.sierra.testing.Seeds;
+import io.sierra.testing.RandomTestSeeds;
+import io.sierra.testing.ScaledTest;
 import java.io.IOException;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -306,12 +306,12 @@ class TestStoreTest {
     }
 
     static LongStream seeds() {
-        return Seeds.from(0, 3, 10);
+        return RandomTestSeeds.from(0, 3, 10);
     }
 
     @ParameterizedTest(name = "-Dsierra.seed={0}")
     @MethodSource("seeds")
-    @Scaled
+    @ScaledTest
     void randomOperations_matchRealServer(long seed) {
         Random random = new Random(seed);
         for (int i = 0; i < OPERATIONS; i++) {

@@ -5,8 +5,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.sierra.storage.SimulationRun;
 import io.sierra.storage.SimulationTrace;
 import io.sierra.testing.IntegrationTest;
-import io.sierra.testing.Scaled;
-import io.sierra.testing.Seeds;
+import io.sierra.testing.RandomTestSeeds;
+import io.sierra.testing.ScaledTest;
 import io.sierra.testing.SystemTest;
 import java.util.ArrayList;
 import java.util.List;
@@ -20,16 +20,16 @@ import org.junit.jupiter.api.Timeout;
 final class ClusterStoreSimulationTest {
     @Test
     @Timeout(value = 10, unit = TimeUnit.MINUTES)
-    @Scaled
+    @ScaledTest
     void underRandomFaults_acknowledgedEventsAreStoredOnce_andClusterRecovers() {
-        simulate(Seeds.from(0, 2, 25));
+        simulate(RandomTestSeeds.from(0, 2, 25));
     }
 
     @Test
     @Timeout(value = 5, unit = TimeUnit.MINUTES)
-    @Scaled
+    @ScaledTest
     void underRandomFaults_allNodesDropExactlyTheTrimmedEvents() {
-        simulate(Seeds.from(ClusterStoreSimulation.FIRST_SEED_WITH_TRIMS, 1, 8));
+        simulate(RandomTestSeeds.from(ClusterStoreSimulation.FIRST_SEED_WITH_TRIMS, 1, 8));
     }
 
     private static void simulate(LongStream seeds) {

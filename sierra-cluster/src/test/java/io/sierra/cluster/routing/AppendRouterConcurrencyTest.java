@@ -7,7 +7,7 @@ import io.sierra.protocol.reply.AppendResult.Refused;
 import io.sierra.protocol.reply.Failure;
 import io.sierra.storage.agent.AppendRequest;
 import io.sierra.storage.agent.AppendSink;
-import io.sierra.testing.Scaled;
+import io.sierra.testing.ScaledTest;
 import java.time.Duration;
 import java.time.InstantSource;
 import java.util.ArrayList;
@@ -23,7 +23,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
 /** Stress test of two multi-threaded routers while the leader changes constantly. */
-@Scaled
+@ScaledTest
 final class AppendRouterConcurrencyTest {
     private static final int CLIENTS = 4;
     private static final int APPENDS_OF_CLIENT = 10_000;

@@ -2,14 +2,14 @@ package io.sierra.cluster.routing;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.sierra.testing.Seeds;
+import io.sierra.testing.RandomTestSeeds;
 import java.util.stream.LongStream;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
 final class RoutingSimulationTest {
     static LongStream seeds() {
-        return Seeds.from(0, 50);
+        return RandomTestSeeds.from(0, 50);
     }
 
     @ParameterizedTest(name = "-Dsierra.seed={0}")

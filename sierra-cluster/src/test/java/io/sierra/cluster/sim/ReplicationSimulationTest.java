@@ -4,8 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatCode;
 
 import io.sierra.testing.IntegrationTest;
-import io.sierra.testing.Scaled;
-import io.sierra.testing.Seeds;
+import io.sierra.testing.RandomTestSeeds;
+import io.sierra.testing.ScaledTest;
 import java.util.List;
 import java.util.stream.LongStream;
 import org.junit.jupiter.api.Test;
@@ -16,9 +16,9 @@ final class ReplicationSimulationTest {
     private static final int SEEDS_WITH_EXPIRY = 100;
 
     @Test
-    @Scaled
+    @ScaledTest
     void everySeed_losesNoCommittedEntries_andRecovers() {
-        LongStream seeds = Seeds.from(0, 100, 2_000);
+        LongStream seeds = RandomTestSeeds.from(0, 100, 2_000);
         String failures =
                 seeds.parallel()
                         .mapToObj(ReplicationSimulationTest::failureOf)

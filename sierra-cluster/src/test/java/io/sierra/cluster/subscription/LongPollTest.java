@@ -23,7 +23,7 @@ import io.sierra.storage.agent.AppendSink;
 import io.sierra.storage.read.EventReader;
 import io.sierra.storage.read.EventView;
 import io.sierra.testing.IntegrationTest;
-import io.sierra.testing.Scaled;
+import io.sierra.testing.ScaledTest;
 import java.lang.reflect.Proxy;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
@@ -52,7 +52,7 @@ import org.junit.jupiter.api.io.TempDir;
 /** Tests long polls on a real store, with notifications under the test's control. */
 @Timeout(value = 60, threadMode = ThreadMode.SEPARATE_THREAD)
 @IntegrationTest
-@Scaled
+@ScaledTest
 final class LongPollTest {
     /** The partition of the stream user-123. */
     private static final int PARTITION = 21;

@@ -4,9 +4,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.sierra.testing.IntegrationTest;
-import io.sierra.testing.Polling;
-import io.sierra.testing.Scaled;
-import io.sierra.testing.Seeds;
+import io.sierra.testing.PollingSupport;
+import io.sierra.testing.RandomTestSeeds;
+import io.sierra.testing.ScaledTest;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.SplittableRandom;
@@ -23,7 +23,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
 @IntegrationTest
-@Scaled
+@ScaledTest
 final class SerialTaskTest {
     private static final int SIGNALLERS = 4;
     private static final int SIGNALS = 20_000;
@@ -62,7 +62,7 @@ final class SerialTaskTest {
     }
 
     static LongStream seeds() {
-        return Seeds.from(1, 1, 3);
+        return RandomTestSeeds.from(1, 1, 3);
     }
 
     @ParameterizedTest(name = "-Dsierra.seed={0}")
@@ -116,7 +116,7 @@ final class SerialTaskTest {
                     if (polls < 100) {
                         Thread.onSpinWait();
                     } else {
-                        Polling.pause(); // the executor's thread may need this processor
+                        PollingSupport.pause(); // the executor's thread may need this processor
                     }
                 }
             }

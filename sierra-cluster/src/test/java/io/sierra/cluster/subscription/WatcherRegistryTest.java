@@ -8,8 +8,8 @@ import io.sierra.protocol.id.Partitioning;
 import io.sierra.protocol.id.StreamId;
 import io.sierra.protocol.reply.Failure;
 import io.sierra.testing.IntegrationTest;
-import io.sierra.testing.Scaled;
-import io.sierra.testing.Seeds;
+import io.sierra.testing.RandomTestSeeds;
+import io.sierra.testing.ScaledTest;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
@@ -30,7 +30,7 @@ import org.slf4j.LoggerFactory;
 
 /** Tests the notification of partition and stream watchers. */
 @IntegrationTest
-@Scaled
+@ScaledTest
 final class WatcherRegistryTest {
     private static final int PARTITION = 0;
     private static final StreamId A = StreamId.of("a");
@@ -187,7 +187,7 @@ final class WatcherRegistryTest {
     }
 
     static LongStream seeds() {
-        return Seeds.from(1, 8);
+        return RandomTestSeeds.from(1, 8);
     }
 
     /** Races appends against watcher registration: every event must be either read or notified. */

@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.sierra.server.access.Logins.Outcome;
 import io.sierra.testing.IntegrationTest;
-import io.sierra.testing.Scaled;
+import io.sierra.testing.ScaledTest;
 import java.net.InetAddress;
 import java.util.List;
 import java.util.Map;
@@ -16,7 +16,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
 /** Tests password verification for clients that share one address. */
-@Scaled
+@ScaledTest
 @IntegrationTest
 final class LoginsTest {
     private final Accounts accounts = new Accounts(User.blank(User.DEFAULT));

@@ -10,8 +10,8 @@ import io.sierra.server.testing.RealServer;
 import io.sierra.server.testing.RespClient;
 import io.sierra.storage.StoreOptions;
 import io.sierra.testing.IntegrationTest;
-import io.sierra.testing.Scaled;
-import io.sierra.testing.Seeds;
+import io.sierra.testing.RandomTestSeeds;
+import io.sierra.testing.ScaledTest;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Path;
@@ -33,7 +33,7 @@ import org.junit.jupiter.params.provider.MethodSource;
  * partition has replicas on only two of the three nodes.
  */
 @Timeout(value = 600, threadMode = ThreadMode.SEPARATE_THREAD)
-@Scaled
+@ScaledTest
 @IntegrationTest
 class ClusterEquivalenceTest {
     private static final int NODES = 3;
@@ -55,7 +55,7 @@ class ClusterEquivalenceTest {
     private @TempDir Path directory;
 
     static LongStream seeds() {
-        return Seeds.from(0, 1, 2);
+        return RandomTestSeeds.from(0, 1, 2);
     }
 
     @ParameterizedTest(name = "-Dsierra.seed={0}")

@@ -2,7 +2,7 @@ package io.sierra.server.connection;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.sierra.testing.Polling;
+import io.sierra.testing.PollingSupport;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CyclicBarrier;
@@ -89,7 +89,7 @@ class ReadQueueTest {
             }
             assertThat(queue.offer(numbers(0, 10_000))).isEqualTo(10_000);
             while (queue.size() > 0) {
-                Polling.pause();
+                PollingSupport.pause();
             }
             queue.close();
         }

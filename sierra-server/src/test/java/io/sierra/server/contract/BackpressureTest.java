@@ -8,7 +8,7 @@ import io.netty.buffer.PooledByteBufAllocator;
 import io.sierra.protocol.reply.Failure;
 import io.sierra.server.testing.RespClient;
 import io.sierra.server.testing.TestServer;
-import io.sierra.testing.Polling;
+import io.sierra.testing.PollingSupport;
 import java.io.IOException;
 import java.net.SocketException;
 import org.junit.jupiter.api.Test;
@@ -108,7 +108,7 @@ class BackpressureTest {
             for (int busy = 1; busy <= 2; busy++) {
                 client.send("ESVER", "s");
                 while (server.node.readGate.waiting() < busy) {
-                    Polling.pause();
+                    PollingSupport.pause();
                 }
             }
             for (int i = 2; i < 10; i++) {
@@ -117,7 +117,7 @@ class BackpressureTest {
             client.send("INFO", "errorstats");
             try (RespClient other = server.connect()) {
                 while (!other.call("INFO", "errorstats").contains("MAILBOXFULL:count=7")) {
-                    Polling.pause();
+                    PollingSupport.pause();
                 }
             }
             server.node.readGate.open();

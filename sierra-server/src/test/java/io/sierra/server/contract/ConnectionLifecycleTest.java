@@ -6,7 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.sierra.server.connection.DefaultProtocol;
 import io.sierra.server.testing.RespClient;
 import io.sierra.server.testing.TestServer;
-import io.sierra.testing.Polling;
+import io.sierra.testing.PollingSupport;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
@@ -32,7 +32,7 @@ class ConnectionLifecycleTest {
                 }
             }
             while (!first.call("INFO", "clients").contains("connected_clients:1\r\n")) {
-                Polling.pause();
+                PollingSupport.pause();
             }
             try (RespClient fourth = server.connect()) {
                 assertThat(fourth.call("PING")).isEqualTo("+PONG\r\n");
@@ -65,11 +65,11 @@ class ConnectionLifecycleTest {
             server.node.appendGate.close();
             client.sendRaw(RespClient.request("EAPPEND", "s", "E") + RespClient.request("PING"));
             while (server.node.appendGate.waiting() == 0) {
-                Polling.pause();
+                PollingSupport.pause();
             }
             Thread closing = Thread.ofPlatform().start(server::shutDown);
             while (canConnect(server)) {
-                Polling.pause();
+                PollingSupport.pause();
             }
             server.node.appendGate.open();
 
@@ -88,7 +88,7 @@ class ConnectionLifecycleTest {
                     RespClient.request("EAPPEND", "s", "E")
                             + RespClient.request("SUBSCRIBE", "sierra:all"));
             while (server.node.appendGate.waiting() == 0) {
-                Polling.pause();
+                PollingSupport.pause();
             }
             Thread closing = Thread.ofPlatform().start(server::shutDown);
             assertThat(idle.readToEnd()).as("connections are being ended, in order").isEmpty();
@@ -111,7 +111,7 @@ class ConnectionLifecycleTest {
             client.sendRaw(
                     RespClient.request("EERASE", "s", "-", "+") + RespClient.request("PING"));
             while (server.node.appendGate.waiting() == 0) {
-                Polling.pause();
+                PollingSupport.pause();
             }
             Thread closing = Thread.ofPlatform().start(server::shutDown);
             assertThat(idle.readToEnd()).as("connections are being ended, in order").isEmpty();

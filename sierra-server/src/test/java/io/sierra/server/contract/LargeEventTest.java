@@ -9,7 +9,7 @@ import io.sierra.server.testing.RealServer;
 import io.sierra.server.testing.Reply;
 import io.sierra.server.testing.RespClient;
 import io.sierra.testing.IntegrationTest;
-import io.sierra.testing.Polling;
+import io.sierra.testing.PollingSupport;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
@@ -148,7 +148,7 @@ class LargeEventTest {
             greedy.reset();
         }
         while (!client.call("INFO", "clients").contains("connected_clients:1\r\n")) {
-            Polling.pause();
+            PollingSupport.pause();
         }
         assertThat(PooledByteBufAllocator.DEFAULT.pinnedDirectMemory()).isLessThan(MEBIBYTE);
     }

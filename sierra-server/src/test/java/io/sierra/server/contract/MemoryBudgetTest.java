@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.sierra.server.testing.RespClient;
 import io.sierra.server.testing.TestServer;
 import io.sierra.testing.IntegrationTest;
-import io.sierra.testing.Polling;
+import io.sierra.testing.PollingSupport;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -72,7 +72,7 @@ class MemoryBudgetTest {
     private void awaitInput(long bytes) throws IOException {
         Pattern counter = Pattern.compile("total_net_input_bytes:(\\d+)");
         try (RespClient observer = server.connect()) {
-            for (long own = 0; ; Polling.pause()) {
+            for (long own = 0; ; PollingSupport.pause()) {
                 own += RespClient.request("INFO", "stats").length();
                 Matcher read = counter.matcher(observer.call("INFO", "stats"));
                 assertThat(read.find()).isTrue();

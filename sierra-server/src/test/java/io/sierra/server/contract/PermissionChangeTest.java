@@ -6,7 +6,7 @@ import io.sierra.server.access.AccessOptions;
 import io.sierra.server.testing.AbstractServerTest;
 import io.sierra.server.testing.RespClient;
 import io.sierra.server.testing.TestServer;
-import io.sierra.testing.Polling;
+import io.sierra.testing.PollingSupport;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -35,7 +35,7 @@ class PermissionChangeTest extends AbstractServerTest<TestServer> {
             server.node.appendGate.close();
             alice.send("EXEC");
             while (server.node.appendGate.waiting() == 0) {
-                Polling.pause();
+                PollingSupport.pause();
             }
             assertThat(client.call("ACL", "SETUSER", "alice", "resetkeys", "~order-*"))
                     .isEqualTo("+OK\r\n");

@@ -10,7 +10,7 @@ import io.sierra.server.testing.AbstractServerTest;
 import io.sierra.server.testing.Reply;
 import io.sierra.server.testing.RespClient;
 import io.sierra.server.testing.TestServer;
-import io.sierra.testing.Polling;
+import io.sierra.testing.PollingSupport;
 import java.io.IOException;
 import java.util.List;
 import org.junit.jupiter.api.Test;
@@ -44,7 +44,7 @@ class PipelinedTransactionTest extends AbstractServerTest<TestServer> {
         server.node.appendGate.close();
         client.sendRaw(requests.toString());
         while (appendsInMailboxes() < count - 1) { // the writer has taken the first
-            Polling.pause();
+            PollingSupport.pause();
         }
         server.node.appendGate.open();
 
@@ -134,7 +134,7 @@ class PipelinedTransactionTest extends AbstractServerTest<TestServer> {
         client.sendRaw(transaction(append("s"), RespClient.request("PING"), read("s"), read("s")));
         skipQueued(4);
         while (server.node.readGate.waiting() == 0) {
-            Polling.pause();
+            PollingSupport.pause();
         }
         try (RespClient writer = server.connect()) {
             writer.call("EAPPEND", "pushed", "E");
@@ -203,11 +203,11 @@ class PipelinedTransactionTest extends AbstractServerTest<TestServer> {
         client.sendRaw(transaction(read("s"), append("s"), read("s")));
         skipQueued(3);
         while (server.node.appendGate.waiting() == 0) {
-            Polling.pause();
+            PollingSupport.pause();
         }
         Thread stopping = Thread.ofPlatform().start(server::shutDown);
         while (!isRefused()) {
-            Polling.pause();
+            PollingSupport.pause();
         }
         server.node.appendGate.open();
 

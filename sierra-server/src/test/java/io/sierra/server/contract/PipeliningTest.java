@@ -7,7 +7,7 @@ import io.sierra.server.testing.AbstractServerTest;
 import io.sierra.server.testing.RespClient;
 import io.sierra.server.testing.TestServer;
 import io.sierra.testing.IntegrationTest;
-import io.sierra.testing.Polling;
+import io.sierra.testing.PollingSupport;
 import io.sierra.testing.SystemTest;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
@@ -144,7 +144,7 @@ class PipeliningTest extends AbstractServerTest<TestServer> {
                         + RespClient.request("EPSCAN", "" + partitionId, "-", "+")
                         + RespClient.request("ESVER", "other"));
         while (server.node.readGate.waiting() == 0) {
-            Polling.pause();
+            PollingSupport.pause();
         }
         server.node.failPartition(partitionId);
         server.node.readGate.open();

@@ -7,7 +7,7 @@ import io.sierra.protocol.id.StreamId;
 import io.sierra.server.testing.RealServer;
 import io.sierra.server.testing.RespClient;
 import io.sierra.testing.IntegrationTest;
-import io.sierra.testing.Polling;
+import io.sierra.testing.PollingSupport;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
@@ -297,7 +297,7 @@ class SubscriptionsTest {
         String id = subscribe(client, 1, "ESUB", "s");
         client.close();
         while (!other.call("EACK", id, "0").equals(NOT_FOUND)) {
-            Polling.pause();
+            PollingSupport.pause();
         }
         assertThat(server.node().subscriptions().count()).isZero();
     }

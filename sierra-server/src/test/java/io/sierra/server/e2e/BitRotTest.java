@@ -10,7 +10,7 @@ import io.sierra.cluster.ScrubOptions;
 import io.sierra.server.SierraServer;
 import io.sierra.server.testing.TestServer;
 import io.sierra.storage.StoreOptions;
-import io.sierra.testing.Polling;
+import io.sierra.testing.PollingSupport;
 import java.io.IOException;
 import java.io.RandomAccessFile;
 import java.nio.file.Path;
@@ -62,7 +62,7 @@ final class BitRotTest {
         node.startScrub(
                 new ScrubOptions(Duration.ZERO, 1L << 30, Duration.ofHours(1), Duration.ZERO));
         while (node.scrubStatus().passes() == 0) {
-            Polling.pause();
+            PollingSupport.pause();
         }
 
         assertThat(client.info("persistence"))
@@ -90,7 +90,7 @@ final class BitRotTest {
                 .hasMessageStartingWith("READERR")
                 .hasMessageContaining("data.evts at offset 176");
         while (node.failureOf(partition) == null) {
-            Polling.pause();
+            PollingSupport.pause();
         }
 
         assertThatThrownBy(() -> scan(client, partition)).hasMessageStartingWith("CLUSTERDOWN");
@@ -103,7 +103,7 @@ final class BitRotTest {
             append(client, "healthy");
         }
         while (node.status().indexes().pendingSeals() > 0) {
-            Polling.pause();
+            PollingSupport.pause();
         }
         assertThat(client.info("persistence"))
                 .contains("index_pending_seals:0", "index_files:2", "index_rebuilds:0");

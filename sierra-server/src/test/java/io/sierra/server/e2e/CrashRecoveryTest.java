@@ -6,7 +6,7 @@ import io.sierra.server.e2e.AppendLedger.SentAppend;
 import io.sierra.server.testing.Reply;
 import io.sierra.server.testing.RespClient;
 import io.sierra.testing.IntegrationTest;
-import io.sierra.testing.Scaled;
+import io.sierra.testing.ScaledTest;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -23,7 +23,7 @@ import org.junit.jupiter.params.provider.MethodSource;
 
 /** Repeatedly kills the server process during pipelined appends. */
 @IntegrationTest
-@Scaled
+@ScaledTest
 class CrashRecoveryTest {
     private static final int ROUNDS = 3;
     private static final int CLIENTS = 5;

@@ -12,7 +12,7 @@ import io.sierra.server.testing.Reply;
 import io.sierra.server.testing.RespClient;
 import io.sierra.server.testing.TestServer;
 import io.sierra.storage.StoreOptions;
-import io.sierra.testing.Polling;
+import io.sierra.testing.PollingSupport;
 import java.io.IOException;
 import java.io.RandomAccessFile;
 import java.nio.file.Files;
@@ -224,7 +224,7 @@ final class IndexRebuildAvailabilityTest {
     void shutdownDuringRebuild_losesNoEvents() throws Exception {
         start();
         while (gate.waiting() == 0) {
-            Polling.pause();
+            PollingSupport.pause();
         }
         try (RespClient client = connect()) {
             assertServed(client, SERVED, events);

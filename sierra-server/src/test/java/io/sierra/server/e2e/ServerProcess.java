@@ -2,7 +2,7 @@ package io.sierra.server.e2e;
 
 import io.sierra.server.testing.RespClient;
 import io.sierra.testing.ChildJvm;
-import io.sierra.testing.Scale;
+import io.sierra.testing.TestScale;
 import java.io.BufferedReader;
 import java.io.File;
 import java.io.IOException;
@@ -48,7 +48,7 @@ final class ServerProcess implements AutoCloseable {
 
     /** Starts a server. At full test scale it uses the optimizing JIT, which can expose races. */
     static ServerProcess startOptimized(Path directory) throws IOException {
-        List<String> options = Scale.choose(List.of(), List.of("-XX:TieredStopAtLevel=4"));
+        List<String> options = TestScale.choose(List.of(), List.of("-XX:TieredStopAtLevel=4"));
         ServerProcess server =
                 launch(
                         options,

@@ -15,7 +15,7 @@ import io.sierra.storage.StoreOptions;
 import io.sierra.storage.archive.ArchiveOptions;
 import io.sierra.storage.archive.Archiver;
 import io.sierra.storage.io.FileDevice;
-import io.sierra.testing.Polling;
+import io.sierra.testing.PollingSupport;
 import io.sierra.testing.SystemTest;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
@@ -214,7 +214,7 @@ final class SlowColdStorageTest {
         RespClient client = retryArchivedAppend();
         client.send("EAPPEND", "later", "Second");
         while (gate.waiting() == 0) {
-            Polling.pause();
+            PollingSupport.pause();
         }
         long other = Reply.read(send("EAPPEND", NEW, "E")).get("partition_sequence").number();
         gate.open();

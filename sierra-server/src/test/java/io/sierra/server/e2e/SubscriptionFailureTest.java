@@ -9,7 +9,7 @@ import io.sierra.server.testing.RealServer;
 import io.sierra.server.testing.Reply;
 import io.sierra.server.testing.RespClient;
 import io.sierra.testing.IntegrationTest;
-import io.sierra.testing.Polling;
+import io.sierra.testing.PollingSupport;
 import java.io.IOException;
 import java.io.RandomAccessFile;
 import java.nio.file.Path;
@@ -159,7 +159,7 @@ class SubscriptionFailureTest {
             long deadline = System.nanoTime() + TimeUnit.SECONDS.toNanos(10);
             while (server.node().subscriptions().count() > 0) {
                 assertThat(System.nanoTime()).isLessThan(deadline);
-                Polling.pause();
+                PollingSupport.pause();
             }
         }
     }

@@ -2,7 +2,7 @@ package io.sierra.server.resp;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.sierra.testing.Seeds;
+import io.sierra.testing.RandomTestSeeds;
 import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
 import java.util.Random;
@@ -29,7 +29,7 @@ class DecoderFuzzTest {
     };
 
     static LongStream seeds() {
-        return Seeds.from(1, 8);
+        return RandomTestSeeds.from(1, 8);
     }
 
     @ParameterizedTest(name = "-Dsierra.seed={0}")

@@ -14,7 +14,7 @@ import io.sierra.server.streams.GroupRequest.Take;
 import io.sierra.server.streams.Outcome.Delivery;
 import io.sierra.server.streams.RequestLog.Event;
 import io.sierra.testing.IntegrationTest;
-import io.sierra.testing.Seeds;
+import io.sierra.testing.RandomTestSeeds;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -60,7 +60,7 @@ final class GroupStateMachineSimulationTest {
     private final Set<Long> setAside = new HashSet<>();
 
     static LongStream seeds() {
-        return Seeds.from(0, 30);
+        return RandomTestSeeds.from(0, 30);
     }
 
     @ParameterizedTest(name = "-Dsierra.seed={0}")

@@ -46,9 +46,9 @@ class JpaFaultsTest extends AbstractDatabaseFaultsTest {
 
     @Override
     Subscription intoSql(
-            Processor<Orders.Event> processor,
+            Processor<OrderFixture.Event> processor,
             DataSource source,
-            SqlHandler<Orders.Event> handler) {
+            SqlHandler<OrderFixture.Event> handler) {
         var jpa = new LocalContainerEntityManagerFactoryBean();
         jpa.setDataSource(source);
         jpa.setJpaVendorAdapter(new HibernateJpaVendorAdapter());
@@ -71,9 +71,9 @@ class JpaFaultsTest extends AbstractDatabaseFaultsTest {
     }
 
     @Override
-    void count(Connection transaction, List<Recorded<Orders.Event>> events) {
+    void count(Connection transaction, List<Recorded<OrderFixture.Event>> events) {
         EntityManager manager = Objects.requireNonNull(ENTITIES.get());
-        for (Recorded<Orders.Event> order : events) {
+        for (Recorded<OrderFixture.Event> order : events) {
             Customer customer = manager.find(Customer.class, customer(order));
             if (customer == null) {
                 customer = new Customer();

@@ -8,7 +8,7 @@ import io.sierra.storage.io.DiskOperationPause;
 import io.sierra.storage.io.FaultyDevice;
 import io.sierra.storage.io.MemoryDevice;
 import io.sierra.storage.segment.SegmentId;
-import io.sierra.testing.Polling;
+import io.sierra.testing.PollingSupport;
 import java.io.IOException;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
@@ -36,7 +36,7 @@ final class SpareSegmentPreparationTest {
                 spare.retry();
             }
             while (!spare.isReady()) {
-                Polling.pause();
+                PollingSupport.pause();
             }
             assertThat(spare.giveTo(TARGET)).isEqualTo(SIZE_BYTES);
             assertThat(device.exists(TARGET)).isTrue();

@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.sierra.storage.index.EventSink.Event;
 import io.sierra.storage.io.FileDevice;
 import io.sierra.storage.io.MappingCache;
-import io.sierra.testing.Seeds;
+import io.sierra.testing.RandomTestSeeds;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -31,7 +31,7 @@ class BucketIndexConcurrencyTest {
     @TempDir private Path directory;
 
     static LongStream seeds() {
-        return Seeds.from(1, 2);
+        return RandomTestSeeds.from(1, 2);
     }
 
     /** Each segment holds one event of every stream, in stream order. */

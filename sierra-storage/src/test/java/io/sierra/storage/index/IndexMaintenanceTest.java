@@ -2,7 +2,7 @@ package io.sierra.storage.index;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.sierra.testing.Polling;
+import io.sierra.testing.PollingSupport;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.Test;
@@ -28,7 +28,7 @@ class IndexMaintenanceTest {
         maintenance.merging().schedule(() -> done.addAndGet(100), 600_000);
         running.await();
         Thread closing = Thread.ofPlatform().start(maintenance::close);
-        while (closing.getState() != Thread.State.TIMED_WAITING) Polling.pause();
+        while (closing.getState() != Thread.State.TIMED_WAITING) PollingSupport.pause();
         mayEnd.countDown();
         closing.join();
         assertThat(done.get() % 10).isEqualTo(1);

@@ -3,7 +3,7 @@ package io.sierra.storage.index;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.sierra.storage.index.EventSink.Event;
-import io.sierra.testing.Seeds;
+import io.sierra.testing.RandomTestSeeds;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Random;
@@ -24,7 +24,7 @@ class OpenIndexConcurrencyTest {
     private static final int VERSION_BITS = 12;
 
     static LongStream seeds() {
-        return Seeds.from(1, 4);
+        return RandomTestSeeds.from(1, 4);
     }
 
     @ParameterizedTest(name = "-Dsierra.seed={0}")

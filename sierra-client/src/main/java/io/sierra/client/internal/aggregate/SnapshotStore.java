@@ -7,7 +7,7 @@ import io.sierra.client.RawEvent;
 import io.sierra.client.Recorded;
 import io.sierra.client.internal.Utf8;
 import io.sierra.client.internal.codec.ClassFingerprint;
-import io.sierra.client.internal.codec.FlatJson;
+import io.sierra.client.internal.codec.MetadataJsonCodec;
 import io.sierra.client.internal.connection.RetryingDispatcher;
 import io.sierra.client.internal.request.AppendRequest;
 import io.sierra.client.internal.request.ScanTarget;
@@ -104,7 +104,8 @@ public final class SnapshotStore<S> {
             Map<String, String> metadata = stored.metadata().entries();
             String position = metadata.get(STREAM_VERSION);
             VersionedState<S> known =
-                    position != null && version.equals(metadata.get(FlatJson.EVENT_VERSION))
+                    position != null
+                                    && version.equals(metadata.get(MetadataJsonCodec.EVENT_VERSION))
                             ? read(
                                     stored.event().payload(),
                                     metadata.get(FIELDS),
@@ -168,7 +169,7 @@ public final class SnapshotStore<S> {
                         AppendRequest.keyOf(stream), /* sendsKey= */ true, /* command= */ null);
         Metadata metadata =
                 Metadata.NONE
-                        .with(FlatJson.EVENT_VERSION, version)
+                        .with(MetadataJsonCodec.EVENT_VERSION, version)
                         .with(FIELDS, fields)
                         .with(STREAM_VERSION, Long.toString(known.version()));
         append.add(
@@ -176,7 +177,7 @@ public final class SnapshotStore<S> {
                 NAME,
                 ExpectedVersion.any(),
                 codec.encode(known.state()),
-                Utf8.bytes(FlatJson.write(metadata.entries())));
+                Utf8.bytes(MetadataJsonCodec.write(metadata.entries())));
         long stored = dispatcher.call(append.toCall()).versions().get(0);
         new StreamTrimmer(dispatcher, stream + SUFFIX, AppendRequest.keyOf(stream))
                 .trimSuperseded(stored, TRIM_BATCH);

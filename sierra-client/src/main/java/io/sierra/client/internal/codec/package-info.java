@@ -1,6 +1,6 @@
 /**
  * Helpers for serializing events and metadata and for detecting schema changes. {@link
- * io.sierra.client.internal.codec.FlatJson} defines the format of metadata.
+ * io.sierra.client.internal.codec.MetadataJsonCodec} defines the format of metadata.
  */
 @NullMarked
 package io.sierra.client.internal.codec;

@@ -19,7 +19,7 @@ import io.sierra.storage.io.Device;
 import io.sierra.storage.io.FileDevice;
 import io.sierra.storage.segment.EncodedEntry;
 import io.sierra.testing.IntegrationTest;
-import io.sierra.testing.Polling;
+import io.sierra.testing.PollingSupport;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -128,7 +128,7 @@ final class DumpOfErasedEventsTest {
                 store.append(KEY, event(OTHER, new byte[10_000]));
             }
             while (store.bucket(0).finishedSegments() == 0) {
-                Polling.pause();
+                PollingSupport.pause();
             }
             archiver.moveWhatIsDue();
             store.erase(USER, 0, 0);

@@ -7,7 +7,7 @@ import io.sierra.protocol.reply.AppendResult.Appended;
 import io.sierra.protocol.version.ExpectedVersion;
 import io.sierra.storage.EventStore;
 import io.sierra.storage.StoreOptions;
-import io.sierra.testing.Polling;
+import io.sierra.testing.PollingSupport;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
@@ -46,7 +46,7 @@ final class FilledStoreFixture {
                 filled.append(store);
             }
             while (!isIndexed(store)) {
-                Polling.pause();
+                PollingSupport.pause();
             }
         }
         return filled;

@@ -12,7 +12,7 @@ import io.sierra.storage.StoreOptions;
 import io.sierra.storage.erase.Erasure;
 import io.sierra.storage.read.EraseOrder;
 import io.sierra.storage.read.ExpiryOrders;
-import io.sierra.testing.Polling;
+import io.sierra.testing.PollingSupport;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
@@ -98,7 +98,7 @@ record SmallStoreFixture(Path directory) {
             while (store.eraseStatus(null).waiting() > 0) {
                 assertThat(System.nanoTime()).isLessThan(deadline);
                 store.eraseWhatIsDue();
-                Polling.pause();
+                PollingSupport.pause();
             }
         }
     }

@@ -2,8 +2,8 @@ package io.sierra.server.cli.transfer;
 
 import io.sierra.storage.SimulationRun;
 import io.sierra.testing.IntegrationTest;
-import io.sierra.testing.Scaled;
-import io.sierra.testing.Seeds;
+import io.sierra.testing.RandomTestSeeds;
+import io.sierra.testing.ScaledTest;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -13,9 +13,9 @@ import org.junit.jupiter.api.Timeout;
 final class TransferSimulationTest {
     @Test
     @Timeout(value = 5, unit = TimeUnit.MINUTES)
-    @Scaled
+    @ScaledTest
     void exportAndImport_neitherLoseEventsNorResurrectDeletedOnes() {
         SimulationRun.assertPasses(
-                TransferSimulation.OPTION, TransferSimulation::run, Seeds.from(0, 4, 30));
+                TransferSimulation.OPTION, TransferSimulation::run, RandomTestSeeds.from(0, 4, 30));
     }
 }

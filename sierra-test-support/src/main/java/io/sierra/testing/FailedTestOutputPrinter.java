@@ -19,8 +19,9 @@ import org.opentest4j.TestAbortedException;
  * one if it starts with {@code SKIPPED}. Maven redirects all other output of tests to files. JUnit
  * loads this extension as a service.
  */
-public final class OutputOnFailure implements BeforeAllCallback, TestWatcher, AfterAllCallback {
-    private static final OutputTail TAIL = new OutputTail(16 * 1024);
+public final class FailedTestOutputPrinter
+        implements BeforeAllCallback, TestWatcher, AfterAllCallback {
+    private static final OutputTailBuffer TAIL = new OutputTailBuffer(16 * 1024);
 
     static {
         System.setOut(new PrintStream(TAIL.recording(System.out), true, UTF_8));
@@ -30,11 +31,11 @@ public final class OutputOnFailure implements BeforeAllCallback, TestWatcher, Af
     private final PrintStream console;
 
     /** Prints to the standard error of the process, which Maven does not redirect. */
-    public OutputOnFailure() {
+    public FailedTestOutputPrinter() {
         this(new PrintStream(new FileOutputStream(FileDescriptor.err), true, UTF_8));
     }
 
-    OutputOnFailure(PrintStream console) {
+    FailedTestOutputPrinter(PrintStream console) {
         this.console = console;
     }
 

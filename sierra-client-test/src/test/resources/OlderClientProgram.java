@@ -17,7 +17,7 @@ import java.util.function.Function;
 import java.util.function.Supplier;
 
 /** Reports how a client that predates trimming behaves on trimmed streams. */
-public final class OlderProgram implements Function<String, Map<String, String>> {
+public final class OlderClientProgram implements Function<String, Map<String, String>> {
     public sealed interface Event {}
 
     @EventName("Counted")

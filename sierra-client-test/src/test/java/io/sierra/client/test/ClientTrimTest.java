@@ -50,9 +50,10 @@ import org.junit.jupiter.params.provider.ValueSource;
 @ParameterizedClass(name = "server: {0}")
 @ValueSource(booleans = {false, true})
 @IntegrationTest
-class TrimmingTest {
-    private static final Orders.Event PLACED = new Orders.Placed("客户-9", BigDecimal.TEN, "EUR");
-    private static final Orders.Command ADD = new Orders.Add(BigDecimal.ONE);
+class ClientTrimTest {
+    private static final OrderFixture.Event PLACED =
+            new OrderFixture.Placed("客户-9", BigDecimal.TEN, "EUR");
+    private static final OrderFixture.Command ADD = new OrderFixture.Add(BigDecimal.ONE);
     private static final Duration TIMEOUT = Duration.ofSeconds(20);
 
     /** Has a tag, which puts the snapshots in the same partition. */
@@ -62,13 +63,13 @@ class TrimmingTest {
 
     private final @Nullable RealServer server;
     private final SierraClient client;
-    private final TypedEvents<Orders.Event> orders;
+    private final TypedEvents<OrderFixture.Event> orders;
     private final TypedEvents<RawEvent> raw;
 
-    TrimmingTest(boolean isReal) throws IOException {
+    ClientTrimTest(boolean isReal) throws IOException {
         server = isReal ? new RealServer() : null;
         client = TestStore.open(server == null ? null : "127.0.0.1:" + server.address().getPort());
-        orders = client.store(Orders.TYPES);
+        orders = client.store(OrderFixture.TYPES);
         raw = client.store(EventTypes.raw());
     }
 
@@ -92,16 +93,17 @@ class TrimmingTest {
         return client.trimAll(STREAM, new CommandId(UUID.randomUUID()));
     }
 
-    private CommandHandler<Orders.Command, Orders.State, Orders.Event> handler() {
-        return orders.handler(Orders.RULES).attempts(2);
+    private CommandHandler<OrderFixture.Command, OrderFixture.State, OrderFixture.Event> handler() {
+        return orders.handler(OrderFixture.RULES).attempts(2);
     }
 
-    private CommandHandler<Orders.Command, Orders.State, Orders.Event> withSnapshots(int every) {
-        return handler().snapshots(every, Orders.State.class, 1);
+    private CommandHandler<OrderFixture.Command, OrderFixture.State, OrderFixture.Event>
+            withSnapshots(int every) {
+        return handler().snapshots(every, OrderFixture.State.class, 1);
     }
 
-    private static Orders.State state(long open, int events) {
-        return new Orders.State(BigDecimal.valueOf(open), events);
+    private static OrderFixture.State state(long open, int events) {
+        return new OrderFixture.State(BigDecimal.valueOf(open), events);
     }
 
     private List<Long> versions(String stream) {
@@ -137,7 +139,7 @@ class TrimmingTest {
         append(2);
         CommandId request = CommandId.of("request");
         assertThat(client.trimAll(STREAM, request)).isEqualTo(new Trimmed(STREAM, 2, 0, 1));
-        List<Orders.Event> three = List.of(PLACED, PLACED, PLACED);
+        List<OrderFixture.Event> three = List.of(PLACED, PLACED, PLACED);
 
         assertThat(orders.append(STREAM, ExpectedVersion.empty(), three).lastVersion())
                 .isEqualTo(4);
@@ -172,7 +174,8 @@ class TrimmingTest {
         assertThat(late.handle(STREAM, ADD).state()).isEqualTo(state(2, 2));
         assertThat(handler().state(STREAM)).isEqualTo(state(2, 2));
         delete();
-        assertThat(late.handle(STREAM, new Orders.Place("c", BigDecimal.TEN)).events()).hasSize(1);
+        assertThat(late.handle(STREAM, new OrderFixture.Place("c", BigDecimal.TEN)).events())
+                .hasSize(1);
         assertThat(placing.state(STREAM)).isEqualTo(state(10, 1));
         assertThat(reading.handle(STREAM, ADD).state()).isEqualTo(state(11, 2));
     }
@@ -262,10 +265,10 @@ class TrimmingTest {
         append(2);
         orders.append(order, ExpectedVersion.empty(), List.of(PLACED, PLACED));
         delete();
-        Supplier<Orders.State> add =
+        Supplier<OrderFixture.State> add =
                 () ->
                         orders.within("größe")
-                                .decide(Orders.RULES, List.of(order, STREAM), ADD, STREAM)
+                                .decide(OrderFixture.RULES, List.of(order, STREAM), ADD, STREAM)
                                 .state();
 
         assertThat(add.get()).isEqualTo(state(21, 3));
@@ -299,9 +302,9 @@ class TrimmingTest {
         String positions = "$processor-mails-1";
         append(3);
         client.trim(STREAM, 1);
-        Processor<Orders.Event> mails = orders.processor("mails", 1).retry(0, Duration.ZERO);
+        Processor<OrderFixture.Event> mails = orders.processor("mails", 1).retry(0, Duration.ZERO);
         Queue<Long> sent = new ConcurrentLinkedQueue<>();
-        EventHandler<Orders.Event> send =
+        EventHandler<OrderFixture.Event> send =
                 stored -> {
                     if (stored.version() == 3) {
                         throw new IllegalStateException("no such user");
@@ -393,15 +396,17 @@ class TrimmingTest {
         String node = "127.0.0.1:" + Objects.requireNonNull(server).address().getPort();
         try (SierraClient ann = SierraClient.builder().nodes(node).login("ann", "pw").connect()) {
             var handler =
-                    ann.store(Orders.TYPES)
-                            .handler(Orders.RULES)
-                            .snapshots(1, Orders.State.class, 1);
+                    ann.store(OrderFixture.TYPES)
+                            .handler(OrderFixture.RULES)
+                            .snapshots(1, OrderFixture.State.class, 1);
             for (int i = 1; i <= 10; i++) {
                 assertThat(handler.handle(STREAM, ADD))
                         .isEqualTo(
                                 new Outcome<>(
                                         state(i, i),
-                                        List.of(new Orders.Placed("more", BigDecimal.ONE, "EUR")),
+                                        List.of(
+                                                new OrderFixture.Placed(
+                                                        "more", BigDecimal.ONE, "EUR")),
                                         i + 1,
                                         false));
             }

@@ -8,7 +8,7 @@ import picocli.CommandLine.Option;
 
 /** Fills a server with large, pipelined transactions. */
 @Command(name = "fill", description = "Appends events; prints events/s.")
-final class FillCommand implements Callable<Integer> {
+final class BulkLoadCommand implements Callable<Integer> {
     private static final int BATCH = 100;
     private static final int PIPELINE = 64;
     private static final int KEYS = 256;

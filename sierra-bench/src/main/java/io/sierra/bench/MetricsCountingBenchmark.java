@@ -25,7 +25,7 @@ import org.openjdk.jmh.annotations.Warmup;
 @Warmup(iterations = 3, time = 2)
 @Measurement(iterations = 5, time = 2)
 @Fork(2)
-public class CountingBenchmark {
+public class MetricsCountingBenchmark {
     private static final int REQUEST_BYTES = 230;
     private static final int REPLY_BYTES = 180;
 

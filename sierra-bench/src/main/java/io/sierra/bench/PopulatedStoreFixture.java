@@ -23,7 +23,7 @@ import java.util.concurrent.locks.LockSupport;
 import java.util.stream.Stream;
 
 /** Benchmark fixture: a temporary one-bucket store in which every stream spans all segments. */
-final class FilledStore implements AutoCloseable {
+final class PopulatedStoreFixture implements AutoCloseable {
     private static final int SEGMENT_BYTES = 1 << 20;
 
     /** Few enough streams that each has more than a page of events in every segment. */
@@ -43,7 +43,7 @@ final class FilledStore implements AutoCloseable {
     private final BucketStore bucket;
 
     /** Creates the store, and waits until {@code segments} segments are sealed and merged. */
-    FilledStore(int segments) throws IOException {
+    PopulatedStoreFixture(int segments) throws IOException {
         directory = Files.createTempDirectory("store-benchmark");
         store =
                 EventStore.open(

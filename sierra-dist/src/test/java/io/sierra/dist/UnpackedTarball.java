@@ -9,18 +9,18 @@ import java.util.ArrayList;
 import java.util.List;
 
 /** The tarball from this build, unpacked in a directory. */
-record Installation(Path home) {
+record UnpackedTarball(Path home) {
     static final String VERSION = property("sierra.version");
     static final Path ARCHIVE = Path.of(property("sierra.archive"));
 
-    static Installation in(Path folder) throws IOException, InterruptedException {
+    static UnpackedTarball in(Path folder) throws IOException, InterruptedException {
         Process tar =
                 new ProcessBuilder("tar", "-xzf", ARCHIVE.toString())
                         .directory(folder.toFile())
                         .inheritIO()
                         .start();
         assertThat(tar.waitFor()).isZero();
-        return new Installation(folder.resolve("sierradb-" + VERSION));
+        return new UnpackedTarball(folder.resolve("sierradb-" + VERSION));
     }
 
     /** A property that the build passes to the tests. */

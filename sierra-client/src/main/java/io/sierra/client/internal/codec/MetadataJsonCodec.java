@@ -4,7 +4,7 @@ import java.util.LinkedHashMap;
 import java.util.Map;
 
 /** Reads and writes metadata: JSON objects of strings. Other values are read as their JSON text. */
-public final class FlatJson {
+public final class MetadataJsonCodec {
     /** Metadata key for the schema version of an event or snapshot. */
     public static final String EVENT_VERSION = "event_version";
 
@@ -13,7 +13,7 @@ public final class FlatJson {
     private final String text;
     private int position;
 
-    private FlatJson(String text) {
+    private MetadataJsonCodec(String text) {
         this.text = text;
     }
 
@@ -47,7 +47,7 @@ public final class FlatJson {
 
     /** Parses a JSON object. Returns an empty map if the text is not a valid object. */
     public static Map<String, String> read(String text) {
-        FlatJson json = new FlatJson(text);
+        MetadataJsonCodec json = new MetadataJsonCodec(text);
         try {
             return json.object();
         } catch (IllegalArgumentException | StringIndexOutOfBoundsException e) {

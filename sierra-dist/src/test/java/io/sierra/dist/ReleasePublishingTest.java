@@ -29,7 +29,7 @@ import org.junit.jupiter.params.provider.ValueSource;
  */
 @EnabledOnOs(OS.LINUX)
 @SystemTest
-class PublishTest {
+class ReleasePublishingTest {
     private static final List<String> PUBLIC_STEPS =
             List.of("push-image", "push-tag", "github-release", "central-publish");
 

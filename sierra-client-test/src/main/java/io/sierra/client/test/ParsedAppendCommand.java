@@ -18,7 +18,7 @@ import java.util.concurrent.ThreadLocalRandom;
 import org.jspecify.annotations.Nullable;
 
 /** A parsed {@code EAPPEND} or {@code EMAPPEND} command. */
-record MemoryAppend(
+record ParsedAppendCommand(
         PartitionKey key, List<NewEvent> events, boolean isSingle, List<MemoryStore.Check> checks) {
     private static final Set<String> OPTIONS =
             Set.of(
@@ -29,12 +29,12 @@ record MemoryAppend(
                     "PAYLOAD",
                     "METADATA");
 
-    static MemoryAppend of(String command, ArgumentParser words) throws CommandException {
+    static ParsedAppendCommand of(String command, ArgumentParser words) throws CommandException {
         if (command.equals("EAPPEND")) {
             EventBuilder event = new EventBuilder(words, /* isSingle= */ true);
             words.requireEnd();
             PartitionKey key = MemoryStore.keyOf(event.stream, event.key);
-            return new MemoryAppend(
+            return new ParsedAppendCommand(
                     key, List.of(event.toEvent(key)), /* isSingle= */ true, List.of());
         }
         PartitionKey key = words.key();
@@ -51,7 +51,7 @@ record MemoryAppend(
         } while (words.hasNext() && !words.isLast("IF_EXISTS"));
         MemoryStore.Check exists =
                 new MemoryStore.Check(events.get(0).stream(), ExpectedVersion.exists());
-        return new MemoryAppend(
+        return new ParsedAppendCommand(
                 key, events, /* isSingle= */ false, words.hasNext() ? List.of(exists) : List.of());
     }
 

@@ -7,10 +7,10 @@ import java.util.Set;
 import java.util.TreeSet;
 
 /** Reads the accepted breaks: paragraphs of a reason, a replacement and the ids of breaks. */
-final class AcceptedBreaks {
+final class AcceptedBreaksReader {
     static final String FILE_NAME = "accepted-breaks.txt";
 
-    private AcceptedBreaks() {}
+    private AcceptedBreaksReader() {}
 
     static Set<String> read(Path file) throws IOException {
         Set<String> ids = new TreeSet<>();

@@ -9,15 +9,15 @@ import java.math.BigDecimal;
 import java.util.List;
 
 /** An order aggregate for tests. */
-final class Orders {
+final class OrderFixture {
     static final EventTypes<Event> TYPES =
             EventTypes.of(Event.class, new JacksonCodec(new ObjectMapper()))
                     .upcast("OrderPlaced", 1, json -> json.put("currency", "EUR"));
 
     static final Decider<Command, State, Event> RULES =
-            Decider.of(new State(BigDecimal.ZERO, 0), Orders::decide, Orders::evolve);
+            Decider.of(new State(BigDecimal.ZERO, 0), OrderFixture::decide, OrderFixture::evolve);
 
-    private Orders() {}
+    private OrderFixture() {}
 
     sealed interface Event {}
 

@@ -17,7 +17,7 @@ import java.util.concurrent.locks.LockSupport;
 import java.util.stream.Stream;
 
 /** Benchmark fixture: the indexes of a bucket with many events, in a temporary directory. */
-final class FilledIndex implements AutoCloseable {
+final class PopulatedIndexFixture implements AutoCloseable {
     private static final int EVENTS_PER_SEGMENT = 10_000;
     private static final int STREAMS = 1_000;
     private static final int MAX_MAPPINGS = 1_024;
@@ -32,7 +32,7 @@ final class FilledIndex implements AutoCloseable {
     private final long events;
 
     /** Creates the indexes; returns when all segments are sealed and merged. */
-    FilledIndex(int segments) throws IOException {
+    PopulatedIndexFixture(int segments) throws IOException {
         events = (long) segments * EVENTS_PER_SEGMENT;
         directory = Files.createTempDirectory("index-benchmark");
         device = FileDevice.open(directory);

@@ -2,9 +2,9 @@ package io.sierra.testing;
 
 import java.util.stream.IntStream;
 
-/** The size at which {@link Scaled} tests run: full in the system tier, reduced in the others. */
-public final class Scale {
-    private Scale() {}
+/** The size at which scaled tests run: full in the system tier, reduced in the others. */
+public final class TestScale {
+    private TestScale() {}
 
     /** Whether the tests run at full size. */
     public static boolean isFull() {

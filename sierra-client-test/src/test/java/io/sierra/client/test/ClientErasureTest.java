@@ -45,24 +45,25 @@ import org.junit.jupiter.params.provider.ValueSource;
 @ParameterizedClass(name = "server: {0}")
 @ValueSource(booleans = {false, true})
 @IntegrationTest
-class ErasingTest {
-    private static final Orders.Event PLACED = new Orders.Placed("客户-9", BigDecimal.TEN, "EUR");
-    private static final Orders.Event PAID = new Orders.Paid("p-1");
+class ClientErasureTest {
+    private static final OrderFixture.Event PLACED =
+            new OrderFixture.Placed("客户-9", BigDecimal.TEN, "EUR");
+    private static final OrderFixture.Event PAID = new OrderFixture.Paid("p-1");
     private static final Duration TIMEOUT = Duration.ofSeconds(20);
 
     private static RealServer server;
 
     private final SierraClient client;
-    private final TypedEvents<Orders.Event> orders;
+    private final TypedEvents<OrderFixture.Event> orders;
     private final TypedEvents<RawEvent> raw;
     private final String stream = "größe-\"" + UUID.randomUUID();
     private final CommandId request = CommandId.of("request" + stream);
 
-    ErasingTest(boolean isReal) {
+    ClientErasureTest(boolean isReal) {
         client =
                 TestStore.open(
                         isReal ? "127.0.0.1:" + server.address().getPort() : /* nodes= */ null);
-        orders = client.store(Orders.TYPES);
+        orders = client.store(OrderFixture.TYPES);
         raw = client.store(EventTypes.raw());
     }
 
@@ -147,7 +148,7 @@ class ErasingTest {
     @Test
     void retriedAppend_afterErase_isStillDeduplicated() {
         CommandId id = CommandId.of("payment" + stream);
-        List<Orders.Event> both = List.of(PLACED, PAID);
+        List<OrderFixture.Event> both = List.of(PLACED, PAID);
         Appended first = orders.append(stream, ExpectedVersion.empty(), both, id, Metadata.NONE);
         client.erase(stream, 0, 0, request);
         assertThat(
@@ -173,20 +174,22 @@ class ErasingTest {
     void handler_ignoresErasedEvents() {
         CommandId add = CommandId.of("add" + stream);
         append(3);
-        orders.handler(Orders.RULES)
-                .handle(stream, new Orders.Add(BigDecimal.ONE), add, Metadata.NONE);
+        orders.handler(OrderFixture.RULES)
+                .handle(stream, new OrderFixture.Add(BigDecimal.ONE), add, Metadata.NONE);
         client.erase(stream, 1, Long.MAX_VALUE, request);
 
-        CommandHandler<Orders.Command, Orders.State, Orders.Event> handler =
-                orders.handler(Orders.RULES);
-        assertThat(handler.state(stream)).isEqualTo(new Orders.State(BigDecimal.TEN, 1));
-        var repeated = handler.handle(stream, new Orders.Add(BigDecimal.ONE), add, Metadata.NONE);
+        CommandHandler<OrderFixture.Command, OrderFixture.State, OrderFixture.Event> handler =
+                orders.handler(OrderFixture.RULES);
+        assertThat(handler.state(stream)).isEqualTo(new OrderFixture.State(BigDecimal.TEN, 1));
+        var repeated =
+                handler.handle(stream, new OrderFixture.Add(BigDecimal.ONE), add, Metadata.NONE);
         assertThat(repeated.repeated()).isTrue();
         assertThat(repeated.events()).isEmpty();
-        assertThat(handler.handle(stream, new Orders.Pay("p")).version()).isEqualTo(4);
-        assertThat(handler.handle(stream, new Orders.Add(BigDecimal.ONE)).version()).isEqualTo(5);
-        assertThat(orders.handler(Orders.RULES).state(stream))
-                .isEqualTo(new Orders.State(BigDecimal.ONE, 3));
+        assertThat(handler.handle(stream, new OrderFixture.Pay("p")).version()).isEqualTo(4);
+        assertThat(handler.handle(stream, new OrderFixture.Add(BigDecimal.ONE)).version())
+                .isEqualTo(5);
+        assertThat(orders.handler(OrderFixture.RULES).state(stream))
+                .isEqualTo(new OrderFixture.State(BigDecimal.ONE, 3));
     }
 
     @Test
@@ -200,29 +203,29 @@ class ErasingTest {
         var outcome =
                 orders.within(stream)
                         .decide(
-                                Orders.RULES,
+                                OrderFixture.RULES,
                                 List.of(customer, order),
-                                new Orders.Add(BigDecimal.ONE),
+                                new OrderFixture.Add(BigDecimal.ONE),
                                 order);
-        assertThat(outcome.state()).isEqualTo(new Orders.State(BigDecimal.valueOf(11), 2));
+        assertThat(outcome.state()).isEqualTo(new OrderFixture.State(BigDecimal.valueOf(11), 2));
         assertThat(outcome.version()).isEqualTo(2);
     }
 
     @Test
     void snapshots_areErased_andNotRebuiltFromCachedState() throws InterruptedException {
-        var handler = orders.handler(Orders.RULES).snapshots(4, Orders.State.class, 1);
+        var handler = orders.handler(OrderFixture.RULES).snapshots(4, OrderFixture.State.class, 1);
         String tagged = "{" + stream + "}"; // the tag puts the snapshots in the same partition
         String snapshots = tagged + "~";
         BlockingQueue<Recorded<RawEvent>> stored = new LinkedBlockingQueue<>();
         try (var _ = raw.follow().stream(snapshots, 0).start(stored::add)) {
             for (int i = 0; i < 4; i++) {
-                handler.handle(tagged, new Orders.Add(BigDecimal.TEN));
+                handler.handle(tagged, new OrderFixture.Add(BigDecimal.TEN));
             }
             assertThat(text(next(stored))).isEqualTo("{\"open\":40,\"events\":4}");
             client.erase(tagged, 0, 2, request);
             assertThat(raw.read(snapshots)).allMatch(s -> s.event().name().equals("$erased"));
             for (int i = 0; i < 4; i++) {
-                handler.handle(tagged, new Orders.Add(BigDecimal.ONE));
+                handler.handle(tagged, new OrderFixture.Add(BigDecimal.ONE));
             }
             assertThat(text(next(stored))).isEqualTo("{\"open\":14,\"events\":5}");
         }
@@ -231,10 +234,13 @@ class ErasingTest {
     @Test
     void streamWithMaximumIdLength_hasNoSnapshots_andCanBeErased() {
         String longest = "x".repeat(255 - 36) + UUID.randomUUID();
-        var handler = orders.handler(Orders.RULES).snapshots(1, Orders.State.class, 1);
-        handler.handle(longest, new Orders.Add(BigDecimal.ONE));
-        assertThat(orders.handler(Orders.RULES).snapshots(1, Orders.State.class, 1).state(longest))
-                .isEqualTo(new Orders.State(BigDecimal.ONE, 1));
+        var handler = orders.handler(OrderFixture.RULES).snapshots(1, OrderFixture.State.class, 1);
+        handler.handle(longest, new OrderFixture.Add(BigDecimal.ONE));
+        assertThat(
+                        orders.handler(OrderFixture.RULES)
+                                .snapshots(1, OrderFixture.State.class, 1)
+                                .state(longest))
+                .isEqualTo(new OrderFixture.State(BigDecimal.ONE, 1));
         assertThat(client.erase(longest, request).events()).isOne();
         assertThat(client.isErasedFromFiles(longest)).isFalse();
     }
@@ -253,7 +259,7 @@ class ErasingTest {
     void follow_skipsErasedEvents_andDeliversTombstones() throws InterruptedException {
         append(3);
         client.erase(stream, 1, Long.MAX_VALUE, request);
-        BlockingQueue<Recorded<Orders.Event>> events = new LinkedBlockingQueue<>();
+        BlockingQueue<Recorded<OrderFixture.Event>> events = new LinkedBlockingQueue<>();
         BlockingQueue<Recorded<RawEvent>> all = new LinkedBlockingQueue<>();
         BlockingQueue<Recorded<RawEvent>> tombstones = new LinkedBlockingQueue<>();
         try (Subscription typed = orders.follow().streamsWithPrefix(stream).start(events::add);
@@ -279,10 +285,10 @@ class ErasingTest {
     void checkpointStream_containsNoExceptionMessages_andCanBeErased() {
         String name = "mails" + UUID.randomUUID();
         String positions = "$processor-" + name + "-1";
-        Processor<Orders.Event> mails =
+        Processor<OrderFixture.Event> mails =
                 orders.processor(name, 1).streamsWithPrefix(stream).retry(0, Duration.ZERO);
         Queue<Long> sent = new ConcurrentLinkedQueue<>();
-        EventHandler<Orders.Event> send =
+        EventHandler<OrderFixture.Event> send =
                 stored -> {
                     if (stored.event().equals(PAID)) {
                         throw new IllegalStateException("550 <ann@example.com>: no such user");

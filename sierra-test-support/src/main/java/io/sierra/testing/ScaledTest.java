@@ -9,10 +9,10 @@ import org.junit.jupiter.api.Tag;
 
 /**
  * Marks a test that runs twice: at a reduced size in its own tier, and at full size in the system
- * tier. The test gets its size from {@link Scale} or {@link Seeds}.
+ * tier. The test gets its size from {@link TestScale} or {@link RandomTestSeeds}.
  */
 @Target({ElementType.TYPE, ElementType.METHOD})
 @Retention(RetentionPolicy.RUNTIME)
 @Inherited
 @Tag("scaled")
-public @interface Scaled {}
+public @interface ScaledTest {}

@@ -11,14 +11,14 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.platform.testkit.engine.EngineTestKit;
 
-final class OutputOnFailureTest {
+final class FailedTestOutputPrinterTest {
     private static final ByteArrayOutputStream CONSOLE = new ByteArrayOutputStream();
 
     /** Tests for the extension to observe. Surefire does not run static nested classes itself. */
     static class Example {
         @RegisterExtension
-        static final OutputOnFailure EXTENSION =
-                new OutputOnFailure(new PrintStream(CONSOLE, true, UTF_8));
+        static final FailedTestOutputPrinter EXTENSION =
+                new FailedTestOutputPrinter(new PrintStream(CONSOLE, true, UTF_8));
 
         @Test
         void passes() {
@@ -39,7 +39,7 @@ final class OutputOnFailureTest {
     }
 
     static class SkippedInConstructor {
-        @RegisterExtension static final OutputOnFailure EXTENSION = Example.EXTENSION;
+        @RegisterExtension static final FailedTestOutputPrinter EXTENSION = Example.EXTENSION;
 
         SkippedInConstructor() {
             assumeTrue(false, "SKIPPED: no database");

@@ -16,7 +16,7 @@ import java.time.Duration;
 import java.util.List;
 
 /** Uses the client and its test support on Java 17. */
-class OnJava17 {
+class Java17ClientProgram {
     sealed interface Event {
         @EventName("Counted")
         record Counted(int amount) implements Event {}

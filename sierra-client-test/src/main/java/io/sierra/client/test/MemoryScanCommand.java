@@ -7,7 +7,7 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /** Parses and executes an {@code ESCAN} or {@code EPSCAN}, in either direction. */
-final class MemoryScan {
+final class MemoryScanCommand {
     private static final long DEFAULT_COUNT = 100;
     private static final long NO_MORE = -1;
 
@@ -26,7 +26,7 @@ final class MemoryScan {
     private int previewBytes = -1;
     private boolean isSelective;
 
-    MemoryScan(ArgumentParser words, boolean ofStream) throws CommandException {
+    MemoryScanCommand(ArgumentParser words, boolean ofStream) throws CommandException {
         this.ofStream = ofStream;
         boolean fromOldest = words.isNext("-");
         boolean fromNewest = words.isNext("+");

@@ -15,12 +15,12 @@ import java.util.regex.Pattern;
 import org.testcontainers.DockerClientFactory;
 
 /** Builds the image of {@code docker/Dockerfile} from this build's archive. */
-public final class BuiltImage {
+public final class DockerImageBuilder {
     private static final String NAME = "sierradb-test";
     private static final Path DOCKER = Path.of("..", "docker");
     private static final Pattern BASE_IMAGE = Pattern.compile("(?m)^ARG \\w+_IMAGE=(.+)$");
 
-    private BuiltImage() {}
+    private DockerImageBuilder() {}
 
     /** Builds the image and returns its name; skips the test with a message if it cannot. */
     public static String name() throws IOException, InterruptedException {

@@ -6,8 +6,8 @@ import java.util.stream.LongStream;
  * The seeds of a randomized test. {@code -Dsierra.seed=N} replays one seed, and {@code
  * -Dsierra.seeds=N} sets the number of seeds.
  */
-public final class Seeds {
-    private Seeds() {}
+public final class RandomTestSeeds {
+    private RandomTestSeeds() {}
 
     /** Returns {@code count} consecutive seeds, starting at {@code first}. */
     public static LongStream from(long first, int count) {
@@ -17,8 +17,8 @@ public final class Seeds {
                 : LongStream.of(replayed);
     }
 
-    /** Returns the seeds of a {@link Scaled} test, whose number depends on the {@link Scale}. */
+    /** Returns the seeds of a {@link ScaledTest}, whose number depends on the {@link TestScale}. */
     public static LongStream from(long first, int reducedCount, int fullCount) {
-        return from(first, Scale.choose(reducedCount, fullCount));
+        return from(first, TestScale.choose(reducedCount, fullCount));
     }
 }

@@ -8,11 +8,11 @@ import java.io.IOException;
 import java.io.OutputStream;
 
 /** Keeps the most recent bytes that were written to one or more streams. Thread-safe. */
-final class OutputTail {
+final class OutputTailBuffer {
     private final int limit;
     private final ByteArrayOutputStream recorded = new ByteArrayOutputStream();
 
-    OutputTail(int limit) {
+    OutputTailBuffer(int limit) {
         this.limit = limit;
     }
 
