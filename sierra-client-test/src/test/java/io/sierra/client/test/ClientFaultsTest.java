@@ -15,8 +15,8 @@ import io.sierra.client.UnavailableException;
 import io.sierra.protocol.id.PartitionKey;
 import io.sierra.protocol.version.ExpectedVersion;
 import io.sierra.server.access.AccessOptions;
-import io.sierra.server.testing.Gate;
 import io.sierra.server.testing.RealServer;
+import io.sierra.server.testing.ThreadGate;
 import io.sierra.testing.SystemTest;
 import java.io.IOException;
 import java.math.BigDecimal;
@@ -174,7 +174,7 @@ class ClientFaultsTest {
 
     @Test
     void append_waitingForLeader_doesNotBlockOtherPartitions() throws IOException {
-        Gate leader = new Gate();
+        ThreadGate leader = new ThreadGate();
         MemoryStore store =
                 new MemoryStore() {
                     @Override

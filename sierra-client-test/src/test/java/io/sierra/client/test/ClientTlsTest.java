@@ -15,8 +15,8 @@ import io.sierra.protocol.version.ExpectedVersion;
 import io.sierra.server.SierraServer;
 import io.sierra.server.access.AccessOptions;
 import io.sierra.server.connection.TlsEntrance;
-import io.sierra.server.testing.TestIdentity;
 import io.sierra.server.testing.TestServer;
+import io.sierra.server.testing.TestTlsIdentity;
 import io.sierra.server.tls.TlsContext;
 import io.sierra.server.tls.TlsFiles;
 import io.sierra.testing.SystemTest;
@@ -35,7 +35,7 @@ class ClientTlsTest {
     private static final OrderFixture.Event PLACED =
             new OrderFixture.Placed("c", BigDecimal.TEN, "EUR");
 
-    private static SierraServer start(LocalNode node, TestIdentity identity) throws Exception {
+    private static SierraServer start(LocalNode node, TestTlsIdentity identity) throws Exception {
         TlsFiles tls = new TlsFiles(identity.certificate(), identity.key(), null, null);
         InetSocketAddress anyPort = new InetSocketAddress(InetAddress.getLoopbackAddress(), 0);
         return SierraServer.start(
@@ -52,10 +52,10 @@ class ClientTlsTest {
     /** Two servers on one store act as two nodes without replication lag. */
     @Test
     void nodeWithUntrustedCertificate_isSkipped(@TempDir Path files) throws Exception {
-        TestIdentity identity = TestIdentity.create(files, "server");
+        TestTlsIdentity identity = TestTlsIdentity.create(files, "server");
         try (LocalNode node = LocalNode.open(NodeOptions.in(files.resolve("data")));
                 SierraServer good = start(node, identity);
-                SierraServer bad = start(node, TestIdentity.create(files, "stranger"))) {
+                SierraServer bad = start(node, TestTlsIdentity.create(files, "stranger"))) {
             for (int i = 0; i < 10; i++) { // the client starts at a random node
                 try (SierraClient client =
                         SierraClient.builder()
@@ -75,8 +75,8 @@ class ClientTlsTest {
     @Test
     void connect_acceptsTrustedCertificate_andRejectsUntrusted(@TempDir Path files)
             throws Exception {
-        TestIdentity identity = TestIdentity.create(files, "server");
-        TestIdentity stranger = TestIdentity.create(files, "stranger");
+        TestTlsIdentity identity = TestTlsIdentity.create(files, "server");
+        TestTlsIdentity stranger = TestTlsIdentity.create(files, "stranger");
         try (LocalNode node = LocalNode.open(NodeOptions.in(files.resolve("data")));
                 SierraServer server = start(node, identity)) {
             int port = portOf(server);

@@ -1,6 +1,6 @@
 package io.sierra.client.test;
 
-import io.sierra.server.testing.Gate;
+import io.sierra.server.testing.ThreadGate;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;
@@ -24,7 +24,7 @@ final class FaultyProxy implements AutoCloseable {
     final AtomicInteger connections = new AtomicInteger();
 
     /** Blocks all traffic while closed, so that the node appears frozen. */
-    final Gate gate = new Gate();
+    final ThreadGate gate = new ThreadGate();
 
     /** If true, new connections are closed immediately, as if the node were down. */
     volatile boolean isDown;

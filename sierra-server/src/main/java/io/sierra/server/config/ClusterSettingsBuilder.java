@@ -33,13 +33,14 @@ final class ClusterSettingsBuilder {
 
     /** Returns the cluster settings, or null for a single-node server. */
     Settings.@Nullable Cluster build() {
-        int nodes = values.get(Options.NODE_COUNT);
-        int index = values.get(Options.NODE_INDEX);
+        int nodes = values.get(ConfigOptions.NODE_COUNT);
+        int index = values.get(ConfigOptions.NODE_INDEX);
         if (index >= nodes) {
-            values.problem(Options.NODE_INDEX, "must be less than node.count, which is " + nodes);
+            values.problem(
+                    ConfigOptions.NODE_INDEX, "must be less than node.count, which is " + nodes);
         }
         if (nodes > Terms.MAX_NODES) {
-            values.problem(Options.NODE_COUNT, "must not be more than " + Terms.MAX_NODES);
+            values.problem(ConfigOptions.NODE_COUNT, "must not be more than " + Terms.MAX_NODES);
         }
         int replicationFactor = replicationFactor(nodes);
         if (nodes == 1) {
@@ -47,7 +48,7 @@ final class ClusterSettingsBuilder {
         }
         checkChoices(nodes);
         HostAndPort address = address(index);
-        boolean isLocal = values.get(Options.NETWORK_CLUSTER_ADDRESS).isEmpty();
+        boolean isLocal = values.get(ConfigOptions.NETWORK_CLUSTER_ADDRESS).isEmpty();
         checkPeers(isLocal);
         return new Settings.Cluster(
                 index,
@@ -55,52 +56,54 @@ final class ClusterSettingsBuilder {
                 replicationFactor,
                 address,
                 peers(isLocal, nodes),
-                values.get(Options.NETWORK_MDNS) && !isLocal,
-                values.get(Options.CLUSTER_KEYS).map(host.workingDirectory()::resolve).orElse(null),
-                values.get(Options.CLUSTER_APPEND_TIMEOUT_MS),
-                values.get(Options.CLUSTER_MOVE_BYTES_PER_SECOND));
+                values.get(ConfigOptions.NETWORK_MDNS) && !isLocal,
+                values.get(ConfigOptions.CLUSTER_KEYS)
+                        .map(host.workingDirectory()::resolve)
+                        .orElse(null),
+                values.get(ConfigOptions.CLUSTER_APPEND_TIMEOUT_MS),
+                values.get(ConfigOptions.CLUSTER_MOVE_BYTES_PER_SECOND));
     }
 
     /** Returns the replication factor, or 0 if it is not set. */
     private int replicationFactor(int nodes) {
-        int replicationFactor = values.get(Options.REPLICATION_FACTOR).orElse(0);
+        int replicationFactor = values.get(ConfigOptions.REPLICATION_FACTOR).orElse(0);
         if (replicationFactor > nodes) {
             values.problem(
-                    Options.REPLICATION_FACTOR,
+                    ConfigOptions.REPLICATION_FACTOR,
                     "must not be more than node.count, which is " + nodes);
         } else if (replicationFactor == 1 && nodes > 1) {
             warnings.add(
                     "%s: each event is stored on only one node, and is lost if that node's disk fails"
-                            .formatted(values.describe(Options.REPLICATION_FACTOR)));
+                            .formatted(values.describe(ConfigOptions.REPLICATION_FACTOR)));
         }
         return replicationFactor;
     }
 
     private void checkChoices(int nodes) {
-        if (!values.isSet(Options.NODE_INDEX)) {
+        if (!values.isSet(ConfigOptions.NODE_INDEX)) {
             values.problem(
-                    Options.NODE_COUNT,
+                    ConfigOptions.NODE_COUNT,
                     "requires node.index, the index of this node: 0 to " + (nodes - 1));
         }
-        if (values.get(Options.SYNC_POLICY) != SyncPolicy.ALWAYS) {
+        if (values.get(ConfigOptions.SYNC_POLICY) != SyncPolicy.ALWAYS) {
             values.problem(
-                    Options.SYNC_POLICY,
+                    ConfigOptions.SYNC_POLICY,
                     "must be \"always\" if node.count is more than 1: replication requires each"
                             + " node to sync events to disk before it acknowledges them");
         }
     }
 
     private HostAndPort address(int index) {
-        Optional<String> chosen = values.get(Options.NETWORK_CLUSTER_ADDRESS);
+        Optional<String> chosen = values.get(ConfigOptions.NETWORK_CLUSTER_ADDRESS);
         if (chosen.isPresent()) {
             try {
-                HostAndPort address = ClusterAddress.parse(chosen.get());
+                HostAndPort address = ClusterAddressParser.parse(chosen.get());
                 checkExposure(address);
                 return address;
             } catch (IllegalArgumentException _) {
                 values.problem(
-                        Options.NETWORK_CLUSTER_ADDRESS,
-                        "must be an address and a port like " + ValueTypes.CLUSTER_ADDRESSES);
+                        ConfigOptions.NETWORK_CLUSTER_ADDRESS,
+                        "must be an address and a port like " + OptionTypes.CLUSTER_ADDRESSES);
             }
         }
         return localAddress(index);
@@ -111,20 +114,20 @@ final class ClusterSettingsBuilder {
     }
 
     private void checkExposure(HostAndPort address) {
-        if (ClusterAddress.isWildcard(address)) {
+        if (ClusterAddressParser.isWildcard(address)) {
             values.problem(
-                    Options.NETWORK_CLUSTER_ADDRESS,
+                    ConfigOptions.NETWORK_CLUSTER_ADDRESS,
                     "must be a specific address at which the other nodes can reach this node");
-        } else if (ClusterAddress.isLoopback(address)
-                || values.get(Options.CLUSTER_KEYS).isPresent()) {
+        } else if (ClusterAddressParser.isLoopback(address)
+                || values.get(ConfigOptions.CLUSTER_KEYS).isPresent()) {
             return;
-        } else if (values.get(Options.CLUSTER_INSECURE)) {
+        } else if (values.get(ConfigOptions.CLUSTER_INSECURE)) {
             warnings.add(
                     "%s: anyone who can connect to %s can read and change all data"
-                            .formatted(values.describe(Options.CLUSTER_INSECURE), address));
+                            .formatted(values.describe(ConfigOptions.CLUSTER_INSECURE), address));
         } else {
             values.problem(
-                    Options.NETWORK_CLUSTER_ADDRESS,
+                    ConfigOptions.NETWORK_CLUSTER_ADDRESS,
                     "this address is reachable from other machines. Set cluster.keys = FILE (create"
                         + " the file with `sierradb cluster keys FILE` and copy it to all nodes),"
                         + " or set cluster.insecure = true to let anyone who can connect read and"
@@ -133,16 +136,16 @@ final class ClusterSettingsBuilder {
     }
 
     private void checkPeers(boolean isLocal) {
-        List<HostAndPort> peers = values.get(Options.NETWORK_PEERS);
-        boolean multicast = values.get(Options.NETWORK_MDNS);
+        List<HostAndPort> peers = values.get(ConfigOptions.NETWORK_PEERS);
+        boolean multicast = values.get(ConfigOptions.NETWORK_MDNS);
         if (!isLocal && peers.isEmpty() && !multicast) {
             values.problem(
-                    Options.NETWORK_CLUSTER_ADDRESS,
+                    ConfigOptions.NETWORK_CLUSTER_ADDRESS,
                     "requires network.peers (the cluster addresses of all nodes) or network.mdns ="
                             + " true (discovery on the local network)");
-        } else if (isLocal && !peers.stream().allMatch(ClusterAddress::isLoopback)) {
+        } else if (isLocal && !peers.stream().allMatch(ClusterAddressParser::isLoopback)) {
             values.problem(
-                    Options.NETWORK_PEERS,
+                    ConfigOptions.NETWORK_PEERS,
                     "requires network.cluster_address, the address at which the peers reach this"
                             + " node");
         } else if (multicast) {
@@ -155,22 +158,22 @@ final class ClusterSettingsBuilder {
         if (isLocal) {
             warnings.add(
                     "%s has no effect without network.cluster_address: all nodes must run on this machine"
-                            .formatted(values.describe(Options.NETWORK_MDNS)));
-        } else if (values.get(Options.CLUSTER_KEYS).isPresent()) {
+                            .formatted(values.describe(ConfigOptions.NETWORK_MDNS)));
+        } else if (values.get(ConfigOptions.CLUSTER_KEYS).isPresent()) {
             values.problem(
-                    Options.NETWORK_MDNS,
+                    ConfigOptions.NETWORK_MDNS,
                     "cannot be combined with cluster.keys, because multicast is not authenticated;"
                             + " list the cluster addresses of all nodes in network.peers instead");
         } else {
             warnings.add(
                     "%s: anyone on the network of network.cluster_address can impersonate a node"
-                                    .formatted(values.describe(Options.NETWORK_MDNS))
+                                    .formatted(values.describe(ConfigOptions.NETWORK_MDNS))
                             + " and read and change all data");
         }
     }
 
     private List<HostAndPort> peers(boolean isLocal, int nodes) {
-        List<HostAndPort> chosen = values.get(Options.NETWORK_PEERS);
+        List<HostAndPort> chosen = values.get(ConfigOptions.NETWORK_PEERS);
         return isLocal && chosen.isEmpty()
                 ? IntStream.range(0, nodes).mapToObj(ClusterSettingsBuilder::localAddress).toList()
                 : chosen;

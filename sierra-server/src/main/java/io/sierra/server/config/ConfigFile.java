@@ -23,7 +23,7 @@ import org.yaml.snakeyaml.error.MarkedYAMLException;
  * @param values by dotted key, including unknown keys
  * @param nodes the entries of the {@code nodes} array, in order
  */
-record ConfigFile(Map<String, RawValue> values, List<Map<String, RawValue>> nodes) {
+record ConfigFile(Map<String, RawSettingValue> values, List<Map<String, RawSettingValue>> nodes) {
     static final ConfigFile EMPTY = new ConfigFile(Map.of(), List.of());
 
     /** The supported file extensions, in search order. */

@@ -21,8 +21,8 @@ final class ConfigReader {
 
     private final JsonParser tokens;
     private final Path file;
-    private final Map<String, RawValue> values = new LinkedHashMap<>();
-    private final List<Map<String, RawValue>> nodes = new ArrayList<>();
+    private final Map<String, RawSettingValue> values = new LinkedHashMap<>();
+    private final List<Map<String, RawSettingValue>> nodes = new ArrayList<>();
 
     ConfigReader(JsonParser tokens, Path file) {
         this.tokens = tokens;
@@ -46,7 +46,7 @@ final class ConfigReader {
         return new ConfigFile(values, nodes);
     }
 
-    private void readGroup(String prefix, String origin, Map<String, RawValue> into)
+    private void readGroup(String prefix, String origin, Map<String, RawSettingValue> into)
             throws IOException {
         while (tokens.nextToken() == JsonToken.FIELD_NAME) {
             String key = prefix + tokens.currentName();
@@ -63,10 +63,10 @@ final class ConfigReader {
 
     /** Returns true if a key may be null, as a YAML section with only comments is. */
     private static boolean mayBeEmpty(String key) {
-        return key.equals(NODES) || Options.isGroup(key);
+        return key.equals(NODES) || ConfigOptions.isGroup(key);
     }
 
-    private void add(String key, RawValue value, Map<String, RawValue> into) {
+    private void add(String key, RawSettingValue value, Map<String, RawSettingValue> into) {
         if (into.put(key, value) != null) {
             throw problem(key + " is set twice");
         }
@@ -78,21 +78,22 @@ final class ConfigReader {
                 token = tokens.nextToken()) {
             String name = NODES + "[" + nodes.size() + "]";
             requireGroup(token, name);
-            Map<String, RawValue> entry = new LinkedHashMap<>();
+            Map<String, RawSettingValue> entry = new LinkedHashMap<>();
             readGroup("", file + ", " + name, entry);
             nodes.add(entry);
         }
     }
 
-    private RawValue readValue(JsonToken token, String origin) throws IOException {
-        RawValue.Form form =
+    private RawSettingValue readValue(JsonToken token, String origin) throws IOException {
+        RawSettingValue.Form form =
                 switch (token) {
-                    case VALUE_STRING -> RawValue.Form.TEXT;
-                    case START_ARRAY -> RawValue.Form.LIST;
-                    case VALUE_NULL -> RawValue.Form.NOTHING;
-                    default -> RawValue.Form.LITERAL;
+                    case VALUE_STRING -> RawSettingValue.Form.TEXT;
+                    case START_ARRAY -> RawSettingValue.Form.LIST;
+                    case VALUE_NULL -> RawSettingValue.Form.NOTHING;
+                    default -> RawSettingValue.Form.LITERAL;
                 };
-        return new RawValue(form == RawValue.Form.LIST ? list() : text(token), origin, form);
+        return new RawSettingValue(
+                form == RawSettingValue.Form.LIST ? list() : text(token), origin, form);
     }
 
     private String list() throws IOException {

@@ -14,9 +14,9 @@ final class EffectiveValueFormatter {
     private EffectiveValueFormatter() {}
 
     static SettingValues of(OptionValues values, Settings settings) {
-        Map<Option<?>, Object> resolved = resolved(settings);
+        Map<ConfigOption<?>, Object> resolved = resolved(settings);
         Map<String, String> texts = new LinkedHashMap<>();
-        for (Option<?> option : Options.ALL.values()) {
+        for (ConfigOption<?> option : ConfigOptions.ALL.values()) {
             if (!option.isSecret()) {
                 Object value = resolved.getOrDefault(option, values.get(option));
                 texts.put(option.key(), format(value, values.textOf(option)));
@@ -26,23 +26,25 @@ final class EffectiveValueFormatter {
     }
 
     /** Returns the actual values of the options that can be {@code auto}. */
-    private static Map<Option<?>, Object> resolved(Settings settings) {
-        Map<Option<?>, Object> values = new HashMap<>();
-        values.put(Options.DIR, settings.directory());
-        values.put(Options.ACCESS_PROTECTED_MODE, settings.access().isProtected());
-        values.put(Options.BUCKET_COUNT, settings.bucket().count());
-        values.put(Options.PARTITION_COUNT, settings.partition().count());
-        values.put(Options.SEGMENT_SIZE_BYTES, settings.segment().sizeBytes());
-        values.put(Options.THREADS_EVENT_LOOPS, settings.threads().eventLoops());
-        values.put(Options.THREADS_READ, settings.threads().read());
-        values.put(Options.THREADS_SUBSCRIBE, settings.threads().subscribe());
-        values.put(Options.THREADS_WRITE, settings.threads().write());
+    private static Map<ConfigOption<?>, Object> resolved(Settings settings) {
+        Map<ConfigOption<?>, Object> values = new HashMap<>();
+        values.put(ConfigOptions.DIR, settings.directory());
+        values.put(ConfigOptions.ACCESS_PROTECTED_MODE, settings.access().isProtected());
+        values.put(ConfigOptions.BUCKET_COUNT, settings.bucket().count());
+        values.put(ConfigOptions.PARTITION_COUNT, settings.partition().count());
+        values.put(ConfigOptions.SEGMENT_SIZE_BYTES, settings.segment().sizeBytes());
+        values.put(ConfigOptions.THREADS_EVENT_LOOPS, settings.threads().eventLoops());
+        values.put(ConfigOptions.THREADS_READ, settings.threads().read());
+        values.put(ConfigOptions.THREADS_SUBSCRIBE, settings.threads().subscribe());
+        values.put(ConfigOptions.THREADS_WRITE, settings.threads().write());
         HostAndPort admin = settings.admin().address();
-        values.put(Options.NETWORK_ADMIN_ADDRESS, admin == null ? "off" : admin);
+        values.put(ConfigOptions.NETWORK_ADMIN_ADDRESS, admin == null ? "off" : admin);
         Settings.Cluster cluster = settings.cluster();
-        values.put(Options.REPLICATION_FACTOR, cluster == null ? 1 : cluster.replicationFactor());
+        values.put(
+                ConfigOptions.REPLICATION_FACTOR,
+                cluster == null ? 1 : cluster.replicationFactor());
         if (cluster != null) {
-            values.put(Options.NETWORK_CLUSTER_ADDRESS, cluster.address());
+            values.put(ConfigOptions.NETWORK_CLUSTER_ADDRESS, cluster.address());
         }
         return values;
     }

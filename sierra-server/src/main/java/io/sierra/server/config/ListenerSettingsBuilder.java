@@ -27,40 +27,40 @@ final class ListenerSettingsBuilder {
 
     /** Reports settings that contradict each other. */
     void check() {
-        Optional<HostAndPort> plain = values.get(Options.NETWORK_CLIENT_ADDRESS);
-        Optional<HostAndPort> tls = values.get(Options.NETWORK_TLS_ADDRESS);
+        Optional<HostAndPort> plain = values.get(ConfigOptions.NETWORK_CLIENT_ADDRESS);
+        Optional<HostAndPort> tls = values.get(ConfigOptions.NETWORK_TLS_ADDRESS);
         if (plain.isEmpty() && tls.isEmpty()) {
             values.problem(
-                    Options.NETWORK_CLIENT_ADDRESS,
+                    ConfigOptions.NETWORK_CLIENT_ADDRESS,
                     "no client listener is enabled: set network.client_address or"
                             + " network.tls_address");
         }
         if (tls.isPresent() && tls.equals(plain) && tls.get().port() != 0) {
             values.problem(
-                    Options.NETWORK_TLS_ADDRESS,
+                    ConfigOptions.NETWORK_TLS_ADDRESS,
                     "must differ from network.client_address; to accept only TLS, set"
                             + " network.client_address to \"off\"");
         }
-        if (tls.isPresent() && values.get(Options.TLS_CERTIFICATE).isEmpty()) {
+        if (tls.isPresent() && values.get(ConfigOptions.TLS_CERTIFICATE).isEmpty()) {
             values.problem(
-                    Options.TLS_CERTIFICATE,
+                    ConfigOptions.TLS_CERTIFICATE,
                     "must be set to a certificate file when network.tls_address is set");
         }
     }
 
     /** Returns the plain client address, or else the TLS address. */
     HostAndPort clients() {
-        return values.get(Options.NETWORK_CLIENT_ADDRESS)
-                .or(() -> values.get(Options.NETWORK_TLS_ADDRESS))
+        return values.get(ConfigOptions.NETWORK_CLIENT_ADDRESS)
+                .or(() -> values.get(ConfigOptions.NETWORK_TLS_ADDRESS))
                 .orElseThrow();
     }
 
     Settings.Admin admin() {
         Set<String> names =
-                values.get(Options.NETWORK_ADMIN_NAMES).stream()
+                values.get(ConfigOptions.NETWORK_ADMIN_NAMES).stream()
                         .map(name -> name.toLowerCase(Locale.ROOT))
                         .collect(Collectors.toSet());
-        return values.get(Options.NETWORK_ADMIN_ADDRESS)
+        return values.get(ConfigOptions.NETWORK_ADMIN_ADDRESS)
                 .map(chosen -> new Settings.Admin(chosen.orElse(null), /* isChosen= */ true, names))
                 .orElseGet(() ->
                         new Settings.Admin(defaultAdminAddress(), /* isChosen= */ false, names));
@@ -79,20 +79,20 @@ final class ListenerSettingsBuilder {
     }
 
     Settings.@Nullable Tls tls() {
-        HostAndPort address = values.get(Options.NETWORK_TLS_ADDRESS).orElse(null);
-        Path certificate = file(Options.TLS_CERTIFICATE);
+        HostAndPort address = values.get(ConfigOptions.NETWORK_TLS_ADDRESS).orElse(null);
+        Path certificate = file(ConfigOptions.TLS_CERTIFICATE);
         return address == null || certificate == null
                 ? null
                 : new Settings.Tls(
                         address,
-                        values.get(Options.NETWORK_CLIENT_ADDRESS).isEmpty(),
+                        values.get(ConfigOptions.NETWORK_CLIENT_ADDRESS).isEmpty(),
                         certificate,
-                        file(Options.TLS_KEY),
-                        file(Options.TLS_PASSWORD_FILE),
-                        file(Options.TLS_CLIENT_AUTHORITIES));
+                        file(ConfigOptions.TLS_KEY),
+                        file(ConfigOptions.TLS_PASSWORD_FILE),
+                        file(ConfigOptions.TLS_CLIENT_AUTHORITIES));
     }
 
-    private @Nullable Path file(Option<Optional<Path>> option) {
+    private @Nullable Path file(ConfigOption<Optional<Path>> option) {
         return values.get(option).map(host.workingDirectory()::resolve).orElse(null);
     }
 }

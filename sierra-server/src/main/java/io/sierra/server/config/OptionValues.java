@@ -7,27 +7,27 @@ import java.util.Map;
 
 /** The parsed values of all options, and the validation errors found so far. */
 final class OptionValues {
-    private final Map<String, RawValue> raw;
+    private final Map<String, RawSettingValue> raw;
     private final List<String> problems;
-    private final Map<Option<?>, Object> parsed = new HashMap<>();
+    private final Map<ConfigOption<?>, Object> parsed = new HashMap<>();
 
     /** Parses the options set in {@code raw}, adding one line per error to {@code problems}. */
-    OptionValues(Map<String, RawValue> raw, List<String> problems) {
+    OptionValues(Map<String, RawSettingValue> raw, List<String> problems) {
         this.raw = raw;
         this.problems = problems;
-        Options.ALL.values().forEach(this::parse);
+        ConfigOptions.ALL.values().forEach(this::parse);
     }
 
-    private <T> void parse(Option<T> option) {
+    private <T> void parse(ConfigOption<T> option) {
         // An invalid value keeps the default, so that validation can continue and find more errors.
         parsed.put(option, option.defaultValue());
-        RawValue value = raw.get(option.key());
+        RawSettingValue value = raw.get(option.key());
         if (value == null) {
             return;
         }
-        ValueType<T> type = option.type();
+        OptionType<T> type = option.type();
         if (!type.forms().contains(value.form())) {
-            String quotes = value.form() == RawValue.Form.LITERAL ? " in quotes" : "";
+            String quotes = value.form() == RawSettingValue.Form.LITERAL ? " in quotes" : "";
             problem(option, "must be " + type.allowed() + quotes);
             return;
         }
@@ -52,30 +52,31 @@ final class OptionValues {
     }
 
     /** Returns true if the option was set explicitly, even to its default. */
-    boolean isSet(Option<?> option) {
+    boolean isSet(ConfigOption<?> option) {
         return raw.containsKey(option.key());
     }
 
     @SuppressWarnings({"unchecked", "NullAway"}) // parse() stored a value of the option's type
-    <T> T get(Option<T> option) {
+    <T> T get(ConfigOption<T> option) {
         return (T) parsed.get(option);
     }
 
     /** Returns the value as written, or the default. */
-    String textOf(Option<?> option) {
-        RawValue value = raw.get(option.key());
+    String textOf(ConfigOption<?> option) {
+        RawSettingValue value = raw.get(option.key());
         return value == null ? option.defaultText() : value.text();
     }
 
     /** Records an error for an option. The message is prefixed with the key, value and origin. */
-    void problem(Option<?> option, String text) {
+    void problem(ConfigOption<?> option, String text) {
         problems.add(describe(option) + ": " + text);
     }
 
     /** Formats an option as {@code key = value (origin)}. */
-    String describe(Option<?> option) {
-        RawValue value =
-                raw.getOrDefault(option.key(), new RawValue(option.defaultText(), "default"));
+    String describe(ConfigOption<?> option) {
+        RawSettingValue value =
+                raw.getOrDefault(
+                        option.key(), new RawSettingValue(option.defaultText(), "default"));
         String shown = option.isSecret() ? "(hidden)" : value.text();
         return option.key() + " = " + shown + " (" + value.origin() + ")";
     }

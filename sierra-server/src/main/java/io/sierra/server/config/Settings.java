@@ -9,7 +9,7 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The validated settings of a server. {@link Options} defines ranges and defaults, and {@code
+ * The validated settings of a server. {@link ConfigOptions} defines ranges and defaults, and {@code
  * config/sierra.toml} explains each setting.
  *
  * <p>This record and its nested records are frozen, because a new component would break callers'

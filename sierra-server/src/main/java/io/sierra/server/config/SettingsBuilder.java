@@ -58,44 +58,45 @@ final class SettingsBuilder {
         int buckets = buckets();
         if (buckets > partitions) {
             values.problem(
-                    Options.BUCKET_COUNT,
+                    ConfigOptions.BUCKET_COUNT,
                     "must not be more than partition.count, which is " + partitions);
         }
         if (buckets % writeThreads() != 0) {
             values.problem(
-                    Options.THREADS_WRITE,
+                    ConfigOptions.THREADS_WRITE,
                     "must divide bucket.count, which is " + buckets + ", without a remainder");
         }
     }
 
     private void checkLimits() {
-        if (get(Options.LIMITS_MAX_BULK_BYTES) > get(Options.LIMITS_MAX_REQUEST_BYTES)) {
+        if (get(ConfigOptions.LIMITS_MAX_BULK_BYTES)
+                > get(ConfigOptions.LIMITS_MAX_REQUEST_BYTES)) {
             values.problem(
-                    Options.LIMITS_MAX_BULK_BYTES,
+                    ConfigOptions.LIMITS_MAX_BULK_BYTES,
                     "must not be more than limits.max_request_bytes, which is "
-                            + ByteSize.format(get(Options.LIMITS_MAX_REQUEST_BYTES)));
+                            + ByteSize.format(get(ConfigOptions.LIMITS_MAX_REQUEST_BYTES)));
         }
     }
 
     private void checkArchive() {
         if (archiveDirectory().filter(archive -> archive.startsWith(directory())).isPresent()) {
             values.problem(
-                    Options.ARCHIVE_DIRECTORY,
+                    ConfigOptions.ARCHIVE_DIRECTORY,
                     "must be outside of the data directory, which is " + directory());
         }
     }
 
     private Optional<Path> archiveDirectory() {
-        return get(Options.ARCHIVE_DIRECTORY)
+        return get(ConfigOptions.ARCHIVE_DIRECTORY)
                 .map(host.workingDirectory()::resolve)
                 .map(Path::normalize);
     }
 
     private void checkAccess() {
-        if (get(Options.ACCESS_USERS_FILE).isPresent()
-                && get(Options.ACCESS_PASSWORD).isPresent()) {
+        if (get(ConfigOptions.ACCESS_USERS_FILE).isPresent()
+                && get(ConfigOptions.ACCESS_PASSWORD).isPresent()) {
             values.problem(
-                    Options.ACCESS_USERS_FILE,
+                    ConfigOptions.ACCESS_USERS_FILE,
                     "must not be set together with access.password: the users file sets the"
                             + " password of the default user");
         }
@@ -104,9 +105,11 @@ final class SettingsBuilder {
     /** Builds the access settings. Stores from releases without users default to unprotected. */
     private Settings.Access access() {
         return new Settings.Access(
-                get(Options.ACCESS_PASSWORD).orElse(null),
-                get(Options.ACCESS_USERS_FILE).map(host.workingDirectory()::resolve).orElse(null),
-                get(Options.ACCESS_PROTECTED_MODE)
+                get(ConfigOptions.ACCESS_PASSWORD).orElse(null),
+                get(ConfigOptions.ACCESS_USERS_FILE)
+                        .map(host.workingDirectory()::resolve)
+                        .orElse(null),
+                get(ConfigOptions.ACCESS_PROTECTED_MODE)
                         .orElseGet(() -> store.isEmpty() || store.get().madeSinceUsers()));
     }
 
@@ -115,79 +118,87 @@ final class SettingsBuilder {
                 directory(),
                 access(),
                 listeners.admin(),
-                new Settings.Append(get(Options.APPEND_STRICT_VERSIONING)),
+                new Settings.Append(get(ConfigOptions.APPEND_STRICT_VERSIONING)),
                 new Settings.Bucket(buckets()),
                 new Settings.Cache(
-                        get(Options.CACHE_CAPACITY_BYTES), get(Options.CACHE_MAPPED_FILES)),
+                        get(ConfigOptions.CACHE_CAPACITY_BYTES),
+                        get(ConfigOptions.CACHE_MAPPED_FILES)),
                 clusterSettings,
-                new Settings.Erase(get(Options.ERASE_DELAY_MS), get(Options.RETENTION_ENABLED)),
-                new Settings.Group(get(Options.GROUP_MEMBER_TIMEOUT_MS)),
+                new Settings.Erase(
+                        get(ConfigOptions.ERASE_DELAY_MS), get(ConfigOptions.RETENTION_ENABLED)),
+                new Settings.Group(get(ConfigOptions.GROUP_MEMBER_TIMEOUT_MS)),
                 limits(),
-                get(Options.LOG_FORMAT),
+                get(ConfigOptions.LOG_FORMAT),
                 new Settings.Network(
                         listeners.clients(),
-                        get(Options.NETWORK_DEFAULT_PROTOCOL),
-                        get(Options.NETWORK_KEEPALIVE_SECONDS)),
-                new Settings.Partition(partitions(), get(Options.PARTITION_COUNT).isPresent()),
+                        get(ConfigOptions.NETWORK_DEFAULT_PROTOCOL),
+                        get(ConfigOptions.NETWORK_KEEPALIVE_SECONDS)),
+                new Settings.Partition(
+                        partitions(), get(ConfigOptions.PARTITION_COUNT).isPresent()),
                 new Settings.Scrub(
-                        get(Options.SCRUB_BYTES_PER_SECOND), get(Options.SCRUB_INTERVAL_HOURS)),
-                new Settings.Segment(segmentBytes(), get(Options.SEGMENT_SIZE_BYTES).isPresent()),
+                        get(ConfigOptions.SCRUB_BYTES_PER_SECOND),
+                        get(ConfigOptions.SCRUB_INTERVAL_HOURS)),
+                new Settings.Segment(
+                        segmentBytes(), get(ConfigOptions.SEGMENT_SIZE_BYTES).isPresent()),
                 new Settings.SlowLog(
-                        get(Options.SLOWLOG_SLOWER_THAN_US), get(Options.SLOWLOG_MAX_LENGTH)),
+                        get(ConfigOptions.SLOWLOG_SLOWER_THAN_US),
+                        get(ConfigOptions.SLOWLOG_MAX_LENGTH)),
                 new Settings.Stream(
-                        get(Options.STREAM_IDS_LIKE_OPTIONS), get(Options.STREAMS_MAX_DELIVERIES)),
-                new Settings.Sync(get(Options.SYNC_POLICY), get(Options.SYNC_INTERVAL_MS)),
+                        get(ConfigOptions.STREAM_IDS_LIKE_OPTIONS),
+                        get(ConfigOptions.STREAMS_MAX_DELIVERIES)),
+                new Settings.Sync(
+                        get(ConfigOptions.SYNC_POLICY), get(ConfigOptions.SYNC_INTERVAL_MS)),
                 threads(),
                 listeners.tls(),
                 new Settings.Archive(
-                        archiveDirectory().orElse(null), get(Options.ARCHIVE_AFTER_DAYS)));
+                        archiveDirectory().orElse(null), get(ConfigOptions.ARCHIVE_AFTER_DAYS)));
     }
 
     private Settings.Limits limits() {
         return new Settings.Limits(
-                get(Options.LIMITS_MAX_BULK_BYTES),
-                get(Options.LIMITS_MAX_REQUEST_BYTES),
-                get(Options.LIMITS_MAX_ARRAY_LENGTH),
-                get(Options.LIMITS_MAX_INLINE_BYTES),
-                get(Options.LIMITS_MAX_NESTING),
-                get(Options.LIMITS_MAX_CONNECTIONS),
-                get(Options.LIMITS_OUTPUT_BUFFER_BYTES),
-                get(Options.LIMITS_COMMANDS_IN_FLIGHT),
-                get(Options.LIMITS_BYTES_IN_FLIGHT),
-                get(Options.LIMITS_MEMORY_BYTES),
-                get(Options.LIMITS_PAGE_BYTES),
-                get(Options.LIMITS_MAX_BLOCK_MS));
+                get(ConfigOptions.LIMITS_MAX_BULK_BYTES),
+                get(ConfigOptions.LIMITS_MAX_REQUEST_BYTES),
+                get(ConfigOptions.LIMITS_MAX_ARRAY_LENGTH),
+                get(ConfigOptions.LIMITS_MAX_INLINE_BYTES),
+                get(ConfigOptions.LIMITS_MAX_NESTING),
+                get(ConfigOptions.LIMITS_MAX_CONNECTIONS),
+                get(ConfigOptions.LIMITS_OUTPUT_BUFFER_BYTES),
+                get(ConfigOptions.LIMITS_COMMANDS_IN_FLIGHT),
+                get(ConfigOptions.LIMITS_BYTES_IN_FLIGHT),
+                get(ConfigOptions.LIMITS_MEMORY_BYTES),
+                get(ConfigOptions.LIMITS_PAGE_BYTES),
+                get(ConfigOptions.LIMITS_MAX_BLOCK_MS));
     }
 
     private Settings.Threads threads() {
         int processors = host.processors();
         return new Settings.Threads(
-                get(Options.THREADS_EVENT_LOOPS).orElse(Math.max(1, processors / 2)),
-                get(Options.THREADS_READ).orElse(Math.clamp(2L * processors, 4, 32)),
-                get(Options.THREADS_SUBSCRIBE).orElse(Math.clamp(processors, 2, 32)),
+                get(ConfigOptions.THREADS_EVENT_LOOPS).orElse(Math.max(1, processors / 2)),
+                get(ConfigOptions.THREADS_READ).orElse(Math.clamp(2L * processors, 4, 32)),
+                get(ConfigOptions.THREADS_SUBSCRIBE).orElse(Math.clamp(processors, 2, 32)),
                 writeThreads());
     }
 
     private Path directory() {
         return host.workingDirectory()
-                .resolve(get(Options.DIR).orElseGet(host::dataDirectory))
+                .resolve(get(ConfigOptions.DIR).orElseGet(host::dataDirectory))
                 .normalize();
     }
 
     private int partitions() {
-        return get(Options.PARTITION_COUNT)
+        return get(ConfigOptions.PARTITION_COUNT)
                 .or(() -> store.map(MetaFile::partitionCount))
                 .orElse(DEFAULTS.partitioning().partitionCount());
     }
 
     private long segmentBytes() {
-        return get(Options.SEGMENT_SIZE_BYTES)
+        return get(ConfigOptions.SEGMENT_SIZE_BYTES)
                 .or(() -> store.map(MetaFile::segmentSizeBytes))
                 .orElse(DEFAULTS.segmentSizeBytes());
     }
 
     private int buckets() {
-        return get(Options.BUCKET_COUNT)
+        return get(ConfigOptions.BUCKET_COUNT)
                 .orElseGet(() ->
                         Math.min(
                                 store.map(MetaFile::bucketCount).orElseGet(this::newBuckets),
@@ -199,20 +210,20 @@ final class SettingsBuilder {
      * file, so more buckets would mean more syncs for the same appends.
      */
     private int newBuckets() {
-        return get(Options.THREADS_WRITE).orElse(BucketAgents.suiting(host.processors()));
+        return get(ConfigOptions.THREADS_WRITE).orElse(BucketAgents.suiting(host.processors()));
     }
 
     /** Returns the writer thread count, reduced to divide an existing store's bucket count. */
     private int writeThreads() {
-        Optional<Integer> chosen = get(Options.THREADS_WRITE);
-        boolean exactly = get(Options.BUCKET_COUNT).isPresent() || store.isEmpty();
+        Optional<Integer> chosen = get(ConfigOptions.THREADS_WRITE);
+        boolean exactly = get(ConfigOptions.BUCKET_COUNT).isPresent() || store.isEmpty();
         return chosen.isPresent() && exactly
                 ? chosen.get()
                 : BucketAgents.sharing(
                         buckets(), chosen.orElse(BucketAgents.suiting(host.processors())));
     }
 
-    private <T> T get(Option<T> option) {
+    private <T> T get(ConfigOption<T> option) {
         return values.get(option);
     }
 }

@@ -29,7 +29,7 @@ public final class SettingsLoader {
     private final Host host;
     private final List<String> problems = new ArrayList<>();
     private final List<String> warnings = new ArrayList<>();
-    private final Map<String, RawValue> values = new LinkedHashMap<>();
+    private final Map<String, RawSettingValue> values = new LinkedHashMap<>();
 
     private SettingsLoader(Host host) {
         this.host = host;
@@ -69,7 +69,7 @@ public final class SettingsLoader {
         return new ServerConfig(
                 settings,
                 loader.warnings,
-                Duration.ofSeconds(parsed.get(Options.ARCHIVE_GRACE_SECONDS)),
+                Duration.ofSeconds(parsed.get(ConfigOptions.ARCHIVE_GRACE_SECONDS)),
                 EffectiveValueFormatter.of(parsed, settings));
     }
 
@@ -114,8 +114,8 @@ public final class SettingsLoader {
         List<Path> found = host.installedConfigDirectory().map(ConfigFile::in).orElse(List.of());
         Path file = found.isEmpty() ? null : found.getFirst();
         boolean namesDirectory =
-                flags.containsKey(Options.DIR.key())
-                        || host.environment().containsKey(Options.DIR.environmentName());
+                flags.containsKey(ConfigOptions.DIR.key())
+                        || host.environment().containsKey(ConfigOptions.DIR.environmentName());
         if (file != null && namesDirectory && !Files.isReadable(file)) {
             warnings.add(file + " is ignored: permission denied");
             return null;
@@ -124,21 +124,22 @@ public final class SettingsLoader {
     }
 
     private void gather(ConfigFile file, Map<String, String> flags) {
-        Map<String, RawValue> fromFlags = new HashMap<>();
-        flags.forEach((key, text) -> fromFlags.put(key, new RawValue(text, flagName(key))));
+        Map<String, RawSettingValue> fromFlags = new HashMap<>();
+        flags.forEach((key, text) -> fromFlags.put(key, new RawSettingValue(text, flagName(key))));
 
         values.putAll(file.values());
         values.putAll(environment());
-        RawValue index = fromFlags.getOrDefault("node.index", values.get("node.index"));
+        RawSettingValue index = fromFlags.getOrDefault("node.index", values.get("node.index"));
         values.putAll(entryOf(file, index));
         values.putAll(fromFlags);
         if (!file.nodes().isEmpty()) {
             values.putIfAbsent(
-                    "node.count", new RawValue("" + file.nodes().size(), "number of [[nodes]]"));
+                    "node.count",
+                    new RawSettingValue("" + file.nodes().size(), "number of [[nodes]]"));
         }
         String peers = addressesIn(file);
         if (!peers.isEmpty()) {
-            values.putIfAbsent("network.peers", new RawValue(peers, "[[nodes]]"));
+            values.putIfAbsent("network.peers", new RawSettingValue(peers, "[[nodes]]"));
         }
     }
 
@@ -147,20 +148,22 @@ public final class SettingsLoader {
         return file.nodes().stream()
                 .map(entry -> entry.get("network.cluster_address"))
                 .filter(Objects::nonNull)
-                .map(RawValue::text)
-                .filter(address -> !ClusterAddress.isAutomatic(address))
+                .map(RawSettingValue::text)
+                .filter(address -> !ClusterAddressParser.isAutomatic(address))
                 .collect(Collectors.joining(","));
     }
 
-    private Map<String, RawValue> environment() {
+    private Map<String, RawSettingValue> environment() {
         Map<String, String> keys = new HashMap<>();
-        Options.ALL.values().forEach(option -> keys.put(option.environmentName(), option.key()));
-        Map<String, RawValue> found = new LinkedHashMap<>();
+        ConfigOptions.ALL
+                .values()
+                .forEach(option -> keys.put(option.environmentName(), option.key()));
+        Map<String, RawSettingValue> found = new LinkedHashMap<>();
         new TreeMap<>(host.environment())
                 .forEach((name, text) -> {
                     String key = keys.get(name.replace('.', '_').toUpperCase(Locale.ROOT));
                     if (key != null) {
-                        RawValue other = found.put(key, new RawValue(text, name));
+                        RawSettingValue other = found.put(key, new RawSettingValue(text, name));
                         if (other != null && !other.text().equals(text)) {
                             problems.add(
                                     other.origin()
@@ -168,7 +171,7 @@ public final class SettingsLoader {
                                             + name
                                             + " are the same setting: unset one of them");
                         }
-                    } else if (name.startsWith(Option.ENVIRONMENT_PREFIX)
+                    } else if (name.startsWith(ConfigOption.ENVIRONMENT_PREFIX)
                             && !OTHER_VARIABLES.contains(name)) {
                         warnings.add(
                                 "environment variable "
@@ -181,7 +184,8 @@ public final class SettingsLoader {
     }
 
     /** Returns this node's {@code [[nodes]]} entry. An invalid index is reported later. */
-    private static Map<String, RawValue> entryOf(ConfigFile file, @Nullable RawValue index) {
+    private static Map<String, RawSettingValue> entryOf(
+            ConfigFile file, @Nullable RawSettingValue index) {
         int number;
         try {
             number = index == null ? 0 : Integer.parseInt(index.text());
@@ -199,14 +203,14 @@ public final class SettingsLoader {
 
     private void reportUnknownKeys() {
         values.forEach((key, value) -> {
-            if (!Options.ALL.containsKey(key)) {
+            if (!ConfigOptions.ALL.containsKey(key)) {
                 problems.add(
                         key
                                 + " ("
                                 + value.origin()
                                 + "): unknown setting"
                                 + UnusualCharacterHints.hintFor("the name", key)
-                                + hint(key, Options.ALL.keySet()));
+                                + hint(key, ConfigOptions.ALL.keySet()));
             }
         });
     }
@@ -227,10 +231,11 @@ public final class SettingsLoader {
     private void warnOfUnusedKeys(Settings settings) {
         boolean isSingleNode = settings.cluster() == null;
         String keys =
-                Options.ALL.values().stream()
+                ConfigOptions.ALL.values().stream()
                         .filter(option ->
                                 !option.isUsed()
-                                        || (isSingleNode && Options.CLUSTER_ONLY.contains(option)))
+                                        || (isSingleNode
+                                                && ConfigOptions.CLUSTER_ONLY.contains(option)))
                         .filter(this::isChanged)
                         .map(option ->
                                 option.key()
@@ -245,8 +250,8 @@ public final class SettingsLoader {
         }
     }
 
-    private boolean isChanged(Option<?> option) {
-        RawValue value = values.get(option.key());
+    private boolean isChanged(ConfigOption<?> option) {
+        RawSettingValue value = values.get(option.key());
         return value != null && !option.type().parse(value.text()).equals(option.defaultValue());
     }
 }

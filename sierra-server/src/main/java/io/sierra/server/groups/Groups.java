@@ -38,10 +38,11 @@ public final class Groups implements AutoCloseable {
     private static final long SHUTDOWN_TIMEOUT_SECONDS = 5;
 
     /** The prefix of all consumer group streams, in UTF-8. */
-    public static final byte[] STREAM_PREFIX = GroupStream.PREFIX.getBytes(StandardCharsets.UTF_8);
+    public static final byte[] STREAM_PREFIX =
+            GroupStateStream.PREFIX.getBytes(StandardCharsets.UTF_8);
 
     /** The names of the events that hold a group's state. */
-    public static final List<byte[]> STATE_NAMES = GroupStream.NAMES;
+    public static final List<byte[]> STATE_NAMES = GroupStateStream.NAMES;
 
     /** Default timeout after which a silent member's unacknowledged events are reassigned. */
     public static final Duration DEFAULT_MEMBER_TIMEOUT = Duration.ofSeconds(45);
@@ -49,7 +50,7 @@ public final class Groups implements AutoCloseable {
     private static final int MAX_LISTED = 1000;
 
     private final Node node;
-    private final MemberLiveness liveness;
+    private final MemberLivenessChecker liveness;
     private final Duration memberTimeout;
 
     /**
@@ -69,7 +70,7 @@ public final class Groups implements AutoCloseable {
     public Groups(Node node, Duration memberTimeout) {
         this.node = node;
         this.memberTimeout = memberTimeout;
-        this.liveness = new MemberLiveness(node);
+        this.liveness = new MemberLivenessChecker(node);
     }
 
     public Node node() {
@@ -95,7 +96,7 @@ public final class Groups implements AutoCloseable {
      * @throws IllegalArgumentException if the group name is invalid
      */
     public static StreamId streamOf(String name) {
-        return GroupStream.idOf(name);
+        return GroupStateStream.idOf(name);
     }
 
     /** Adds a member, which gets its partitions soon. {@code start} applies only to new groups. */
@@ -140,7 +141,7 @@ public final class Groups implements AutoCloseable {
     private LocalGroupCoordinator begin(String name) {
         LocalGroupCoordinator group =
                 new LocalGroupCoordinator(
-                        new GroupStream(node, streamOf(name)), liveness, memberTimeout);
+                        new GroupStateStream(node, streamOf(name)), liveness, memberTimeout);
         threads.execute(() -> runGroup(name, group));
         return group;
     }
@@ -163,7 +164,7 @@ public final class Groups implements AutoCloseable {
 
     /** Sets the checkpoints of a group. Its members resume from the new checkpoints. */
     public void set(String name, Start start) throws GroupException, IOException {
-        GroupStream stream = existing(name);
+        GroupStateStream stream = existing(name);
         long[] positions = start.positions();
         stream.change(group -> group.setTo(positions));
     }
@@ -219,7 +220,7 @@ public final class Groups implements AutoCloseable {
     }
 
     public void delete(String name) throws GroupException, IOException {
-        GroupStream stream = existing(name);
+        GroupStateStream stream = existing(name);
         Group group = withLiveMembers(stream);
         if (group != null && !group.members().isEmpty()) {
             throw new GroupException(
@@ -230,13 +231,13 @@ public final class Groups implements AutoCloseable {
     }
 
     /** Returns the group without the members on unreachable nodes, or null if it does not exist. */
-    private @Nullable Group withLiveMembers(GroupStream stream) {
+    private @Nullable Group withLiveMembers(GroupStateStream stream) {
         Group group = stream.group();
         return group == null ? null : group.without(member -> !liveness.isUp(member));
     }
 
-    private GroupStream existing(String name) throws GroupException, IOException {
-        GroupStream stream = new GroupStream(node, streamOf(name));
+    private GroupStateStream existing(String name) throws GroupException, IOException {
+        GroupStateStream stream = new GroupStateStream(node, streamOf(name));
         stream.awaitLatest();
         stream.refresh();
         if (stream.group() == null) {
@@ -267,14 +268,15 @@ public final class Groups implements AutoCloseable {
                 reader.listStreams(new StreamRange(STREAM_PREFIX, new byte[0]), MAX_LISTED, listed);
         List<Status> found = new ArrayList<>();
         for (ListedStream stream : page.streams()) {
-            GroupStream state = new GroupStream(node, stream.streamId());
+            GroupStateStream state = new GroupStateStream(node, stream.streamId());
             if (stream.partitionId() != state.partitionId()) {
                 continue; // events under another key, which earlier releases accepted
             }
             state.refresh(reader);
             Group group = withLiveMembers(state);
             if (group != null) {
-                String name = stream.streamId().toString().substring(GroupStream.PREFIX.length());
+                String name =
+                        stream.streamId().toString().substring(GroupStateStream.PREFIX.length());
                 found.add(new Status(name, group, group.lag(ends)));
             }
         }

@@ -44,8 +44,8 @@ final class LocalGroupCoordinator {
     /** How long a node may be unreachable before its members are removed. */
     private static final long NODE_TIMEOUT_NANOS = TimeUnit.SECONDS.toNanos(1);
 
-    private final GroupStream stream;
-    private final MemberLiveness liveness;
+    private final GroupStateStream stream;
+    private final MemberLivenessChecker liveness;
     private final MemberTimeoutDetector timeout;
 
     /** Requests from other threads, a few per member. Each triggers a {@link #reconcile}. */
@@ -71,7 +71,8 @@ final class LocalGroupCoordinator {
     private long savedAt = System.nanoTime();
     private boolean hasWarned;
 
-    LocalGroupCoordinator(GroupStream stream, MemberLiveness liveness, Duration memberTimeout) {
+    LocalGroupCoordinator(
+            GroupStateStream stream, MemberLivenessChecker liveness, Duration memberTimeout) {
         this.timeout = new MemberTimeoutDetector(memberTimeout, System.nanoTime());
         this.stream = stream;
         this.liveness = liveness;

@@ -85,7 +85,7 @@ public final class PositionStreams {
                                     GROUP_EVENTS.contains(new String(event.storedName(), UTF_8));
                             if (isState
                                     && !event.isErased()
-                                    && GroupStream.hasState(
+                                    && GroupStateStream.hasState(
                                             event, node.partitioning().partitionCount())) {
                                 end[0] = Math.max(0, event.streamVersion() + 1 - KEPT_STATES);
                             }

@@ -23,7 +23,7 @@ public final class SetAsideStreams {
     private static final int PAGE_STREAMS = 1_000;
 
     private final Node node;
-    private final Map<StreamId, GroupStream> groups = new HashMap<>();
+    private final Map<StreamId, GroupStateStream> groups = new HashMap<>();
     private boolean hasReadAll;
 
     /** A stream id within one partition. Other partitions may have a stream with the same id. */
@@ -45,7 +45,7 @@ public final class SetAsideStreams {
             hasReadAll = true;
         }
         Map<Place, Long> firsts = new HashMap<>();
-        for (GroupStream stream : groups.values()) {
+        for (GroupStateStream stream : groups.values()) {
             if (usesParking(stream.group()) && isOnline(stream.partitionId())) {
                 stream.awaitLatest();
                 stream.refresh();
@@ -75,7 +75,7 @@ public final class SetAsideStreams {
     private void readAll() throws GroupException, IOException {
         for (int id = 0; id < node.partitioning().partitionCount(); id++) {
             if (isOnline(id)) {
-                GroupStream.awaitLatest(node, id);
+                GroupStateStream.awaitLatest(node, id);
             }
         }
         readChanged();
@@ -97,8 +97,9 @@ public final class SetAsideStreams {
         while (rest != null) {
             StreamPage page = node.reader().listStreams(rest, PAGE_STREAMS, ends);
             for (ListedStream listed : page.streams()) {
-                GroupStream stream =
-                        groups.computeIfAbsent(listed.streamId(), id -> new GroupStream(node, id));
+                GroupStateStream stream =
+                        groups.computeIfAbsent(
+                                listed.streamId(), id -> new GroupStateStream(node, id));
                 if (listed.partitionId() == stream.partitionId()
                         && listed.lastVersion() >= stream.nextVersion()) {
                     stream.refresh();

@@ -117,7 +117,7 @@ final class CountRetention {
         if (end <= nextSequence[partitionId]) {
             return false;
         }
-        Map<KeyedStream, Rule> due = new LinkedHashMap<>();
+        Map<StreamIdWithPartitionKey, Rule> due = new LinkedHashMap<>();
         var _ =
                 node.reader()
                         .scanPartition(
@@ -128,7 +128,7 @@ final class CountRetention {
                                 watermark,
                                 event -> noteIfDue(event, due));
         List<TombstoneWriter.Tombstone> found = new ArrayList<>();
-        for (Map.Entry<KeyedStream, Rule> entry : due.entrySet()) {
+        for (Map.Entry<StreamIdWithPartitionKey, Rule> entry : due.entrySet()) {
             Rule rule = entry.getValue();
             // Use the stream's current end, so that one tombstone catches up after a delay.
             long over = trimPlanner.nextVersion(entry.getKey()) - rule.count();
@@ -146,14 +146,14 @@ final class CountRetention {
         return end < watermark;
     }
 
-    private boolean noteIfDue(EventView event, Map<KeyedStream, Rule> due) {
+    private boolean noteIfDue(EventView event, Map<StreamIdWithPartitionKey, Rule> due) {
         int length = event.streamIdLengthBytes();
         event.copyStreamId(name, 0);
         Rule rule = rules.of(name, length);
         if (rule != null && rule.keep() == Rule.Keep.EVENTS) {
             long over = event.streamVersion() + 1 - rule.count();
             if (over > 0 && over % Rule.excessOf(rule.count()) == 0) {
-                due.put(KeyedStream.of(event), rule);
+                due.put(StreamIdWithPartitionKey.of(event), rule);
             }
         }
         return true;
@@ -174,7 +174,7 @@ final class CountRetention {
         for (ListedStream stream : pages.peek(STEP_STREAMS)) {
             if (stream.events() >= rule.count() + excess) {
                 long before = stream.lastVersion() + 1 - rule.count();
-                addTrim(rule, KeyedStream.of(stream), before, excess, found);
+                addTrim(rule, StreamIdWithPartitionKey.of(stream), before, excess, found);
             }
         }
         if (tombstoneWriter.write(rules, found)) {
@@ -199,7 +199,7 @@ final class CountRetention {
 
     private void addTrim(
             Rule rule,
-            KeyedStream stream,
+            StreamIdWithPartitionKey stream,
             long before,
             long minEvents,
             List<TombstoneWriter.Tombstone> found)

@@ -24,10 +24,10 @@ final class DeferredTrimQueue {
     private final PolicyStore policyStore;
     private final TombstoneWriter tombstoneWriter;
     private final TrimPlanner trimPlanner;
-    private final Map<KeyedStream, Retention.Wish> waiting = new ConcurrentHashMap<>();
+    private final Map<StreamIdWithPartitionKey, Retention.Wish> waiting = new ConcurrentHashMap<>();
 
     /** The streams left in this round. The pause between rounds lets requests coalesce. */
-    private Iterator<KeyedStream> round = Collections.emptyIterator();
+    private Iterator<StreamIdWithPartitionKey> round = Collections.emptyIterator();
 
     DeferredTrimQueue(
             Node node,
@@ -41,7 +41,7 @@ final class DeferredTrimQueue {
     }
 
     /** Queues a trim request. Thread-safe; never blocks. */
-    void add(KeyedStream stream, Retention.Wish request) {
+    void add(StreamIdWithPartitionKey stream, Retention.Wish request) {
         if (waiting.size() < MAX_WAITING || waiting.containsKey(stream)) {
             waiting.put(stream, request);
         }
@@ -52,9 +52,9 @@ final class DeferredTrimQueue {
         if (!round.hasNext()) {
             round = waiting.keySet().iterator();
         }
-        Map<KeyedStream, Retention.Wish> taken = new HashMap<>();
+        Map<StreamIdWithPartitionKey, Retention.Wish> taken = new HashMap<>();
         for (int i = 0; i < TombstoneWriter.BATCH && round.hasNext(); i++) {
-            KeyedStream stream = round.next();
+            StreamIdWithPartitionKey stream = round.next();
             if (tombstoneWriter.hasCapacity(trimPlanner.partitionOf(stream))) {
                 taken.put(stream, Objects.requireNonNull(waiting.get(stream)));
             }
@@ -74,7 +74,7 @@ final class DeferredTrimQueue {
 
     private boolean addTombstone(
             PolicySet rules,
-            KeyedStream stream,
+            StreamIdWithPartitionKey stream,
             Retention.Wish request,
             List<TombstoneWriter.Tombstone> found)
             throws IOException, RetentionException {

@@ -49,7 +49,7 @@ final class GroupStreamTrimmer {
         pass = null; // after a failure, the next pass starts from the beginning
         List<TombstoneWriter.Tombstone> found = new ArrayList<>();
         for (ListedStream listed : pages.next(STEP_STREAMS)) {
-            KeyedStream stream = KeyedStream.of(listed);
+            StreamIdWithPartitionKey stream = StreamIdWithPartitionKey.of(listed);
             if (listed.events() > MIN_TRIMMED_STATES
                     && OwnStreams.isOwnKey(stream.id(), stream.key())) {
                 long end = PositionStreams.outdatedEnd(node, stream.id());

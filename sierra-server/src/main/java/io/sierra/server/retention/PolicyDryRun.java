@@ -96,7 +96,8 @@ final class PolicyDryRun {
         }
         long kept = policy.keep() == Rule.Keep.EVENTS ? policy.count() : 0;
         if (stream.events() > kept
-                && PolicyScope.includes(node, changed, policy, KeyedStream.of(stream))) {
+                && PolicyScope.includes(
+                        node, changed, policy, StreamIdWithPartitionKey.of(stream))) {
             streams++;
             events += stream.events() - kept;
             if (sample.size() < SAMPLE_STREAMS && !sample.contains(stream.streamId())) {

@@ -15,7 +15,8 @@ import java.io.IOException;
 final class PolicyScope {
     private PolicyScope() {}
 
-    static boolean includes(Node node, PolicySet rules, Rule policy, KeyedStream stream)
+    static boolean includes(
+            Node node, PolicySet rules, Rule policy, StreamIdWithPartitionKey stream)
             throws IOException {
         if (!policy.equals(rules.of(stream.id()))) {
             return false;

@@ -268,7 +268,7 @@ public final class Retention implements AutoCloseable {
         Rule rule = policyStore.rules().of(streamId);
         boolean isAllowed = rule != null && rule.keep() == Rule.Keep.ASKED;
         if (isAllowed) {
-            deferredTrims.add(new KeyedStream(streamId, key), wish);
+            deferredTrims.add(new StreamIdWithPartitionKey(streamId, key), wish);
         }
         return isAllowed;
     }

@@ -40,7 +40,8 @@ final class RetentionEstimator {
             for (ListedStream stream : pages.next(MAX_READ)) {
                 if (read < MAX_READ
                         && visibility.sees(stream.streamId())
-                        && PolicyScope.includes(node, rules, rule, KeyedStream.of(stream))) {
+                        && PolicyScope.includes(
+                                node, rules, rule, StreamIdWithPartitionKey.of(stream))) {
                     read++;
                     OptionalLong first = millisFrom(node, stream, /* version= */ 0);
                     oldest = Math.min(oldest, first.orElse(Long.MAX_VALUE));

@@ -159,13 +159,14 @@ final class TimeRetention {
         if (!hasStreams(task)) {
             return true;
         }
-        List<KeyedStream> grouped = streamsNeededByGroups(task);
+        List<StreamIdWithPartitionKey> grouped = streamsNeededByGroups(task);
         if (grouped.size() > MAX_EXEMPT_STREAMS
                 || grouped.stream().anyMatch(stream -> stream.id().toString().endsWith("*"))) {
             return trimAll(rules, task, end); // a tombstone cannot exempt these
         }
         List<String> except = new ArrayList<>(rules.within(task.rule));
-        Set<StreamId> exempt = grouped.stream().map(KeyedStream::id).collect(Collectors.toSet());
+        Set<StreamId> exempt =
+                grouped.stream().map(StreamIdWithPartitionKey::id).collect(Collectors.toSet());
         exempt.stream().map(StreamId::toString).sorted().forEach(except::add);
         ExpiredRange before =
                 expiredRanges.containsKey(task)
@@ -201,20 +202,20 @@ final class TimeRetention {
     }
 
     /** Returns the policy's streams that a consumer group may need, up to a limit. */
-    private List<KeyedStream> streamsNeededByGroups(PolicyPartition task)
+    private List<StreamIdWithPartitionKey> streamsNeededByGroups(PolicyPartition task)
             throws IOException, RetentionException {
-        Map<StreamId, KeyedStream> streams = new LinkedHashMap<>();
-        for (KeyedStream stream : streamsWithGroups(task)) {
+        Map<StreamId, StreamIdWithPartitionKey> streams = new LinkedHashMap<>();
+        for (StreamIdWithPartitionKey stream : streamsWithGroups(task)) {
             streams.put(stream.id(), stream);
         }
-        for (KeyedStream stream : parkedStreams(task)) {
+        for (StreamIdWithPartitionKey stream : parkedStreams(task)) {
             streams.put(stream.id(), stream);
         }
         return List.copyOf(streams.values());
     }
 
     /** Returns the policy's non-empty streams that {@code EPSUB} groups have parked. */
-    private List<KeyedStream> parkedStreams(PolicyPartition task)
+    private List<StreamIdWithPartitionKey> parkedStreams(PolicyPartition task)
             throws IOException, RetentionException {
         trimPlanner.beginBatch();
         List<String> names =
@@ -224,7 +225,7 @@ final class TimeRetention {
                         .filter(stream -> stream.startsWith(task.rule.name()))
                         .sorted()
                         .toList();
-        List<KeyedStream> streams = new ArrayList<>();
+        List<StreamIdWithPartitionKey> streams = new ArrayList<>();
         for (String stream : names) {
             keyed(new StreamCursor(node, stream, id -> id == task.partitionId).next(/* count= */ 1))
                     .stream()
@@ -235,18 +236,20 @@ final class TimeRetention {
     }
 
     /** Returns the policy's streams that have ever had an {@code XREADGROUP} group. */
-    private List<KeyedStream> streamsWithGroups(PolicyPartition task) throws IOException {
+    private List<StreamIdWithPartitionKey> streamsWithGroups(PolicyPartition task)
+            throws IOException {
         StreamCursor logs =
                 new StreamCursor(
                         node,
                         PendingStreams.PREFIX + task.rule.name(),
                         id -> id == task.partitionId);
-        List<KeyedStream> streams = new ArrayList<>();
+        List<StreamIdWithPartitionKey> streams = new ArrayList<>();
         while (logs.hasMore() && streams.size() <= MAX_EXEMPT_STREAMS) {
             for (ListedStream log : logs.next(MAX_EXEMPT_STREAMS + 1)) {
                 String stream = log.streamId().toString().substring(PendingStreams.PREFIX.length());
                 if (!stream.isEmpty()) {
-                    streams.add(new KeyedStream(StreamId.of(stream), log.partitionKey()));
+                    streams.add(
+                            new StreamIdWithPartitionKey(StreamId.of(stream), log.partitionKey()));
                 }
             }
         }
@@ -265,8 +268,8 @@ final class TimeRetention {
         return true;
     }
 
-    private static List<KeyedStream> keyed(List<ListedStream> streams) {
-        return streams.stream().map(KeyedStream::of).toList();
+    private static List<StreamIdWithPartitionKey> keyed(List<ListedStream> streams) {
+        return streams.stream().map(StreamIdWithPartitionKey::of).toList();
     }
 
     private boolean hasStreams(PolicyPartition task) throws IOException {
@@ -340,7 +343,7 @@ final class TimeRetention {
          * Streams with a timestamp in the future; incomplete if there are many. Each gets its own
          * tombstone, because the time in a prefix tombstone applies to all of its streams.
          */
-        private final Set<KeyedStream> postdated = new LinkedHashSet<>();
+        private final Set<StreamIdWithPartitionKey> postdated = new LinkedHashSet<>();
 
         ExpiryCandidates(long nowMillis) {
             this.nowMillis = nowMillis;
@@ -352,7 +355,7 @@ final class TimeRetention {
             if (millis <= nowMillis) {
                 latestMillis = Math.max(latestMillis, millis);
             } else if (postdated.size() <= MAX_EXEMPT_STREAMS) {
-                postdated.add(KeyedStream.of(event));
+                postdated.add(StreamIdWithPartitionKey.of(event));
             }
         }
     }
@@ -392,11 +395,11 @@ final class TimeRetention {
 
     /** Trims each given stream to which the policy applies; returns false if a retry is needed. */
     private boolean trimEach(
-            PolicySet rules, PolicyPartition task, long end, List<KeyedStream> streams)
+            PolicySet rules, PolicyPartition task, long end, List<StreamIdWithPartitionKey> streams)
             throws IOException, RetentionException {
         List<TombstoneWriter.Tombstone> found = new ArrayList<>();
         trimPlanner.beginBatch();
-        for (KeyedStream stream : streams) {
+        for (StreamIdWithPartitionKey stream : streams) {
             if (PolicyScope.includes(node, rules, task.rule, stream)) {
                 long before = trimPlanner.firstVersionFrom(stream, end);
                 TombstoneWriter.Tombstone tombstone =

@@ -42,15 +42,15 @@ final class TrimPlanner {
         return parkedSequences;
     }
 
-    int partitionOf(KeyedStream stream) {
+    int partitionOf(StreamIdWithPartitionKey stream) {
         return node.partitioning().partitionOf(stream.key());
     }
 
-    long watermarkOf(KeyedStream stream) {
+    long watermarkOf(StreamIdWithPartitionKey stream) {
         return node.reader().watermark(partitionOf(stream));
     }
 
-    long nextVersion(KeyedStream stream) throws IOException {
+    long nextVersion(StreamIdWithPartitionKey stream) throws IOException {
         return node.reader().streamVersion(stream.id(), stream.key(), watermarkOf(stream)) + 1;
     }
 
@@ -61,7 +61,7 @@ final class TrimPlanner {
      * @param rule the policy that requires the trim; null for a system stream
      */
     TombstoneWriter.@Nullable Tombstone before(
-            @Nullable Rule rule, KeyedStream stream, long version, long minEvents)
+            @Nullable Rule rule, StreamIdWithPartitionKey stream, long version, long minEvents)
             throws IOException, RetentionException {
         TombstoneWriter.Tombstone tombstone = regardlessOfGroups(rule, stream, version, minEvents);
         if (tombstone == null || rule == null) {
@@ -72,7 +72,8 @@ final class TrimPlanner {
         return needed >= version ? tombstone : regardlessOfGroups(rule, stream, needed, minEvents);
     }
 
-    private long firstParkedVersion(KeyedStream stream) throws IOException, RetentionException {
+    private long firstParkedVersion(StreamIdWithPartitionKey stream)
+            throws IOException, RetentionException {
         Long sequence =
                 parkedSequences()
                         .get(
@@ -85,7 +86,8 @@ final class TrimPlanner {
      * Returns the first version that {@code XREADGROUP} groups need. A client's trim spares
      * undelivered and pending entries; an operator's policy spares only pending entries.
      */
-    private long firstVersionNeededByGroups(Rule rule, KeyedStream stream) throws IOException {
+    private long firstVersionNeededByGroups(Rule rule, StreamIdWithPartitionKey stream)
+            throws IOException {
         if (rule.keep() == Rule.Keep.ASKED) {
             return workers.unacknowledged(stream.id(), stream.key()).first();
         }
@@ -96,7 +98,7 @@ final class TrimPlanner {
     }
 
     private TombstoneWriter.@Nullable Tombstone regardlessOfGroups(
-            @Nullable Rule rule, KeyedStream stream, long version, long minEvents)
+            @Nullable Rule rule, StreamIdWithPartitionKey stream, long version, long minEvents)
             throws IOException {
         if (version < minEvents) {
             return null;
@@ -118,7 +120,7 @@ final class TrimPlanner {
     }
 
     /** Returns the stream's first version at or after a sequence, or else its next version. */
-    long firstVersionFrom(KeyedStream stream, long sequence) throws IOException {
+    long firstVersionFrom(StreamIdWithPartitionKey stream, long sequence) throws IOException {
         long low = 0;
         long high = nextVersion(stream);
         while (low < high) {

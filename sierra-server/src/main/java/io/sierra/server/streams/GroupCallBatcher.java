@@ -236,7 +236,8 @@ final class GroupCallBatcher {
             answer(
                     call,
                     () -> {
-                        if (!StoredRequestErrors.afterAppend(() -> call.answer(round, outcome))) {
+                        if (!StoredRequestErrorMapper.afterAppend(
+                                () -> call.answer(round, outcome))) {
                             calls.add(call);
                         }
                     });

@@ -98,7 +98,8 @@ public final class StoredGroups {
         byte[] payload = event.encode();
         long version = log.append(StoredRequestLog.REQUESTS, payload);
         List<Outcome> outcomes =
-                StoredRequestErrors.afterAppend(() -> applyOwn(version, event, payload.length));
+                StoredRequestErrorMapper.afterAppend(
+                        () -> applyOwn(version, event, payload.length));
         for (int i = 0; i < outcomes.size(); i++) {
             for (Entry entry : outcomes.get(i).setAside()) {
                 LOG.warn(
@@ -117,7 +118,7 @@ public final class StoredGroups {
         stream.refresh();
         List<Outcome> outcomes = reader.applyOwn(version, event, payloadBytes);
         if (outcomes == null) {
-            throw StoredRequestErrors.outcomeUnknown(
+            throw StoredRequestErrorMapper.outcomeUnknown(
                     "this node lagged too far to know its outcome");
         }
         return outcomes;

@@ -3,7 +3,7 @@ package io.sierra.server.admin;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.sierra.server.access.AccessOptions;
-import io.sierra.server.testing.Browser;
+import io.sierra.server.testing.HeadlessBrowser;
 import io.sierra.server.testing.ProgramAssumptions;
 import io.sierra.server.testing.RespClient;
 import io.sierra.testing.SystemTest;
@@ -24,7 +24,7 @@ final class ConsoleActionsTest {
     private static final String STREAM_GROUPS = "[aria-label='Consumer groups (XREADGROUP)']";
     private static final String PARTITION_GROUPS = "[aria-label='Consumer groups (EPSUB)']";
 
-    private static Browser browser;
+    private static HeadlessBrowser browser;
 
     @TempDir Path directory;
     private ConsoleServer server;
@@ -32,8 +32,8 @@ final class ConsoleActionsTest {
 
     @BeforeAll
     static void openBrowser() throws Exception {
-        ProgramAssumptions.assumeInstalled(Browser.PROGRAM, "the console");
-        browser = new Browser();
+        ProgramAssumptions.assumeInstalled(HeadlessBrowser.PROGRAM, "the console");
+        browser = new HeadlessBrowser();
         browser.look(1400, 900, /* isDark= */ false);
     }
 

@@ -5,10 +5,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.sierra.protocol.id.StreamId;
 import io.sierra.server.access.AccessOptions;
-import io.sierra.server.testing.Browser;
+import io.sierra.server.testing.HeadlessBrowser;
 import io.sierra.server.testing.ProgramAssumptions;
-import io.sierra.server.testing.Reply;
 import io.sierra.server.testing.RespClient;
+import io.sierra.server.testing.RespReply;
 import io.sierra.testing.SystemTest;
 import java.io.IOException;
 import java.net.URLEncoder;
@@ -26,7 +26,7 @@ import org.junit.jupiter.api.io.TempDir;
 final class ConsoleRetentionTest {
     private static final String STREAM = "<b>größe";
 
-    private static Browser browser;
+    private static HeadlessBrowser browser;
 
     @TempDir Path directory;
     private ConsoleServer server;
@@ -34,8 +34,8 @@ final class ConsoleRetentionTest {
 
     @BeforeAll
     static void openBrowser() throws Exception {
-        ProgramAssumptions.assumeInstalled(Browser.PROGRAM, "the console");
-        browser = new Browser();
+        ProgramAssumptions.assumeInstalled(HeadlessBrowser.PROGRAM, "the console");
+        browser = new HeadlessBrowser();
         browser.look(1400, 900, /* isDark= */ false);
     }
 
@@ -183,7 +183,7 @@ final class ConsoleRetentionTest {
         browser.await("dialog", "Add a policy for all streams?");
         assertThat(browser.textOf("dialog .warning"))
                 .contains("It deletes 2 events of 1 stream, dated ", ": plain.");
-        assertThat(Reply.parse(client.call("ERETAIN")).elements()).hasSize(1);
+        assertThat(RespReply.parse(client.call("ERETAIN")).elements()).hasSize(1);
         browser.type("dialog input", "*");
         browser.click("dialog button.main");
         browser.await(".page .said", "2 policies, 0 events expired");

@@ -7,9 +7,9 @@ import io.sierra.server.access.AccessOptions;
 import io.sierra.server.info.InfoReport;
 import io.sierra.server.info.ServerFacts;
 import io.sierra.server.info.ServerMetrics;
-import io.sierra.server.testing.Browser;
 import io.sierra.server.testing.ClusterStatusFixture;
 import io.sierra.server.testing.FakeNode;
+import io.sierra.server.testing.HeadlessBrowser;
 import io.sierra.server.testing.ProgramAssumptions;
 import io.sierra.server.testing.RespClient;
 import io.sierra.testing.SystemTest;
@@ -35,15 +35,15 @@ final class ConsoleTest {
             "sessionStorage.login +"
                     + " String.fromCharCode(...JSON.parse(sessionStorage.login).ciphertext)";
 
-    private static Browser browser;
+    private static HeadlessBrowser browser;
     private static ConsoleServer server;
 
     @BeforeAll
     static void start(@TempDir Path directory) throws Exception {
-        ProgramAssumptions.assumeInstalled(Browser.PROGRAM, "the console");
+        ProgramAssumptions.assumeInstalled(HeadlessBrowser.PROGRAM, "the console");
         server = new ConsoleServer(directory, AccessOptions.OPEN);
         server.append(EVENTS, 300);
-        browser = new Browser();
+        browser = new HeadlessBrowser();
         browser.look(1400, 900, /* isDark= */ false);
     }
 

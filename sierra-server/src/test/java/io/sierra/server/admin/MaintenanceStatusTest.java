@@ -6,7 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.sierra.cluster.LocalNode;
 import io.sierra.cluster.NodeOptions;
 import io.sierra.server.access.AccessOptions;
-import io.sierra.server.testing.Browser;
+import io.sierra.server.testing.HeadlessBrowser;
 import io.sierra.server.testing.ProgramAssumptions;
 import io.sierra.server.testing.RealCluster;
 import io.sierra.server.testing.RespClient;
@@ -116,8 +116,8 @@ final class MaintenanceStatusTest {
     @Test
     @SystemTest
     void startPage_reportsOldBackupPendingErasuresAndStalledMembers() throws Exception {
-        ProgramAssumptions.assumeInstalled(Browser.PROGRAM, "the console");
-        try (Browser browser = new Browser()) {
+        ProgramAssumptions.assumeInstalled(HeadlessBrowser.PROGRAM, "the console");
+        try (HeadlessBrowser browser = new HeadlessBrowser()) {
             browser.look(1400, 900, /* isDark= */ false);
             browser.open(server.page());
             browser.await("[aria-label='Last successful backup']", "None recorded");
@@ -157,8 +157,8 @@ final class MaintenanceStatusTest {
                     () -> metrics().contains("group_members{group=\"" + GROUP + "\"} 0"));
         }
 
-        ProgramAssumptions.assumeInstalled(Browser.PROGRAM, "the console");
-        try (Browser browser = new Browser()) {
+        ProgramAssumptions.assumeInstalled(HeadlessBrowser.PROGRAM, "the console");
+        try (HeadlessBrowser browser = new HeadlessBrowser()) {
             browser.open(server.page() + "#/consumers");
             browser.await("[aria-label='Parked streams']", "<i>客户");
             assertThat(browser.textOf("[aria-label='Consumer groups (EPSUB)']"))
@@ -180,8 +180,8 @@ final class MaintenanceStatusTest {
                 "it is missed", () -> metrics().contains("\nsierradb_archive_failing 1.0\n"));
         assertThat(client.call("INFO", "persistence"))
                 .contains("archive_state:failing", "archive_bytes:0", "archive_local_segments:4");
-        ProgramAssumptions.assumeInstalled(Browser.PROGRAM, "the console");
-        try (Browser browser = new Browser()) {
+        ProgramAssumptions.assumeInstalled(HeadlessBrowser.PROGRAM, "the console");
+        try (HeadlessBrowser browser = new HeadlessBrowser()) {
             browser.open(server.page());
             browser.await("[aria-label='Cold storage'] .warning", "in the data directory");
             assertThat(browser.textOf("[aria-label='Cold storage']"))
@@ -193,8 +193,8 @@ final class MaintenanceStatusTest {
     @Test
     @SystemTest
     void startPage_listsTheNodesWithPendingErasures() throws Exception {
-        ProgramAssumptions.assumeInstalled(Browser.PROGRAM, "the console");
-        try (Browser browser = new Browser()) {
+        ProgramAssumptions.assumeInstalled(HeadlessBrowser.PROGRAM, "the console");
+        try (HeadlessBrowser browser = new HeadlessBrowser()) {
             browser.open(server.page());
             browser.await("[aria-label='Pending deletions']", "None");
 

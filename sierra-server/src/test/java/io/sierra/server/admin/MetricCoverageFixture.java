@@ -18,7 +18,7 @@ import io.sierra.server.info.ServerMetrics;
 import io.sierra.server.streams.GroupStatus;
 import io.sierra.server.testing.ClusterStatusFixture;
 import io.sierra.server.testing.FakeNode;
-import io.sierra.server.testing.TestIdentity;
+import io.sierra.server.testing.TestTlsIdentity;
 import io.sierra.server.tls.TlsContext;
 import io.sierra.server.tls.TlsFiles;
 import java.io.IOException;
@@ -36,7 +36,7 @@ public final class MetricCoverageFixture {
 
     /** Scrapes a fake cluster node and a real standalone node, and concatenates the results. */
     public static String scrape(Path directory) throws Exception {
-        TestIdentity identity = TestIdentity.create(directory, "server");
+        TestTlsIdentity identity = TestTlsIdentity.create(directory, "server");
         TlsContext tls =
                 TlsContext.of(new TlsFiles(identity.certificate(), identity.key(), null, null));
         ServerMetrics metrics = new ServerMetrics(List.of("ping"), 1);

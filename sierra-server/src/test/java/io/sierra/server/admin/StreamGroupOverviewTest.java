@@ -4,11 +4,11 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.sierra.server.access.AccessOptions;
-import io.sierra.server.testing.Browser;
+import io.sierra.server.testing.HeadlessBrowser;
 import io.sierra.server.testing.ProgramAssumptions;
 import io.sierra.server.testing.RealCluster;
-import io.sierra.server.testing.Reply;
 import io.sierra.server.testing.RespClient;
+import io.sierra.server.testing.RespReply;
 import io.sierra.testing.IntegrationTest;
 import io.sierra.testing.SystemTest;
 import java.io.IOException;
@@ -41,7 +41,7 @@ final class StreamGroupOverviewTest {
                 RespClient worker = before.client()) {
             for (int i = 0; i < 7; i++) {
                 ids.add(
-                        Reply.parse(worker.callWithText("XADD", STREAM, "*", "n", "" + i))
+                        RespReply.parse(worker.callWithText("XADD", STREAM, "*", "n", "" + i))
                                 .string());
             }
             worker.callWithText("XGROUP", "CREATE", STREAM, GROUP, "0");
@@ -90,13 +90,14 @@ final class StreamGroupOverviewTest {
 
     @Test
     void esubsWorkers_listsParkedEntriesOfReadableStreams() throws IOException {
-        Reply group = Reply.parse(client.call("ESUBS", "WORKERS", "1")).elements().getFirst();
+        RespReply group =
+                RespReply.parse(client.call("ESUBS", "WORKERS", "1")).elements().getFirst();
 
         assertThat(List.of("lag", "pending", "consumers", "set_aside"))
                 .map(key -> group.get(key).number())
                 .containsExactly(4L, 3L, 1L, 2L);
         assertThat(group.get("set_aside_ids").elements())
-                .map(Reply::string)
+                .map(RespReply::string)
                 .containsExactly(ids.get(0));
         assertThat(client.callWithText("ESUBS", "WORKERS", "0", STREAM)).contains(STREAM, GROUP);
         assertThat(client.call("ESUBS", "WORKERS", "0", "other")).isEqualTo("*0\r\n");
@@ -111,8 +112,8 @@ final class StreamGroupOverviewTest {
     @Test
     @SystemTest
     void console_escapesNamesAndRetriesParkedEntries() throws Exception {
-        ProgramAssumptions.assumeInstalled(Browser.PROGRAM, "the console");
-        try (Browser browser = new Browser()) {
+        ProgramAssumptions.assumeInstalled(HeadlessBrowser.PROGRAM, "the console");
+        try (HeadlessBrowser browser = new HeadlessBrowser()) {
             browser.open(server.page() + "#/consumers");
             String table = "[aria-label='Consumer groups (XREADGROUP)']";
             browser.await(table, ids.get(1));

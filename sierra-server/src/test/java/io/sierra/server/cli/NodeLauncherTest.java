@@ -13,8 +13,8 @@ import io.sierra.server.config.SettingsLoader;
 import io.sierra.server.connection.DefaultProtocol;
 import io.sierra.server.connection.FrontEndOptions;
 import io.sierra.server.info.ServerFacts;
-import io.sierra.server.testing.Reply;
 import io.sierra.server.testing.RespClient;
+import io.sierra.server.testing.RespReply;
 import io.sierra.storage.EventStore;
 import io.sierra.storage.SyncPolicy;
 import java.io.IOException;
@@ -54,9 +54,10 @@ final class NodeLauncherTest {
 
         try (var server = TestLauncher.launch(settings)) {
             try (RespClient client = clientOf(server)) {
-                Reply hello = Reply.parse(client.call("HELLO", "3"));
+                RespReply hello = RespReply.parse(client.call("HELLO", "3"));
                 assertThat(hello.get("num_partitions").number()).isEqualTo(6);
-                Reply appended = Reply.parse(client.call("EAPPEND", "s", "N", "PAYLOAD", "{}"));
+                RespReply appended =
+                        RespReply.parse(client.call("EAPPEND", "s", "N", "PAYLOAD", "{}"));
                 assertThat(appended.map()).isNotEmpty();
             }
         }
@@ -83,7 +84,7 @@ final class NodeLauncherTest {
             client.call("HELLO", "3", "AUTH", "default", "hatter");
             client.call("CONFIG", "SET", "slowlog-max-len", "7");
             String text = client.call("CONFIG", "GET", "*");
-            Reply all = Reply.parse(text);
+            RespReply all = RespReply.parse(text);
 
             assertThat(text).doesNotContain("hatter", "access.password", "Optional");
             Map.of(

@@ -6,8 +6,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.sierra.server.spec.CommandSpec;
 import io.sierra.server.spec.CommandTable;
 import io.sierra.server.testing.RealServer;
-import io.sierra.server.testing.Reply;
 import io.sierra.server.testing.RespClient;
+import io.sierra.server.testing.RespReply;
 import io.sierra.testing.IntegrationTest;
 import java.io.IOException;
 import java.util.HashMap;
@@ -77,17 +77,17 @@ class CommandsTest {
     void commandReply_matchesTheCommandTable() throws IOException {
         try (RealServer server = new RealServer();
                 RespClient client = server.connect()) {
-            Map<String, Reply> listed = new HashMap<>();
-            for (Reply command : Reply.parse(client.call("COMMAND")).elements()) {
+            Map<String, RespReply> listed = new HashMap<>();
+            for (RespReply command : RespReply.parse(client.call("COMMAND")).elements()) {
                 listed.put(command.elements().getFirst().string(), command);
             }
             assertThat(listed.keySet())
                     .containsExactlyInAnyOrderElementsOf(
                             table.all().stream().map(CommandSpec::name).toList());
             for (CommandSpec spec : table.all()) {
-                List<Reply> command = requireNonNull(listed.get(spec.name())).elements();
+                List<RespReply> command = requireNonNull(listed.get(spec.name())).elements();
                 assertThat(command.get(1).number()).as(spec.name()).isEqualTo(spec.arity());
-                assertThat(command.get(2).elements().stream().map(Reply::text))
+                assertThat(command.get(2).elements().stream().map(RespReply::text))
                         .as(spec.name())
                         .containsExactlyElementsOf(spec.flags());
             }

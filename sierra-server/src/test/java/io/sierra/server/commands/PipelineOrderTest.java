@@ -4,8 +4,8 @@ import static io.sierra.server.testing.RespClient.request;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.sierra.server.testing.RealCluster;
-import io.sierra.server.testing.Reply;
 import io.sierra.server.testing.RespClient;
+import io.sierra.server.testing.RespReply;
 import io.sierra.testing.IntegrationTest;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -46,16 +46,17 @@ class PipelineOrderTest {
         cluster.close();
     }
 
-    private static List<Reply> pipeline(RespClient client, String... requests) throws IOException {
+    private static List<RespReply> pipeline(RespClient client, String... requests)
+            throws IOException {
         client.sendRaw(String.join("", requests));
-        List<Reply> replies = new ArrayList<>();
+        List<RespReply> replies = new ArrayList<>();
         while (replies.size() < requests.length) {
-            replies.add(Reply.read(client));
+            replies.add(RespReply.read(client));
         }
         return replies;
     }
 
-    private static long last(Reply reply) {
+    private static long last(RespReply reply) {
         return reply.isNull() ? -1 : reply.number();
     }
 
@@ -64,7 +65,8 @@ class PipelineOrderTest {
     void versionAndSequence_excludeLaterAppends(int node) throws IOException {
         try (RespClient client = cluster.connect(node)) {
             for (int i = 0; i < ROUNDS; i++) {
-                List<Reply> replies = pipeline(client, version, sequence, append, version, append);
+                List<RespReply> replies =
+                        pipeline(client, version, sequence, append, version, append);
 
                 assertThat(last(replies.get(0))).isEqualTo(2L * i - 1);
                 assertThat(last(replies.get(1)) + 1)
@@ -79,7 +81,7 @@ class PipelineOrderTest {
     void version_excludesALaterTransaction(int node) throws IOException {
         try (RespClient client = cluster.connect(node)) {
             for (int i = 0; i < ROUNDS; i++) {
-                List<Reply> replies =
+                List<RespReply> replies =
                         pipeline(client, version, request("MULTI"), append, request("EXEC"));
 
                 assertThat(last(replies.getFirst())).isEqualTo(i - 1);
@@ -93,7 +95,7 @@ class PipelineOrderTest {
         String count = request("ECOUNT", "PREFIX", stream);
         try (RespClient client = cluster.connect(node)) {
             for (int i = 0; i < ROUNDS; i++) {
-                List<Reply> replies = pipeline(client, count, append);
+                List<RespReply> replies = pipeline(client, count, append);
 
                 assertThat(replies.getFirst().get("events").number()).isEqualTo(i);
             }
@@ -107,7 +109,7 @@ class PipelineOrderTest {
         String erase = request("EERASE", stream, "-", "+", "PARTITION_KEY", key);
         try (RespClient client = cluster.connect(node)) {
             for (int i = 0; i < ROUNDS; i++) {
-                List<Reply> replies = pipeline(client, append, sequence, scan, erase);
+                List<RespReply> replies = pipeline(client, append, sequence, scan, erase);
 
                 assertThat(replies.get(1)).isEqualTo(replies.get(0).get("partition_sequence"));
                 assertThat(replies.get(2).events().getFirst().get("payload").text()).isEqualTo("x");

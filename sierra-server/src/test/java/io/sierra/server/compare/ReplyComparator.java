@@ -4,8 +4,8 @@ import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.sierra.server.testing.Reply;
 import io.sierra.server.testing.RespClient;
+import io.sierra.server.testing.RespReply;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
@@ -39,8 +39,8 @@ final class ReplyComparator implements AutoCloseable {
         send(commands);
         List<String> replies = new ArrayList<>();
         for (int i = 0; i < commands.size(); i++) {
-            String expected = comparable(Reply.read(standalone));
-            assertThat(comparable(Reply.read(clustered)))
+            String expected = comparable(RespReply.read(standalone));
+            assertThat(comparable(RespReply.read(clustered)))
                     .as("command %d, %s, of%n%s%n", i, commands.get(i), String.join("\n", commands))
                     .isEqualTo(expected);
             replies.add(expected);
@@ -57,9 +57,9 @@ final class ReplyComparator implements AutoCloseable {
 
     private static List<String> pushes(RespClient client) throws IOException {
         List<String> pushes = new ArrayList<>();
-        Reply push;
+        RespReply push;
         do {
-            push = Reply.read(client);
+            push = RespReply.read(client);
             pushes.add(comparable(push));
         } while (!push.elements().getFirst().text().equals("caughtup"));
         return pushes;
@@ -76,8 +76,8 @@ final class ReplyComparator implements AutoCloseable {
     }
 
     /** Formats a reply as text, masking the values that legitimately differ. */
-    private static String comparable(Reply reply) {
-        List<Reply> elements = reply.elements();
+    private static String comparable(RespReply reply) {
+        List<RespReply> elements = reply.elements();
         if (elements.isEmpty()) {
             return reply.type()
                     + SERVER_GENERATED.matcher(RespClient.textOf(reply.text())).replaceAll("…");

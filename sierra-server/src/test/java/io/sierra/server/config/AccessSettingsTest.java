@@ -25,7 +25,7 @@ final class AccessSettingsTest {
     }
 
     @Test
-    void protectedMode_newStore_isOn() throws Exception {
+    void protectedMode_forANewStore_isEnabled() throws Exception {
         assertThat(host.settings().access().isProtected()).isTrue();
         makeStore();
         assertThat(host.settings().access().isProtected()).isTrue();
@@ -35,7 +35,7 @@ final class AccessSettingsTest {
 
     /** Stores of earlier releases have random ids, and may have passwordless remote clients. */
     @Test
-    void protectedMode_storeOfEarlierRelease_isOffByDefault() throws Exception {
+    void protectedMode_forAStoreOfAnOlderVersion_isDisabledByDefault() throws Exception {
         makeStore();
         Path meta = host.working.resolve("data/meta.json");
         String old = "\"store_id\" : \"8c0e4df2-4f0c-4ba4-a0a5-8a7d3dc2f6a4\"";

@@ -262,7 +262,7 @@ final class ClusterSettingsBuilderTest {
     }
 
     @Test
-    void build_peersOrClusterAddressAlone_isRejected() {
+    void build_withOnlyPeersOrOnlyAClusterAddress_isRejected() {
         host.flags.put("network.peers", "node-a:7000");
         assertThat(host.failure())
                 .isEqualTo(

@@ -42,7 +42,7 @@ final class DeploymentFilesTest {
     void deploymentFiles_useOnlyKnownEnvironmentVariables() throws IOException {
         Set<String> known =
                 new HashSet<>(Set.of("SIERRA_JAVA_OPTS", "SIERRA_HEAP", Host.INSTALLATION));
-        Options.ALL.values().forEach(option -> known.add(option.environmentName()));
+        ConfigOptions.ALL.values().forEach(option -> known.add(option.environmentName()));
         int count = 0;
         for (Path file : files()) {
             for (String name :

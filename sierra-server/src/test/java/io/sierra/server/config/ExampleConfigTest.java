@@ -18,9 +18,9 @@ final class ExampleConfigTest {
         ConfigFile example = ConfigFile.read(EXAMPLE);
 
         assertThat(example.values().keySet())
-                .containsExactlyInAnyOrderElementsOf(Options.ALL.keySet());
-        for (Option<?> option : Options.ALL.values()) {
-            RawValue value = Objects.requireNonNull(example.values().get(option.key()));
+                .containsExactlyInAnyOrderElementsOf(ConfigOptions.ALL.keySet());
+        for (ConfigOption<?> option : ConfigOptions.ALL.values()) {
+            RawSettingValue value = Objects.requireNonNull(example.values().get(option.key()));
             assertThat(option.type().parse(value.text()))
                     .as(option.key())
                     .isEqualTo(option.defaultValue());
@@ -31,7 +31,7 @@ final class ExampleConfigTest {
     void exampleFile_explainsEachIgnoredSetting() throws Exception {
         String text = Files.readString(EXAMPLE);
 
-        for (Option<?> option : Options.ALL.values()) {
+        for (ConfigOption<?> option : ConfigOptions.ALL.values()) {
             String name = option.key().substring(option.key().indexOf('.') + 1);
             String group = option.key().split("\\.", -1)[0];
             String described =

@@ -251,13 +251,13 @@ final class SettingsLoaderTest {
 
     @Test
     void environmentVariableNames_areUnique() {
-        assertThat(Options.ALL.values().stream().map(Option::environmentName))
+        assertThat(ConfigOptions.ALL.values().stream().map(ConfigOption::environmentName))
                 .doesNotHaveDuplicates()
                 .contains("SIERRA_NETWORK_CLIENT_ADDRESS", "SIERRA_DIR");
     }
 
     @Test
-    void load_ignoredSettings_warnOnlyIfNotAtDefault() throws Exception {
+    void load_ignoredSettingWithNonDefaultValue_warns() throws Exception {
         host.write(
                 "sierra.toml",
                 "segment.compression = true\nheartbeat.interval_ms = 500\nnetwork.mdns = false");
@@ -336,7 +336,7 @@ final class SettingsLoaderTest {
     }
 
     @Test
-    void archiveGrace_isOneMinuteUnlessSet() throws Exception {
+    void archiveGracePeriod_defaultsToOneMinute() throws Exception {
         assertThat(host.config().archiveGrace())
                 .hasSeconds(60)
                 .isEqualTo(ArchiveTiming.DEFAULT.grace());

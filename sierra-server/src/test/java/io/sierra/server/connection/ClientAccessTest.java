@@ -60,7 +60,7 @@ final class ClientAccessTest {
     }
 
     @Test
-    void defaultUserProtectedOrDisabled_nopassUsersCanLogInRemotely() throws Exception {
+    void passwordlessUsers_canLogInRemotely_ifDefaultUserIsSecured() throws Exception {
         change("default", ">secret");
         assertThat(canLogIn("guest", OTHER_MACHINE)).isTrue();
         change("default", "nopass", "off");

@@ -33,7 +33,7 @@ final class PushFlowTest {
     }
 
     @Test
-    void firstWaiterUsesTheCapacity_nextWaiterKeepsWaiting() {
+    void nextWaiter_staysPaused_ifTheFirstWaiterRefillsTheBuffer() {
         flow.onEncoded(1);
         flow.await(() -> flow.onEncoded(LOW_BYTES + 1));
         await("next");

@@ -2,7 +2,7 @@ package io.sierra.server.connection;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.sierra.server.testing.TestIdentity;
+import io.sierra.server.testing.TestTlsIdentity;
 import io.sierra.server.tls.TlsContext;
 import io.sierra.server.tls.TlsFiles;
 import io.sierra.testing.IntegrationTest;
@@ -22,8 +22,9 @@ final class TlsEntranceTest {
     @TempDir private Path directory;
 
     @Test
-    void tlsOnlyServer_acceptsPlaintextOnlyLocallyAndWithoutClientCertificates() throws Exception {
-        TestIdentity identity = TestIdentity.create(directory, "server");
+    void tlsOnlyServer_acceptsLocalPlaintext_unlessClientCertificatesAreRequired()
+            throws Exception {
+        TestTlsIdentity identity = TestTlsIdentity.create(directory, "server");
 
         try (TlsContext context = context(identity, null)) {
             TlsEntrance withPlaintext = new TlsEntrance(ADDRESS, /* isOnly= */ false, context);
@@ -43,7 +44,7 @@ final class TlsEntranceTest {
         return new InetSocketAddress(InetAddress.ofLiteral(address), port);
     }
 
-    private static TlsContext context(TestIdentity identity, @Nullable Path clientAuthorities)
+    private static TlsContext context(TestTlsIdentity identity, @Nullable Path clientAuthorities)
             throws Exception {
         return TlsContext.of(
                 new TlsFiles(identity.certificate(), identity.key(), null, clientAuthorities));

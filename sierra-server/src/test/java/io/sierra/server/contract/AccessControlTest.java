@@ -5,8 +5,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.sierra.server.access.AccessOptions;
 import io.sierra.server.testing.AbstractServerTest;
 import io.sierra.server.testing.RealServer;
-import io.sierra.server.testing.Reply;
 import io.sierra.server.testing.RespClient;
+import io.sierra.server.testing.RespReply;
 import io.sierra.testing.IntegrationTest;
 import io.sierra.testing.ScaledTest;
 import java.io.IOException;
@@ -35,8 +35,8 @@ class AccessControlTest extends AbstractServerTest<RealServer> {
         return new RealServer(s -> s.access = new AccessOptions("secret", null, null, true));
     }
 
-    private static List<String> texts(Reply reply) {
-        return reply.elements().stream().map(Reply::string).toList();
+    private static List<String> texts(RespReply reply) {
+        return reply.elements().stream().map(RespReply::string).toList();
     }
 
     private void makeAlice(String... rules) throws IOException {
@@ -90,7 +90,7 @@ class AccessControlTest extends AbstractServerTest<RealServer> {
     }
 
     @Test
-    void auth_everyForm_logsIn() throws IOException {
+    void everyAuthSyntax_authenticatesTheUser() throws IOException {
         assertThat(client.call("AUTH", "wrong")).isEqualTo(WRONG);
         assertThat(client.call("AUTH", "default", "wrong")).isEqualTo(WRONG);
         assertThat(client.call("AUTH", "nobody", "secret")).isEqualTo(WRONG);
@@ -133,23 +133,23 @@ class AccessControlTest extends AbstractServerTest<RealServer> {
         makeAlice("~order-*", "+@read", "-get", "&sierra:*", ">hatter");
 
         assertThat(client.call("ACL", "WHOAMI")).isEqualTo("$7\r\ndefault\r\n");
-        assertThat(texts(Reply.parse(client.call("ACL", "USERS"))))
+        assertThat(texts(RespReply.parse(client.call("ACL", "USERS"))))
                 .containsExactly("alice", "default");
-        assertThat(texts(Reply.parse(client.call("ACL", "LIST"))))
+        assertThat(texts(RespReply.parse(client.call("ACL", "LIST"))))
                 .anyMatch(line ->
                         line.matches(
                                 "user alice on #[0-9a-f]{64} #pbkdf2:\\S+ ~order-\\* &sierra:\\*"
                                         + " -@all \\+@read -get"));
-        Reply alice = Reply.parse(client.call("ACL", "GETUSER", "alice"));
+        RespReply alice = RespReply.parse(client.call("ACL", "GETUSER", "alice"));
         assertThat(texts(alice.get("flags"))).containsExactly("on");
         assertThat(texts(alice.get("passwords"))).hasSize(2);
         assertThat(alice.get("commands").string()).isEqualTo("-@all +@read -get");
         assertThat(alice.get("keys").string()).isEqualTo("~order-*");
-        assertThat(Reply.parse(client.call("ACL", "GETUSER", "bob")).isNull()).isTrue();
-        assertThat(texts(Reply.parse(client.call("ACL", "CAT"))))
+        assertThat(RespReply.parse(client.call("ACL", "GETUSER", "bob")).isNull()).isTrue();
+        assertThat(texts(RespReply.parse(client.call("ACL", "CAT"))))
                 .contains("read", "write", "pubsub", "admin", "dangerous", "connection")
                 .doesNotContain("all");
-        assertThat(texts(Reply.parse(client.call("ACL", "CAT", "write"))))
+        assertThat(texts(RespReply.parse(client.call("ACL", "CAT", "write"))))
                 .containsExactly(
                         "eappend",
                         "emappend",
@@ -164,8 +164,9 @@ class AccessControlTest extends AbstractServerTest<RealServer> {
                         "xnack",
                         "xclaim",
                         "xautoclaim");
-        assertThat(Reply.parse(client.call("ACL", "GENPASS")).string()).matches("[0-9a-f]{64}");
-        assertThat(Reply.parse(client.call("ACL", "GENPASS", "5")).string()).matches("[0-9a-f]{2}");
+        assertThat(RespReply.parse(client.call("ACL", "GENPASS")).string()).matches("[0-9a-f]{64}");
+        assertThat(RespReply.parse(client.call("ACL", "GENPASS", "5")).string())
+                .matches("[0-9a-f]{2}");
         assertThat(client.call("ACL", "SETUSER", "bob", "+nosuch"))
                 .isEqualTo(
                         "-ERR Error in ACL SETUSER modifier '+nosuch': Unknown command or category"
@@ -327,7 +328,7 @@ class AccessControlTest extends AbstractServerTest<RealServer> {
         client.call("ACL", "SETUSER", "bob", "on");
         assertThat(client.call("EXEC")).contains("-ERR Command not allowed");
         client.call("ACL", "SETUSER", "carol", "on");
-        assertThat(texts(Reply.parse(client.call("ACL", "USERS"))))
+        assertThat(texts(RespReply.parse(client.call("ACL", "USERS"))))
                 .containsExactly("carol", "default");
     }
 
@@ -338,7 +339,7 @@ class AccessControlTest extends AbstractServerTest<RealServer> {
         client.call("MULTI");
         client.call("ACL", "SETUSER", "alice", ">wonderland");
         client.call("ACL", "WHOAMI");
-        Reply replies = Reply.parse(client.call("EXEC"));
+        RespReply replies = RespReply.parse(client.call("EXEC"));
 
         assertThat(replies.elements().get(0).text()).startsWith("ERR Command not allowed inside a");
         assertThat(replies.elements().get(1).string()).isEqualTo("default");

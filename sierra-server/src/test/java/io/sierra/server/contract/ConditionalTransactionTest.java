@@ -42,8 +42,8 @@ class ConditionalTransactionTest extends AbstractServerTest<RealServer> {
         "{shop}größe, exists, false",
         "{shop}größe, 0, false"
     })
-    void checkResult_commitsOrAbortsAllEvents(String stream, String expected, boolean isMet)
-            throws IOException {
+    void versionCheck_commitsOrAbortsTheWholeTransaction(
+            String stream, String expected, boolean isMet) throws IOException {
         call("MULTI");
         assertThat(call("ECHECK " + stream + " " + expected)).isEqualTo("+QUEUED\r\n");
         call("EAPPEND {shop}order Placed");

@@ -5,8 +5,8 @@ import static io.sierra.server.contract.ContainsSearchClient.TAG;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.sierra.server.testing.RealCluster;
-import io.sierra.server.testing.Reply;
 import io.sierra.server.testing.RespClient;
+import io.sierra.server.testing.RespReply;
 import io.sierra.testing.SystemTest;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -71,7 +71,7 @@ class ContainsFilterClusterTest {
     }
 
     /** Returns the replies for a range with one visible event followed by hidden events. */
-    private static List<Reply> pagesAtTheEnd(
+    private static List<RespReply> pagesAtTheEnd(
             ContainsSearchClient searches, String partition, String text) throws IOException {
         return List.of(
                 searches.call("EPSCAN", partition, "11004", "+", "CONTAINS", text, "COUNT", "1"),

@@ -5,8 +5,8 @@ import static io.sierra.server.contract.ContainsSearchClient.TAG;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.sierra.server.testing.RealServer;
-import io.sierra.server.testing.Reply;
 import io.sierra.server.testing.RespClient;
+import io.sierra.server.testing.RespReply;
 import io.sierra.testing.IntegrationTest;
 import java.io.IOException;
 import java.util.List;
@@ -74,7 +74,7 @@ class ContainsFilterTest {
         searches.call("EAPPEND", STREAM, "Grown", "METADATA", filler + "öl");
 
         assertThat(find("ÖL")).containsExactly(30L, 31L);
-        Reply page = searches.call("EPSCAN", PARTITION, "-", "+", "CONTAINS", "öl");
+        RespReply page = searches.call("EPSCAN", PARTITION, "-", "+", "CONTAINS", "öl");
         assertThat(page.events()).isEmpty();
         assertThat(page.get("next").number()).isEqualTo(21);
         assertThat(find("xxx")).as("pages that are full").hasSize(32).doesNotHaveDuplicates();

@@ -2,8 +2,8 @@ package io.sierra.server.contract;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.sierra.server.testing.Reply;
 import io.sierra.server.testing.RespClient;
+import io.sierra.server.testing.RespReply;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
@@ -18,9 +18,9 @@ record ContainsSearchClient(RespClient client) {
 
     static final String STREAM = TAG + "-Käufe";
 
-    Reply call(String... words) throws IOException {
-        Reply reply =
-                Reply.parse(
+    RespReply call(String... words) throws IOException {
+        RespReply reply =
+                RespReply.parse(
                         client.call(
                                 Stream.of(words)
                                         .map(ContainsSearchClient::asBytes)
@@ -61,7 +61,7 @@ record ContainsSearchClient(RespClient client) {
         List<Long> found = new ArrayList<>();
         String start = end.equals("+") ? "-" : "+";
         while (true) {
-            Reply page = call(joined(options, command, name, start, end, "CONTAINS", text));
+            RespReply page = call(joined(options, command, name, start, end, "CONTAINS", text));
             page.events().forEach(event -> found.add(event.get("partition_sequence").number()));
             if (page.get("next").isNull()) {
                 return found;
@@ -84,7 +84,7 @@ record ContainsSearchClient(RespClient client) {
                     command.equals("EREAD") ? "STREAMS" : "PARTITIONS",
                     name,
                     Long.toString(next));
-            Reply page = call(words.toArray(String[]::new)).elements().getLast();
+            RespReply page = call(words.toArray(String[]::new)).elements().getLast();
             page.events().forEach(event -> found.add(event.get("partition_sequence").number()));
             next = page.get("next").number();
         }

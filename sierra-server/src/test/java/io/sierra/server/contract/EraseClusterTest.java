@@ -3,8 +3,8 @@ package io.sierra.server.contract;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.sierra.server.testing.RealCluster;
-import io.sierra.server.testing.Reply;
 import io.sierra.server.testing.RespClient;
+import io.sierra.server.testing.RespReply;
 import io.sierra.testing.SystemTest;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -73,7 +73,7 @@ class EraseClusterTest {
                 try (RespClient reader = cluster.connect(node)) {
                     assertThat(reader.callWithText("ESCAN", stream, "-", "+")).endsWith("*0\r\n");
                     assertThat(reader.callWithText("EXISTS", stream)).isEqualTo(":0\r\n");
-                    Reply generation = Reply.parse(reader.callWithText("ESLIFE", stream));
+                    RespReply generation = RespReply.parse(reader.callWithText("ESLIFE", stream));
                     assertThat(generation.get("begins").number()).isEqualTo(round % NODES + 1);
                     assertThat(generation.get("first_version").isNull()).isTrue();
                     assertThat(generation.get("can_expire").number()).isOne();

@@ -7,8 +7,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.sierra.protocol.id.StreamId;
 import io.sierra.server.testing.AbstractServerTest;
 import io.sierra.server.testing.RealServer;
-import io.sierra.server.testing.Reply;
 import io.sierra.server.testing.RespClient;
+import io.sierra.server.testing.RespReply;
 import io.sierra.testing.IntegrationTest;
 import java.io.IOException;
 import org.junit.jupiter.api.BeforeEach;
@@ -38,32 +38,32 @@ class EraseTest extends AbstractServerTest<RealServer> {
         return new String(text.getBytes(UTF_8), ISO_8859_1);
     }
 
-    private Reply call(String command) throws IOException {
-        return Reply.parse(client.call(bytesOf(command).split(" ")));
+    private RespReply call(String command) throws IOException {
+        return RespReply.parse(client.call(bytesOf(command).split(" ")));
     }
 
     @Test
     void erasedEvents_haveNoContentInAnyReply() throws IOException {
-        Reply reply = call("EERASE 客户-1 0 1");
+        RespReply reply = call("EERASE 客户-1 0 1");
 
         assertThat(reply.get("events").number()).isEqualTo(2);
         assertThat(reply.get("last_version").number()).isEqualTo(1);
         for (String scan : new String[] {"ESCAN 客户-1 - +", "ESCAN 客户-1 - + PREVIEW 9"}) {
-            Reply erased = call(scan).events().getFirst();
+            RespReply erased = call(scan).events().getFirst();
             assertThat(erased.get("event_name").text()).isEqualTo("$erased");
             assertThat(erased.get("erased").text()).isEqualTo("Named");
             assertThat(erased.get("payload").text()).isEmpty();
-            Reply left = call(scan).events().getLast();
+            RespReply left = call(scan).events().getLast();
             assertThat(left.get("payload").text()).isEqualTo(bytesOf("安"));
             assertThat(left.map()).doesNotContainKey("erased");
         }
-        Reply node = call("EERASED 客户-1").elements().getFirst();
+        RespReply node = call("EERASED 客户-1").elements().getFirst();
         assertThat(node.get("waiting").number()).isEqualTo(1);
     }
 
     @Test
     void retryWithSameId_doesNotEraseNewerEvents() throws IOException {
-        Reply first = call("EERASE 客户-1 - + EVENT_ID " + ID);
+        RespReply first = call("EERASE 客户-1 - + EVENT_ID " + ID);
         client.callWithText("EAPPEND", "客户-1", "Named", "Bea");
 
         assertThat(call("EERASE 客户-1 - + EVENT_ID " + ID)).isEqualTo(first);

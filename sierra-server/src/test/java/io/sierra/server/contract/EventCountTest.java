@@ -132,14 +132,14 @@ class EventCountTest extends AbstractServerTest<RealServer> {
     }
 
     @Test
-    void shortCount_afterClientHalfClose_isAnswered() throws IOException {
+    void fastCountCommand_isAnsweredAfterClientHalfClose() throws IOException {
         client.send("ECOUNT", "PREFIX", "order-", "BY", "NAME");
         client.endOutput();
         assertThat(client.readToEnd()).startsWith("*6\r\n");
     }
 
     @Test
-    void longCount_afterClientHalfClose_isCanceled() throws IOException {
+    void slowCountCommand_isCanceledAfterClientHalfClose() throws IOException {
         for (int i = 0; i < 40; i++) {
             client.call(("EMAPPEND " + KEY + " long E".repeat(500)).split(" "));
         }

@@ -5,8 +5,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.sierra.protocol.id.StreamId;
 import io.sierra.server.testing.RealCluster;
 import io.sierra.server.testing.RealServer;
-import io.sierra.server.testing.Reply;
 import io.sierra.server.testing.RespClient;
+import io.sierra.server.testing.RespReply;
 import io.sierra.storage.StoreOptions;
 import io.sierra.testing.IntegrationTest;
 import java.io.IOException;
@@ -115,15 +115,15 @@ class ExpiredEventReadTest {
         client.close();
     }
 
-    private static Reply call(RespClient client, String command) throws IOException {
-        return Reply.parse(client.call(command.split(" ")));
+    private static RespReply call(RespClient client, String command) throws IOException {
+        return RespReply.parse(client.call(command.split(" ")));
     }
 
-    private Reply call(String command) throws IOException {
+    private RespReply call(String command) throws IOException {
         return call(client, command);
     }
 
-    private static List<Long> numbers(List<Reply> events, String field) {
+    private static List<Long> numbers(List<RespReply> events, String field) {
         return events.stream().map(event -> event.get(field).number()).toList();
     }
 
@@ -146,7 +146,7 @@ class ExpiredEventReadTest {
         List<Long> found = new ArrayList<>();
         String from = isBackwards ? "+" : "-";
         for (int pages = 0; pages < 20; pages++) {
-            Reply page =
+            RespReply page =
                     call(
                             "%s %s %s COUNT 1%s"
                                     .formatted(command, from, isBackwards ? "-" : "+", options));
@@ -204,7 +204,7 @@ class ExpiredEventReadTest {
                                 call("EPREAD COUNT 2 PARTITIONS 0 7").get("0").elements(),
                                 "partition_sequence"))
                 .isEqualTo(left("trimmed"));
-        Reply filtered = call("EREAD NAMES 1 Named STREAMS reborn 0").get("reborn");
+        RespReply filtered = call("EREAD NAMES 1 Named STREAMS reborn 0").get("reborn");
         assertThat(numbers(filtered.events(), "stream_version")).isEqualTo(left("reborn"));
         assertThat(
                         call("EREAD CONTAINS text STREAMS emptied 0")
@@ -215,9 +215,9 @@ class ExpiredEventReadTest {
     }
 
     /** Collects pushed events up to the next {@code caughtup}, and returns its positions. */
-    private Reply catchUp(List<Reply> events) throws IOException {
+    private RespReply catchUp(List<RespReply> events) throws IOException {
         while (true) {
-            List<Reply> push = Reply.read(client).elements();
+            List<RespReply> push = RespReply.read(client).elements();
             if (push.getFirst().text().equals("caughtup")) {
                 return push.getLast();
             }
@@ -232,7 +232,7 @@ class ExpiredEventReadTest {
         for (String from : List.of("0", "3", "TIME 1001", "LATEST")) {
             for (String stream : STREAMS) {
                 String id = call("ESUB %s FROM %s WITH CAUGHTUP".formatted(stream, from)).text();
-                List<Reply> events = new ArrayList<>();
+                List<RespReply> events = new ArrayList<>();
 
                 assertThat(catchUp(events).get(stream).number()).as(stream).isEqualTo(end(stream));
 
@@ -246,7 +246,7 @@ class ExpiredEventReadTest {
     @Test
     void partitionSubscription_receivesTrimTombstones_butNoEraseTombstones() throws IOException {
         call("EPSUB * FROM TIME 1001 WITH CAUGHTUP NAMES 3 Named StreamTrimmed StreamErased");
-        List<Reply> events = new ArrayList<>();
+        List<RespReply> events = new ArrayList<>();
 
         assertThat(catchUp(events).elements().getLast().number()).isGreaterThan(LONG + 20);
 
@@ -281,7 +281,7 @@ class ExpiredEventReadTest {
                         .isEqualTo(ids);
             }
             assertThat(call("XREVRANGE " + stream + " + -").elements()).hasSize(length);
-            Reply read = call("XREAD STREAMS " + stream + " 1001-1");
+            RespReply read = call("XREAD STREAMS " + stream + " 1001-1");
             assertThat(read.isNull() ? List.of() : read.get(stream).elements()).hasSize(length);
             assertThat(call("XLEN " + stream).number()).as(stream).isEqualTo(length);
             assertThat(
@@ -310,7 +310,7 @@ class ExpiredEventReadTest {
         assertThat(call("EERASED reborn").elements().getFirst().get("waiting").number())
                 .isEqualTo(stage == Stage.HIDDEN ? 1 : 0);
         for (String stream : STREAMS) {
-            Reply generation = call("ESLIFE " + stream);
+            RespReply generation = call("ESLIFE " + stream);
             assertThat(generation.get("begins").number())
                     .as(stream)
                     .isEqualTo(stream.equals("deleted") || stream.equals("reborn") ? 5 : 0);

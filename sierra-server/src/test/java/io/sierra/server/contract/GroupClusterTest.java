@@ -3,8 +3,8 @@ package io.sierra.server.contract;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.sierra.server.testing.RealCluster;
-import io.sierra.server.testing.Reply;
 import io.sierra.server.testing.RespClient;
+import io.sierra.server.testing.RespReply;
 import io.sierra.testing.SystemTest;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -32,7 +32,7 @@ class GroupClusterTest {
     private static void awaitPartitions(RespClient member, int count) throws IOException {
         int partitions = -1;
         while (partitions != count) {
-            List<Reply> push = Reply.parse(member.readFrame()).elements();
+            List<RespReply> push = RespReply.parse(member.readFrame()).elements();
             if (push.get(0).string().equals("assigned")) {
                 partitions = push.get(2).elements().size() / 2;
             }

@@ -5,8 +5,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.sierra.server.testing.RealCluster;
 import io.sierra.server.testing.RealServer;
-import io.sierra.server.testing.Reply;
 import io.sierra.server.testing.RespClient;
+import io.sierra.server.testing.RespReply;
 import io.sierra.testing.IntegrationTest;
 import io.sierra.testing.SystemTest;
 import java.io.IOException;
@@ -58,7 +58,7 @@ class GroupCorruptionTest {
 
     private static long append(RespClient client, String stream, String name, String payload)
             throws IOException {
-        return Reply.parse(client.call("EAPPEND", stream, name, "PAYLOAD", payload))
+        return RespReply.parse(client.call("EAPPEND", stream, name, "PAYLOAD", payload))
                 .get("partition_id")
                 .number();
     }
@@ -94,7 +94,7 @@ class GroupCorruptionTest {
                     || !TestGroupMember.groupAt(client).map().containsKey("unreadable")) {}
 
             assertThat(TestGroupMember.groupAt(client).get("unreadable").elements())
-                    .extracting(Reply::number)
+                    .extracting(RespReply::number)
                     .containsExactly(corrupt);
         }
     }
@@ -147,7 +147,7 @@ class GroupCorruptionTest {
 
     private static boolean isUnreadable(RespClient client) throws IOException {
         client.call("HELLO", "3");
-        List<Reply> groups = Reply.parse(client.call("ESUBS", "GROUPS")).elements();
+        List<RespReply> groups = RespReply.parse(client.call("ESUBS", "GROUPS")).elements();
         return groups.stream().anyMatch(group -> group.map().containsKey("unreadable"));
     }
 

@@ -3,8 +3,8 @@ package io.sierra.server.contract;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.sierra.server.testing.RealServer;
-import io.sierra.server.testing.Reply;
 import io.sierra.server.testing.RespClient;
+import io.sierra.server.testing.RespReply;
 import io.sierra.testing.IntegrationTest;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -59,17 +59,19 @@ class GroupRebalanceTest {
             if (!user.isEmpty()) {
                 assertThat(connection.call("AUTH", user, "x")).isEqualTo("+OK\r\n");
             }
-            id = Reply.parse(connection.call(("EPSUB * FROM 0 " + options).split(" "))).string();
+            id =
+                    RespReply.parse(connection.call(("EPSUB * FROM 0 " + options).split(" ")))
+                            .string();
             connection.readFrame(); // subscription confirmation
         }
 
         void next() throws IOException {
-            List<Reply> push = Reply.parse(connection.readFrame()).elements();
+            List<RespReply> push = RespReply.parse(connection.readFrame()).elements();
             if (push.get(0).string().equals("assigned")) {
                 partitions = push.get(2).elements().size() / 2;
             } else {
                 lastCursor = push.get(2).number();
-                Reply event = push.get(3);
+                RespReply event = push.get(3);
                 events.add(
                         event.get("stream_id").string()
                                 + "@"
@@ -189,7 +191,7 @@ class GroupRebalanceTest {
     }
 
     @Test
-    void window_isBounded() throws IOException {
+    void inFlightWindow_isBounded() throws IOException {
         client.call("HELLO", "3");
         assertThat(client.call("EPSUB", "*", "WINDOW", "100001", "WITH", "GROUP", "g"))
                 .startsWith("-INVALIDARG WINDOW of a consumer group member must be at most 100000");

@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.sierra.server.testing.AbstractServerTest;
 import io.sierra.server.testing.RealServer;
-import io.sierra.server.testing.Reply;
+import io.sierra.server.testing.RespReply;
 import io.sierra.testing.IntegrationTest;
 import java.io.IOException;
 import java.util.List;
@@ -39,7 +39,7 @@ class GroupTimeoutTest extends AbstractServerTest<RealServer> {
         }
     }
 
-    private List<Reply> hangs() throws IOException {
+    private List<RespReply> hangs() throws IOException {
         return TestGroupMember.groupAt(client).get("members").elements().stream()
                 .filter(member -> member.map().containsKey("hang"))
                 .map(member -> member.get("hang"))
@@ -65,7 +65,7 @@ class GroupTimeoutTest extends AbstractServerTest<RealServer> {
                     .contains("2000 ms (group.member_timeout_ms)");
             assertThat(silent.call("EACK", silent.id, "0").text()).startsWith("NOTFOUND ");
             assertThat(other.errors).isEmpty();
-            Reply group = TestGroupMember.groupAt(client);
+            RespReply group = TestGroupMember.groupAt(client);
             assertThat(group.get("members").elements()).hasSize(1);
             assertThat(group.get("last_timeout").get("client").string()).isEqualTo("silent");
         }
@@ -109,7 +109,7 @@ class GroupTimeoutTest extends AbstractServerTest<RealServer> {
 
     private String streamOf(TestGroupMember worker) throws IOException {
         for (int i = 0; ; i++) {
-            Reply appended = Reply.parse(client.call("EAPPEND", "s-" + i, "Other"));
+            RespReply appended = RespReply.parse(client.call("EAPPEND", "s-" + i, "Other"));
             if (worker.partitions.contains((int) appended.get("partition_id").number())) {
                 return "s-" + i;
             }

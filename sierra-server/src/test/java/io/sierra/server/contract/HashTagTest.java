@@ -5,8 +5,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.sierra.server.cli.CommandLineResult;
 import io.sierra.server.testing.AbstractServerTest;
 import io.sierra.server.testing.RealServer;
-import io.sierra.server.testing.Reply;
 import io.sierra.server.testing.RespClient;
+import io.sierra.server.testing.RespReply;
 import io.sierra.testing.IntegrationTest;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
@@ -56,7 +56,7 @@ class HashTagTest extends AbstractServerTest<RealServer> {
         client.call("MULTI");
         call("EAPPEND S OrderPlaced EXPECTED_VERSION empty", "{order-1}");
         call("EAPPEND S PaymentAsked EXPECTED_VERSION empty", "{order-1}:payment");
-        assertThat(Reply.parse(client.call("EXEC")).elements())
+        assertThat(RespReply.parse(client.call("EXEC")).elements())
                 .hasSize(2)
                 .allMatch(reply -> reply.get("partition_key").string().equals(KEY));
 
@@ -66,12 +66,12 @@ class HashTagTest extends AbstractServerTest<RealServer> {
                 .doesNotStartWith("-");
         assertThat(call("EMAPPEND " + KEY + " a E S E", "{order-2}"))
                 .startsWith("-INVALIDARG partition key of stream {order-2} must be ");
-        assertThat(Reply.parse(client.call("EPSCAN", KEY, "-", "+")).events()).hasSize(4);
+        assertThat(RespReply.parse(client.call("EPSCAN", KEY, "-", "+")).events()).hasSize(4);
     }
 
     /** Whether a stream id has a tag is decided as in Redis Cluster. */
     @Test
-    void everyCommand_findsTheStreamWithoutAKey() throws IOException {
+    void everyCommand_findsATaggedStreamWithoutAPartitionKey() throws IOException {
         client.call("HELLO", "3");
         for (String stream :
                 List.of(
@@ -169,7 +169,7 @@ class HashTagTest extends AbstractServerTest<RealServer> {
                         home, "import", file.toString(), "--address", address, "--skip-bad");
         assertThat(run.out()).contains("4 new, 0 already there, 1 failed");
         assertThat(run.err()).contains("line 5: partition_key differs from earlier lines");
-        assertThat(Reply.parse(client.call("EPSCAN", KEY, "-", "+")).events())
+        assertThat(RespReply.parse(client.call("EPSCAN", KEY, "-", "+")).events())
                 .extracting(event -> event.get("partition_key").string())
                 .containsExactly(KEY, KEY, KEY);
         assertThat(client.call("ESVER", "order-1", "PARTITION_KEY", OTHER_KEY)).isEqualTo(":0\r\n");

@@ -4,8 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.sierra.server.testing.AbstractServerTest;
 import io.sierra.server.testing.RealServer;
-import io.sierra.server.testing.Reply;
 import io.sierra.server.testing.RespClient;
+import io.sierra.server.testing.RespReply;
 import io.sierra.testing.IntegrationTest;
 import java.io.IOException;
 import java.util.ArrayList;
@@ -124,21 +124,21 @@ class HiddenStreamsTest extends AbstractServerTest<RealServer> {
     @Test
     void partitionScan_fillsPagesWithVisibleEvents() throws IOException {
         List<Long> sequences = new ArrayList<>();
-        Reply page = Reply.parse(alice.call("EPSCAN", KEY, "-", "+", "COUNT", "2"));
+        RespReply page = RespReply.parse(alice.call("EPSCAN", KEY, "-", "+", "COUNT", "2"));
         while (page.get("has_more").bool()) {
             assertThat(page.events()).hasSize(2);
             long last = 0;
-            for (Reply event : page.events()) {
+            for (RespReply event : page.events()) {
                 assertThat(event.get("stream_id").string()).isEqualTo("order-1");
                 last = event.get("partition_sequence").number();
                 sequences.add(last);
             }
-            page = Reply.parse(alice.call("EPSCAN", KEY, "" + (last + 1), "+", "COUNT", "2"));
+            page = RespReply.parse(alice.call("EPSCAN", KEY, "" + (last + 1), "+", "COUNT", "2"));
         }
         page.events().forEach(event -> sequences.add(event.get("partition_sequence").number()));
 
         assertThat(sequences).containsExactly(1L, 3L, 5L, 7L, 9L);
-        assertThat(Reply.parse(alice.call("EPREAD", "PARTITIONS", KEY, "0")).elements().get(1))
+        assertThat(RespReply.parse(alice.call("EPREAD", "PARTITIONS", KEY, "0")).elements().get(1))
                 .satisfies(events -> assertThat(events.elements()).hasSize(5));
     }
 

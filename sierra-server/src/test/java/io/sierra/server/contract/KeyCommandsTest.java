@@ -98,7 +98,7 @@ class KeyCommandsTest extends AbstractServerTest<TestServer> {
     }
 
     @Test
-    void serverWithEvents_reportsKeys() throws IOException {
+    void serverWithEvents_reportsANonEmptyKeyspace() throws IOException {
         client.call("EAPPEND", "s", "E");
 
         assertThat(client.call("DBSIZE")).isEqualTo(":1\r\n");

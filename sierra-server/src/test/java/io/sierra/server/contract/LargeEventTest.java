@@ -6,8 +6,8 @@ import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import io.netty.buffer.PooledByteBufAllocator;
 import io.sierra.server.testing.RealServer;
-import io.sierra.server.testing.Reply;
 import io.sierra.server.testing.RespClient;
+import io.sierra.server.testing.RespReply;
 import io.sierra.testing.IntegrationTest;
 import io.sierra.testing.PollingSupport;
 import java.io.IOException;
@@ -39,8 +39,8 @@ class LargeEventTest {
     void start() throws IOException {
         server = RealServer.withLongSegments();
         client = server.connect();
-        Reply appended =
-                Reply.parse(
+        RespReply appended =
+                RespReply.parse(
                         client.call("EAPPEND", "s", "E", "PAYLOAD", PAYLOAD, "METADATA", METADATA));
         id = appended.get("event_id").string();
     }
@@ -53,26 +53,29 @@ class LargeEventTest {
 
     @Test
     void everyReadCommand_returnsLargeEventsIntact() throws IOException {
-        String partition = Reply.parse(client.call("EGET", id)).get("partition_id").number() + "";
+        String partition =
+                RespReply.parse(client.call("EGET", id)).get("partition_id").number() + "";
         for (String protocol : List.of("2", "3")) {
             client.call("HELLO", protocol);
-            assertIsWhole(Reply.parse(client.call("EGET", id)));
-            assertIsWhole(Reply.parse(client.call("ESCAN", "s", "-", "+")).events().getFirst());
+            assertIsWhole(RespReply.parse(client.call("EGET", id)));
+            assertIsWhole(RespReply.parse(client.call("ESCAN", "s", "-", "+")).events().getFirst());
             assertIsWhole(
-                    Reply.parse(client.call("EPSCAN", partition, "-", "+")).events().getFirst());
+                    RespReply.parse(client.call("EPSCAN", partition, "-", "+"))
+                            .events()
+                            .getFirst());
             assertThat(client.call("EREAD", "STREAMS", "s", "0")).contains(PAYLOAD, METADATA);
             assertThat(client.call("EPREAD", "PARTITIONS", partition, "0"))
                     .contains(PAYLOAD, METADATA);
         }
         client.call("ESUB", "s", "FROM", "0");
         assertThat(client.readFrame()).startsWith(">3\r\n+subscribe");
-        assertIsWhole(Reply.parse(client.readFrame()).elements().getLast());
+        assertIsWhole(RespReply.parse(client.readFrame()).elements().getLast());
     }
 
     @Test
     void jsonFormat_returnsLargeEventsIntact() throws IOException {
         client.call("SUBSCRIBE", "sierra:stream:s?from=0");
-        String message = Reply.parse(client.readFrame()).elements().getLast().string();
+        String message = RespReply.parse(client.readFrame()).elements().getLast().string();
         JsonNode event = new ObjectMapper().readTree(message.getBytes(StandardCharsets.ISO_8859_1));
 
         assertThat(event.get("payload").asText().equals(PAYLOAD)).isTrue();
@@ -96,7 +99,7 @@ class LargeEventTest {
 
         List<String> pushes = new ArrayList<>();
         for (int i = 0; i < 20; i++) {
-            assertIsWhole(Reply.parse(nextReply(pushes)));
+            assertIsWhole(RespReply.parse(nextReply(pushes)));
             assertThat(nextReply(pushes))
                     .isEqualTo("$" + ("echo " + i).length() + "\r\necho " + i + "\r\n");
             assertThat(nextReply(pushes)).isEqualTo(":1\r\n");
@@ -122,12 +125,12 @@ class LargeEventTest {
                 greedy.send("SUBSCRIBE", "sierra:stream:s?from=0");
             }
             for (int i = 0; i < 10; i++) {
-                assertIsWhole(Reply.parse(client.call("EGET", id)));
+                assertIsWhole(RespReply.parse(client.call("EGET", id)));
             }
             assertThat(PooledByteBufAllocator.DEFAULT.pinnedDirectMemory())
                     .isLessThan(50L * MEBIBYTE);
             RespClient late = stalled.getFirst();
-            assertIsWhole(Reply.parse(late.readFrame()));
+            assertIsWhole(RespReply.parse(late.readFrame()));
             assertThat(late.readFrame()).contains(PAYLOAD);
             assertThat(late.readFrame()).contains("subscribe");
             assertThat(late.readFrame()).contains("sierra:stream:s?from=0");
@@ -153,7 +156,7 @@ class LargeEventTest {
         assertThat(PooledByteBufAllocator.DEFAULT.pinnedDirectMemory()).isLessThan(MEBIBYTE);
     }
 
-    private static void assertIsWhole(Reply event) {
+    private static void assertIsWhole(RespReply event) {
         // isEqualTo would print megabytes of text on failure.
         assertThat(event.get("payload").string().equals(PAYLOAD)).isTrue();
         assertThat(event.get("metadata").string().equals(METADATA)).isTrue();

@@ -4,8 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.sierra.server.testing.AbstractServerTest;
 import io.sierra.server.testing.RealServer;
-import io.sierra.server.testing.Reply;
 import io.sierra.server.testing.RespClient;
+import io.sierra.server.testing.RespReply;
 import io.sierra.testing.IntegrationTest;
 import java.io.IOException;
 import java.util.ArrayList;
@@ -40,25 +40,26 @@ class PartitionConsumerGroupTest extends AbstractServerTest<RealServer> {
         Worker(String options) throws IOException {
             connection = server.connect();
             connection.call("HELLO", "3");
-            Reply reply =
-                    Reply.parse(connection.callWithText(("EPSUB * FROM 0 " + options).split(" ")));
+            RespReply reply =
+                    RespReply.parse(
+                            connection.callWithText(("EPSUB * FROM 0 " + options).split(" ")));
             id = reply.string();
             connection.readFrame(); // subscription confirmation
         }
 
         /** Reads one push: an event or a partition assignment. */
         String next() throws IOException {
-            Reply push = Reply.parse(connection.readFrame());
+            RespReply push = RespReply.parse(connection.readFrame());
             String kind = push.elements().get(0).string();
             if (kind.equals("assigned")) {
                 partitions = new HashSet<>();
-                List<Reply> positions = push.elements().get(2).elements();
+                List<RespReply> positions = push.elements().get(2).elements();
                 for (int i = 0; i < positions.size(); i += 2) {
                     partitions.add((int) positions.get(i).number());
                 }
             } else {
                 lastCursor = push.elements().get(2).number();
-                Reply event = push.elements().get(3);
+                RespReply event = push.elements().get(3);
                 String stream = RespClient.textOf(event.get("stream_id").string());
                 events.add(stream + "@" + event.get("stream_version").number());
             }
@@ -155,7 +156,8 @@ class PartitionConsumerGroupTest extends AbstractServerTest<RealServer> {
     private List<Integer> partitionsOfNewEvents() throws IOException {
         List<Integer> partitions = new ArrayList<>();
         for (int i = 0; i < 100; i++) {
-            Reply event = Reply.parse(client.call("ESCAN", "s-" + i, "1", "1")).events().get(0);
+            RespReply event =
+                    RespReply.parse(client.call("ESCAN", "s-" + i, "1", "1")).events().get(0);
             partitions.add((int) event.get("partition_id").number());
         }
         return partitions;
@@ -190,7 +192,7 @@ class PartitionConsumerGroupTest extends AbstractServerTest<RealServer> {
         try (Worker worker = new Worker("WITH GROUP g")) {
             worker.readEvents(4);
             client.call("HELLO", "3");
-            Reply group = Reply.parse(client.call("ESUBS", "GROUPS")).elements().get(0);
+            RespReply group = RespReply.parse(client.call("ESUBS", "GROUPS")).elements().get(0);
 
             assertThat(group.get("group").string()).isEqualTo("g");
             assertThat(group.get("lag").number()).isGreaterThanOrEqualTo(4);
@@ -228,7 +230,7 @@ class PartitionConsumerGroupTest extends AbstractServerTest<RealServer> {
             worker.awaitPartitions(PARTITIONS);
         }
 
-        assertThat(Reply.parse(client.call("ESCAN", "$group-mine", "0", "2")).events())
+        assertThat(RespReply.parse(client.call("ESCAN", "$group-mine", "0", "2")).events())
                 .extracting(event -> event.get("event_name").text())
                 .containsExactly("E", "E", "GroupChanged");
     }

@@ -7,8 +7,8 @@ import io.sierra.protocol.id.StreamId;
 import io.sierra.protocol.reply.Failure;
 import io.sierra.server.resp.RespLimits;
 import io.sierra.server.testing.AbstractServerTest;
-import io.sierra.server.testing.Reply;
 import io.sierra.server.testing.RespClient;
+import io.sierra.server.testing.RespReply;
 import io.sierra.server.testing.TestServer;
 import io.sierra.testing.PollingSupport;
 import java.io.IOException;
@@ -50,7 +50,7 @@ class PipelinedTransactionTest extends AbstractServerTest<TestServer> {
 
         for (int i = 0; i < count; i++) {
             skipQueued(3);
-            Reply reply = Reply.read(client);
+            RespReply reply = RespReply.read(client);
             assertThat(reply.elements().get(0).get("stream_version").number()).isEqualTo(2L * i);
             assertThat(reply.elements().get(1).get("stream_version").number())
                     .isEqualTo(2L * i + 1);
@@ -71,7 +71,7 @@ class PipelinedTransactionTest extends AbstractServerTest<TestServer> {
         for (int i = 0; i < rounds; i++) {
             client.readFrame();
             skipQueued(3);
-            Reply reply = Reply.read(client);
+            RespReply reply = RespReply.read(client);
             assertThat(reply.elements().get(0).number()).isEqualTo(2L * i);
             assertThat(reply.elements().get(2).text()).isEqualTo("" + (i - 1)); // -1 is null
             assertThat(client.readFrame()).isEqualTo(":" + i + "\r\n");
@@ -92,7 +92,7 @@ class PipelinedTransactionTest extends AbstractServerTest<TestServer> {
                 transaction(read("t"), append("s"), read("s"), RespClient.request("SELECT", "7")));
         skipQueued(4);
 
-        List<Reply> replies = Reply.read(client).elements();
+        List<RespReply> replies = RespReply.read(client).elements();
         assertThat(replies.get(0).text())
                 .isEqualTo(
                         "READERR partitions of bucket 1 are loading: missing indexes are being"
@@ -105,7 +105,7 @@ class PipelinedTransactionTest extends AbstractServerTest<TestServer> {
 
         client.sendRaw(transaction(read("t")));
         skipQueued(1);
-        assertThat(Reply.read(client).elements().getFirst().text())
+        assertThat(RespReply.read(client).elements().getFirst().text())
                 .startsWith("TRYAGAIN ")
                 .endsWith("; nothing was done, try again");
     }
@@ -243,7 +243,7 @@ class PipelinedTransactionTest extends AbstractServerTest<TestServer> {
             client.call("COMMAND", "DOCS");
         }
         client.call("PING");
-        Reply reply = Reply.parse(client.call("EXEC"));
+        RespReply reply = RespReply.parse(client.call("EXEC"));
 
         assertThat(reply.elements()).hasSize(count + 1);
         assertThat(reply.elements().get(0).isError()).isFalse();

@@ -10,8 +10,8 @@ import ch.qos.logback.classic.spi.ILoggingEvent;
 import ch.qos.logback.core.read.ListAppender;
 import io.sierra.server.testing.RealCluster;
 import io.sierra.server.testing.RealServer;
-import io.sierra.server.testing.Reply;
 import io.sierra.server.testing.RespClient;
+import io.sierra.server.testing.RespReply;
 import io.sierra.testing.IntegrationTest;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -44,14 +44,15 @@ class PoisonEventParkingTest {
         RespClient connect() throws IOException;
     }
 
-    private static String textOf(Reply reply) {
+    private static String textOf(RespReply reply) {
         return new String(reply.text().getBytes(ISO_8859_1), UTF_8);
     }
 
-    private static Reply call(Connector connector, String... words) throws IOException {
+    private static RespReply call(Connector connector, String... words) throws IOException {
         try (RespClient client = connector.connect()) {
             client.call("HELLO", "3");
-            return Reply.parse(new String(client.callWithText(words).getBytes(UTF_8), ISO_8859_1));
+            return RespReply.parse(
+                    new String(client.callWithText(words).getBytes(UTF_8), ISO_8859_1));
         }
     }
 
@@ -59,7 +60,7 @@ class PoisonEventParkingTest {
     private static void append(Connector connector, String... events) throws IOException {
         for (String event : events) {
             String stream = event.substring(0, event.indexOf('@'));
-            Reply reply =
+            RespReply reply =
                     call(connector, "EAPPEND", stream, "E", "PARTITION_KEY", KEY, "PAYLOAD", event);
             assertThat(reply.isError()).as(reply.text()).isFalse();
         }
@@ -72,7 +73,7 @@ class PoisonEventParkingTest {
                 .isEqualTo("OK");
     }
 
-    private static Reply group(Connector connector) throws IOException {
+    private static RespReply group(Connector connector) throws IOException {
         return call(connector, "ESUBS", "GROUPS").elements().getFirst();
     }
 
@@ -83,7 +84,7 @@ class PoisonEventParkingTest {
     }
 
     private static List<String> parked(Connector connector) throws IOException {
-        Reply group = group(connector);
+        RespReply group = group(connector);
         return !group.map().containsKey("set_aside")
                 ? List.of()
                 : group.get("set_aside").elements().stream()
@@ -115,13 +116,15 @@ class PoisonEventParkingTest {
             connection = connector.connect();
             connection.call("HELLO", "3");
             id =
-                    Reply.parse(connection.call("EPSUB * FROM 0 WITH GROUP g NAMES 1 E".split(" ")))
+                    RespReply.parse(
+                                    connection.call(
+                                            "EPSUB * FROM 0 WITH GROUP g NAMES 1 E".split(" ")))
                             .string();
         }
 
         void workUntil(Predicate<String> isPoison, String last) throws IOException {
             while (!done.contains(last)) {
-                List<Reply> push = Reply.read(connection).elements();
+                List<RespReply> push = RespReply.read(connection).elements();
                 if (push.getFirst().string().equals("message")) {
                     String event = textOf(push.get(3).get("payload"));
                     if (isPoison.test(event)) {

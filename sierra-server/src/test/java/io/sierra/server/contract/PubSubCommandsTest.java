@@ -31,7 +31,7 @@ class PubSubCommandsTest extends AbstractServerTest<RealServer> {
 
     @ParameterizedTest
     @EnumSource
-    void channels_areConfirmedIndividually(RespVersion version) throws IOException {
+    void subscribe_confirmsEachChannelSeparately(RespVersion version) throws IOException {
         speak(version);
 
         client.send("SUBSCRIBE", "a", "sierra:stream:s", "a");

@@ -107,7 +107,7 @@ class PubSubMessagesTest {
     }
 
     @Test
-    void latest_startsAfterTheConnectionsEarlierAppends() throws IOException {
+    void subscriptionFromLatest_skipsEarlierAppendsOfItsConnection() throws IOException {
         speak(RespVersion.RESP3);
         String append = RespClient.request("EAPPEND", "s", "E");
         for (int round = 0; round < 50; round++) {

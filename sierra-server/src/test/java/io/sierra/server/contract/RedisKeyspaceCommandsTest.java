@@ -4,8 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.sierra.server.testing.AbstractServerTest;
 import io.sierra.server.testing.RealServer;
-import io.sierra.server.testing.Reply;
 import io.sierra.server.testing.RespClient;
+import io.sierra.server.testing.RespReply;
 import io.sierra.testing.IntegrationTest;
 import java.io.IOException;
 import java.util.ArrayList;
@@ -32,15 +32,15 @@ class RedisKeyspaceCommandsTest extends AbstractServerTest<RealServer> {
         assertThat(client.call(command.toArray(String[]::new))).startsWith("*12\r\n");
     }
 
-    private Reply call(String command) throws IOException {
-        return Reply.parse(client.call(command.split(" ")));
+    private RespReply call(String command) throws IOException {
+        return RespReply.parse(client.call(command.split(" ")));
     }
 
-    private static List<String> strings(Reply array) {
-        return array.elements().stream().map(Reply::string).toList();
+    private static List<String> strings(RespReply array) {
+        return array.elements().stream().map(RespReply::string).toList();
     }
 
-    private static List<String> ids(Reply entries) {
+    private static List<String> ids(RespReply entries) {
         return entries.elements().stream()
                 .map(entry -> entry.elements().getFirst().string())
                 .toList();
@@ -52,7 +52,7 @@ class RedisKeyspaceCommandsTest extends AbstractServerTest<RealServer> {
         String cursor = "0";
         do {
             String command = "SCAN " + cursor + options;
-            List<Reply> reply = Reply.parse(by.call(command.split(" "))).elements();
+            List<RespReply> reply = RespReply.parse(by.call(command.split(" "))).elements();
             cursor = reply.getFirst().string();
             found.addAll(strings(reply.getLast()));
         } while (!cursor.equals("0"));
@@ -86,14 +86,14 @@ class RedisKeyspaceCommandsTest extends AbstractServerTest<RealServer> {
         for (int i = 100; i < 220; i++) {
             append("s" + i, i);
         }
-        List<Reply> first = call("SCAN 0").elements();
+        List<RespReply> first = call("SCAN 0").elements();
         String cursor = first.getFirst().string();
         assertThat(strings(first.getLast())).hasSize(100).endsWith("s199");
         append("s000", 1);
         append("s199", 1);
         append("s205x", 1);
 
-        List<Reply> second = call("SCAN " + cursor).elements();
+        List<RespReply> second = call("SCAN " + cursor).elements();
         assertThat(second.getFirst().string()).isEqualTo("0");
         assertThat(strings(second.getLast())).hasSize(21).startsWith("s200").contains("s205x");
         assertThat(client.call("SCAN", "18446744073709551615"))
@@ -104,7 +104,7 @@ class RedisKeyspaceCommandsTest extends AbstractServerTest<RealServer> {
     void event_isReturnedAsAStreamEntry() throws IOException {
         append("s", 1700, "PAYLOAD", "{}", "METADATA", "m", "EVENT_ID", EVENT_ID);
 
-        Reply entry = call("XRANGE s - +").elements().getFirst();
+        RespReply entry = call("XRANGE s - +").elements().getFirst();
         assertThat(entry.elements().getFirst().string()).isEqualTo("1700-0");
         assertThat(strings(entry.elements().getLast()))
                 .containsExactly(
@@ -132,7 +132,7 @@ class RedisKeyspaceCommandsTest extends AbstractServerTest<RealServer> {
         "XREVRANGE s 2000 1001 COUNT 1, '2000-3'",
         "XRANGE nosuch - +, ''"
     })
-    void rangeBounds_resolveByVersion_otherwiseByTime(String command, String ids)
+    void rangeBounds_areResolvedByVersion_withTimestampAsFallback(String command, String ids)
             throws IOException {
         for (long millis : new long[] {3000, 1000, 2000, 2000}) {
             append("s", millis);
@@ -150,7 +150,7 @@ class RedisKeyspaceCommandsTest extends AbstractServerTest<RealServer> {
         assertThat(client.call("XLEN", "nosuch")).isEqualTo(":0\r\n");
         assertThat(client.call("XLEN", "own")).isEqualTo(":1\r\n");
         assertThat(ids(call("XRANGE own - +"))).containsExactly("7-0");
-        List<Reply> info = call("XINFO STREAM s").elements();
+        List<RespReply> info = call("XINFO STREAM s").elements();
         assertThat(info).hasSize(20);
         assertThat(info.get(1).number()).isEqualTo(2);
         assertThat(info.get(7).string()).isEqualTo("4-1");
@@ -168,7 +168,7 @@ class RedisKeyspaceCommandsTest extends AbstractServerTest<RealServer> {
         for (int version = 0; version < 12; version++) {
             append("s", 7);
         }
-        List<Reply> full = call("XINFO STREAM s FULL").elements();
+        List<RespReply> full = call("XINFO STREAM s FULL").elements();
         assertThat(full).hasSize(18);
         assertThat(full.get(14).string()).isEqualTo("entries");
         assertThat(ids(full.get(15))).hasSize(10).startsWith("7-0", "7-1");

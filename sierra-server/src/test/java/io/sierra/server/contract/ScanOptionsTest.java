@@ -4,8 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.sierra.server.testing.AbstractServerTest;
 import io.sierra.server.testing.RealServer;
-import io.sierra.server.testing.Reply;
 import io.sierra.server.testing.RespClient;
+import io.sierra.server.testing.RespReply;
 import io.sierra.testing.IntegrationTest;
 import java.io.IOException;
 import java.util.ArrayList;
@@ -34,11 +34,11 @@ class ScanOptionsTest extends AbstractServerTest<RealServer> {
         }
     }
 
-    private Reply call(String command) throws IOException {
-        return Reply.parse(client.call(command.split(" ")));
+    private RespReply call(String command) throws IOException {
+        return RespReply.parse(client.call(command.split(" ")));
     }
 
-    private static List<Long> versions(Reply page) {
+    private static List<Long> versions(RespReply page) {
         return page.events().stream().map(event -> event.get("stream_version").number()).toList();
     }
 
@@ -72,7 +72,7 @@ class ScanOptionsTest extends AbstractServerTest<RealServer> {
     void reverseScan_returnsNewestFirst(String rest, long first, long last, boolean hasMore)
             throws IOException {
         for (String command : bothOf(rest)) {
-            Reply page = call(command);
+            RespReply page = call(command);
 
             assertThat(versions(page)).as(command).isEqualTo(down(first, last));
             assertThat(page.get("has_more").bool()).as(command).isEqualTo(hasMore);
@@ -85,7 +85,7 @@ class ScanOptionsTest extends AbstractServerTest<RealServer> {
     @ValueSource(strings = {"20 10", "10 20 REV", "30 +", "29 30 REV", "+ 30"})
     void rangeWithoutEvents_returnsAnEmptyPage(String rest) throws IOException {
         for (String command : bothOf(rest)) {
-            Reply page = call(command);
+            RespReply page = call(command);
 
             assertThat(page.events()).as(command).isEmpty();
             assertThat(page.get("has_more").bool()).as(command).isFalse();
@@ -97,7 +97,7 @@ class ScanOptionsTest extends AbstractServerTest<RealServer> {
         client.call("EAPPEND", "long", "E", "x".repeat(5000), "METADATA", "meta");
         client.call("EAPPEND", "long", "E");
 
-        List<Reply> events = call("ESCAN long - + PREVIEW 3").events();
+        List<RespReply> events = call("ESCAN long - + PREVIEW 3").events();
 
         assertThat(events.getFirst().get("payload").text()).isEqualTo("xxx");
         assertThat(events.getFirst().get("payload_bytes").number()).isEqualTo(5000);
@@ -113,8 +113,8 @@ class ScanOptionsTest extends AbstractServerTest<RealServer> {
 
     @ParameterizedTest
     @CsvSource({"+ 2 COUNT 0 NAMES 1 E", "- + FROMTIME 1004 COUNT 0", "0 5 COUNT 0 TOTIME 5"})
-    void countZero_withAFilter_isRejectedAsInEread(String rest) throws IOException {
-        Reply ofPoll = call("EREAD COUNT 0 STREAMS s 0");
+    void filteredScan_withCountZero_isRejected(String rest) throws IOException {
+        RespReply ofPoll = call("EREAD COUNT 0 STREAMS s 0");
 
         assertThat(ofPoll.isError()).isTrue();
         assertThat(call("ESCAN s " + rest)).isEqualTo(ofPoll);
@@ -152,7 +152,7 @@ class ScanOptionsTest extends AbstractServerTest<RealServer> {
                 List.of(
                         "ESCAN t " + rest + " PARTITION_KEY " + key,
                         "EPSCAN " + key + " " + rest)) {
-            Reply page = call(command);
+            RespReply page = call(command);
 
             assertThat(page.events().stream().map(event -> event.get("payload").string()))
                     .as(command)
@@ -178,7 +178,7 @@ class ScanOptionsTest extends AbstractServerTest<RealServer> {
         for (int i = 0; i < 7; i++) {
             client.call("EAPPEND", "named", List.of("A", "B", "C").get(i % 3));
         }
-        Reply page = call("ESCAN named " + rest);
+        RespReply page = call("ESCAN named " + rest);
 
         assertThat(versions(page).stream().map(String::valueOf))
                 .containsExactlyElementsOf(
@@ -195,7 +195,7 @@ class ScanOptionsTest extends AbstractServerTest<RealServer> {
             client.call("EAPPEND", "long", "E", payload);
         }
         List<Long> versions = new ArrayList<>();
-        Reply page = call("ESCAN long + -");
+        RespReply page = call("ESCAN long + -");
         while (page.get("has_more").bool()) {
             assertThat(page.events()).hasSize(2);
             versions.addAll(versions(page));
@@ -207,11 +207,11 @@ class ScanOptionsTest extends AbstractServerTest<RealServer> {
     }
 
     @Test
-    void reverseScan_inATransaction_seesTheStateBeforeIt() throws IOException {
+    void reverseScanInATransaction_seesThePreTransactionState() throws IOException {
         client.call("MULTI");
         client.call("EAPPEND", "s", "E");
         client.call("ESCAN", "s", "+", "-", "COUNT", "1");
-        Reply results = call("EXEC");
+        RespReply results = call("EXEC");
 
         assertThat(versions(results.elements().get(1))).containsExactly(EVENTS - 1L);
     }
@@ -227,14 +227,14 @@ class ScanOptionsTest extends AbstractServerTest<RealServer> {
         client.call("ACL", "SETUSER", "alice", "on", "nopass", "~order-*", "+@all");
         try (RespClient alice = server.connect()) {
             alice.call("AUTH", "alice", "");
-            Reply page = Reply.parse(alice.call("EPSCAN", key, "+", "-", "COUNT", "3"));
+            RespReply page = RespReply.parse(alice.call("EPSCAN", key, "+", "-", "COUNT", "3"));
             assertThat(versions(page)).containsExactly(4L, 3L, 2L);
             assertThat(page.get("has_more").bool()).isTrue();
             assertThat(page.events())
                     .allSatisfy(event ->
                             assertThat(event.get("stream_id").string()).isEqualTo("order-1"));
             page =
-                    Reply.parse(
+                    RespReply.parse(
                             alice.call("EPSCAN", key, "-", "+", "NAMES", "1", "E", "COUNT", "2"));
             assertThat(versions(page)).containsExactly(0L, 1L);
             assertThat(page.get("next").number()).isEqualTo(3);

@@ -4,8 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.sierra.server.contract.SoakTest.AcknowledgedAppends;
 import io.sierra.server.testing.RealServer;
-import io.sierra.server.testing.Reply;
 import io.sierra.server.testing.RespClient;
+import io.sierra.server.testing.RespReply;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.util.ArrayList;
@@ -58,7 +58,7 @@ final class SoakClient {
                 }
                 client.sendRaw(requests.toString());
                 for (SentCommand sent : burst) {
-                    check(sent, Reply.read(client));
+                    check(sent, RespReply.read(client));
                 }
             }
         } catch (IOException e) {
@@ -100,7 +100,7 @@ final class SoakClient {
         };
     }
 
-    private void check(SentCommand sent, Reply reply) {
+    private void check(SentCommand sent, RespReply reply) {
         switch (sent) {
             case Append append -> onAppend(append, reply);
             case Retry(var append) ->
@@ -111,7 +111,7 @@ final class SoakClient {
             case ReadVersion(var stream) -> saw(stream, reply.isNull() ? -1 : reply.number());
             case ReadPage(var stream, var start) -> {
                 long next = start;
-                for (Reply event : reply.events()) {
+                for (RespReply event : reply.events()) {
                     assertThat(event.get("stream_version").number()).isEqualTo(next++);
                 }
                 if (next > start) {
@@ -121,7 +121,7 @@ final class SoakClient {
         }
     }
 
-    private void onAppend(Append append, Reply reply) {
+    private void onAppend(Append append, RespReply reply) {
         if (reply.isError()) {
             assertThat(reply.text()).startsWith("WRONGVER ");
             acknowledged.onConflict(reply.text());

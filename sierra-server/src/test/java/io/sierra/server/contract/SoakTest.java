@@ -3,8 +3,8 @@ package io.sierra.server.contract;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.sierra.server.testing.RealServer;
-import io.sierra.server.testing.Reply;
 import io.sierra.server.testing.RespClient;
+import io.sierra.server.testing.RespReply;
 import io.sierra.testing.IntegrationTest;
 import java.io.IOException;
 import java.util.ArrayList;
@@ -87,8 +87,9 @@ class SoakTest {
         boolean more = true;
         while (more) {
             String start = Integer.toString(events.size());
-            Reply page = Reply.parse(reader.call("ESCAN", stream, start, "+", "COUNT", "1000"));
-            for (Reply event : page.events()) {
+            RespReply page =
+                    RespReply.parse(reader.call("ESCAN", stream, start, "+", "COUNT", "1000"));
+            for (RespReply event : page.events()) {
                 assertThat(event.get("stream_version").number()).isEqualTo(events.size());
                 events.put((long) events.size(), event.get("event_id").string());
             }

@@ -2,8 +2,8 @@ package io.sierra.server.contract;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.sierra.server.testing.Reply;
 import io.sierra.server.testing.RespClient;
+import io.sierra.server.testing.RespReply;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
@@ -24,11 +24,11 @@ final class StreamConsumerClient implements AutoCloseable {
     }
 
     /** Reads the next reply, treating the RESP2 null array as null. */
-    Reply read() throws IOException {
-        return Reply.parse(client.readFrame().replace("*-1\r\n", "_\r\n"));
+    RespReply read() throws IOException {
+        return RespReply.parse(client.readFrame().replace("*-1\r\n", "_\r\n"));
     }
 
-    Reply ask(String line) throws IOException {
+    RespReply ask(String line) throws IOException {
         send(line);
         return read();
     }
@@ -39,7 +39,7 @@ final class StreamConsumerClient implements AutoCloseable {
     }
 
     /** Formats a reply: arrays in brackets, maps in braces, {@code :number}, {@code -error}. */
-    static String show(Reply reply) {
+    static String show(RespReply reply) {
         if (reply.isNull()) {
             return "nil";
         }
@@ -71,7 +71,7 @@ final class StreamConsumerClient implements AutoCloseable {
     }
 
     /** The ids in a reply to XREADGROUP in RESP2. */
-    static List<String> idsIn(Reply reply) {
+    static List<String> idsIn(RespReply reply) {
         assertThat(reply.isError()).as(reply.text()).isFalse();
         return reply.elements().stream()
                 .flatMap(stream -> stream.elements().get(1).elements().stream())
@@ -82,7 +82,7 @@ final class StreamConsumerClient implements AutoCloseable {
     /** Returns the id, consumer and delivery count of each pending entry of group {@code g}. */
     List<String> pending(String stream) throws IOException {
         return ask("XPENDING " + stream + " g - + 1000").elements().stream()
-                .map(Reply::elements)
+                .map(RespReply::elements)
                 .map(row -> show(row.get(0)) + " " + show(row.get(1)) + " " + row.get(3).number())
                 .toList();
     }

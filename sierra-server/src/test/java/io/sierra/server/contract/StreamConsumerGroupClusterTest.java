@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.sierra.protocol.id.StreamId;
 import io.sierra.server.testing.RealCluster;
-import io.sierra.server.testing.Reply;
+import io.sierra.server.testing.RespReply;
 import io.sierra.testing.SystemTest;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -59,7 +59,7 @@ final class StreamConsumerGroupClusterTest {
                             new StreamConsumerClient(cluster.connect((leader + 2) % 3))) {
                 assertThat(firstDeliveries).doesNotHaveDuplicates();
                 assertThat(other.pending("größe")).isEqualTo(one.pending("größe"));
-                for (Reply id :
+                for (RespReply id :
                         one.ask("XAUTOCLAIM größe g last 0 0 JUSTID")
                                 .elements()
                                 .get(1)
@@ -122,7 +122,8 @@ final class StreamConsumerGroupClusterTest {
             StreamConsumerClient worker, String name, Queue<String> firstDeliveries) {
         try (worker) {
             while (true) {
-                Reply reply = worker.ask("XREADGROUP GROUP g " + name + " COUNT 2 STREAMS größe >");
+                RespReply reply =
+                        worker.ask("XREADGROUP GROUP g " + name + " COUNT 2 STREAMS größe >");
                 if (reply.isNull()) {
                     return;
                 }

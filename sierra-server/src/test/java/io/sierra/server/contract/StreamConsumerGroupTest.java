@@ -103,7 +103,7 @@ final class StreamConsumerGroupTest {
     }
 
     @Test
-    void entriesRead_affectsLagOnlyIfTheIdIsAnEntry() throws IOException {
+    void entriesReadOption_affectsLagOnlyForAnExistingEntryId() throws IOException {
         assertThat(call("XGROUP SETID @ g 0 ENTRIESREAD 7")).isEqualTo("OK");
 
         assertThat(call("XINFO GROUPS @")).endsWith("entries-read :4 lag :4]]");
@@ -441,7 +441,7 @@ final class StreamConsumerGroupTest {
     }
 
     @Test
-    void transaction_storesResultAndAcknowledgementOnce() throws IOException {
+    void retriedTransaction_appendsAndAcknowledgesOnlyOnce() throws IOException {
         take("a COUNT 2 STREAMS @ >");
 
         assertThat(transaction("paid")).isEqualTo("[7-0 :1]");
@@ -600,7 +600,7 @@ final class StreamConsumerGroupTest {
     }
 
     @Test
-    void seenTimesOfDeletedConsumers_areDiscardedOnABusyStream() throws IOException {
+    void deletedConsumers_doNotLeakLastSeenTimestamps() throws IOException {
         call("XGROUP SETID @ g $");
         for (int i = 0; i < 10; i++) {
             take("c" + i + " STREAMS @ >");

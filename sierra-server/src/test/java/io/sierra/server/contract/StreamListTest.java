@@ -4,8 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.sierra.server.testing.AbstractServerTest;
 import io.sierra.server.testing.RealServer;
-import io.sierra.server.testing.Reply;
 import io.sierra.server.testing.RespClient;
+import io.sierra.server.testing.RespReply;
 import io.sierra.testing.IntegrationTest;
 import java.io.IOException;
 import java.util.ArrayList;
@@ -44,14 +44,14 @@ class StreamListTest extends AbstractServerTest<RealServer> {
         assertThat(client.call(command)).startsWith("*12\r\n");
     }
 
-    private static List<String> names(Reply page) {
+    private static List<String> names(RespReply page) {
         return page.get("streams").elements().stream()
                 .map(stream -> stream.get("stream_id").string())
                 .toList();
     }
 
-    private Reply list(RespClient by, String... options) throws IOException {
-        return Reply.parse(
+    private RespReply list(RespClient by, String... options) throws IOException {
+        return RespReply.parse(
                 by.call(
                         Stream.concat(Stream.of("ESTREAMS"), Arrays.stream(options))
                                 .toArray(String[]::new)));
@@ -66,7 +66,7 @@ class StreamListTest extends AbstractServerTest<RealServer> {
     @Test
     void streams_areListedInByteOrder() throws IOException {
         try (RespClient resp3 = connectInResp3()) {
-            Reply page = list(resp3);
+            RespReply page = list(resp3);
 
             assertThat(page.get("has_more").bool()).isFalse();
             assertThat(names(page))
@@ -95,7 +95,7 @@ class StreamListTest extends AbstractServerTest<RealServer> {
     void options_selectASubsetOfStreams(String options, String expected, boolean hasMore)
             throws IOException {
         try (RespClient resp3 = connectInResp3()) {
-            Reply page = list(resp3, options.split(" "));
+            RespReply page = list(resp3, options.split(" "));
 
             assertThat(String.join(",", names(page))).isEqualTo(expected);
             assertThat(page.get("has_more").bool()).isEqualTo(hasMore);
@@ -147,7 +147,7 @@ class StreamListTest extends AbstractServerTest<RealServer> {
 
             assertThat(user.call("HELLO", "3", "AUTH", "bob", "")).startsWith("%9");
             List<String> seen = new ArrayList<>();
-            Reply page = list(user, "COUNT", "1");
+            RespReply page = list(user, "COUNT", "1");
             while (page.get("has_more").bool()) {
                 seen.addAll(names(page));
                 page = list(user, "COUNT", "1", "AFTER", seen.getLast());

@@ -4,8 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.sierra.server.testing.AbstractServerTest;
 import io.sierra.server.testing.RealServer;
-import io.sierra.server.testing.Reply;
 import io.sierra.server.testing.RespClient;
+import io.sierra.server.testing.RespReply;
 import io.sierra.testing.IntegrationTest;
 import java.io.IOException;
 import java.util.List;
@@ -39,8 +39,8 @@ class SubscriptionListTest extends AbstractServerTest<RealServer> {
         consumer.close();
     }
 
-    private List<Reply> list(RespClient by, String... options) throws IOException {
-        return Reply.parse(by.call(words(options))).elements();
+    private List<RespReply> list(RespClient by, String... options) throws IOException {
+        return RespReply.parse(by.call(words(options))).elements();
     }
 
     private static String[] words(String... options) {
@@ -63,7 +63,7 @@ class SubscriptionListTest extends AbstractServerTest<RealServer> {
     void streamSubscription_reportsPositionLagAndWindow() throws IOException {
         String id = follow(2, "ESUB", "order-1", "FROM", "0", "WINDOW", "2");
 
-        Reply full = list(client).getFirst();
+        RespReply full = list(client).getFirst();
         assertThat(full.get("subscription_id").string()).isEqualTo(id);
         assertThat(full.get("name").string()).isEqualTo("mailer");
         assertThat(full.get("address").string()).startsWith("127.0.0.1:");
@@ -72,14 +72,14 @@ class SubscriptionListTest extends AbstractServerTest<RealServer> {
         assertThat(full.get("acknowledged").number()).isZero();
         assertThat(full.get("window").number()).isEqualTo(2);
         assertThat(full.get("lag").number()).isEqualTo(3);
-        Reply position = full.get("positions").elements().getFirst();
+        RespReply position = full.get("positions").elements().getFirst();
         assertThat(position.get("stream_id").string()).isEqualTo("order-1");
         assertThat(position.get("next").number()).isEqualTo(2);
         assertThat(position.get("end").number()).isEqualTo(5);
 
         client.call("EACK", id, "0");
         assertThat(consumer.readFrame()).startsWith(">");
-        Reply further = list(client).getFirst();
+        RespReply further = list(client).getFirst();
         assertThat(further.get("acknowledged").number()).isEqualTo(1);
         assertThat(further.get("lag").number()).isEqualTo(2);
 
@@ -91,11 +91,11 @@ class SubscriptionListTest extends AbstractServerTest<RealServer> {
     void partitionSubscription_listsTheLargestLagFirst() throws IOException {
         follow(1, "EPSUB", "*", "FROM", "0", "WINDOW", "1");
 
-        Reply found = list(client, "POSITIONS", "2").getFirst();
+        RespReply found = list(client, "POSITIONS", "2").getFirst();
 
         assertThat(found.get("lag").number()).isEqualTo(4);
         assertThat(found.get("partitions").number()).isGreaterThan(2);
-        List<Reply> positions = found.get("positions").elements();
+        List<RespReply> positions = found.get("positions").elements();
         assertThat(positions).hasSize(2);
         assertThat(positions.getFirst().get("next").number()).isEqualTo(1);
         assertThat(positions.getFirst().get("end").number()).isEqualTo(5);
@@ -106,7 +106,7 @@ class SubscriptionListTest extends AbstractServerTest<RealServer> {
     void channelSubscription_hasNoWindow() throws IOException {
         consumer.call("SUBSCRIBE", "sierra:stream:order-1");
 
-        Reply found = list(client).getFirst();
+        RespReply found = list(client).getFirst();
 
         assertThat(found.get("window").isNull()).isTrue();
         assertThat(found.get("lag").number()).isZero();
@@ -130,7 +130,7 @@ class SubscriptionListTest extends AbstractServerTest<RealServer> {
 
             bob.call("HELLO", "3", "AUTH", "alice", "");
             bob.call("ESUB", "order-2");
-            Reply silent = list(client).getLast();
+            RespReply silent = list(client).getLast();
             assertThat(silent.get("positions").elements().getFirst().get("stream_id").string())
                     .as("what it asked for tells which right is missing")
                     .isEqualTo("order-2");

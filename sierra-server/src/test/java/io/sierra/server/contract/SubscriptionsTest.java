@@ -362,7 +362,7 @@ class SubscriptionsTest {
     }
 
     @Test
-    void latest_betweenTwoPipelinedAppends_seesTheSecondOnly() throws IOException {
+    void subscriptionBetweenTwoPipelinedAppends_receivesOnlyTheSecond() throws IOException {
         for (int round = 0; round < 100; round++) {
             String stream = "s-" + round % 7;
             String selector = round % 2 == 0 ? "ESUB" : "EPSUB";
@@ -415,7 +415,7 @@ class SubscriptionsTest {
     }
 
     @Test
-    void caughtUp_reportsPositionsEachTime() throws IOException {
+    void caughtUpNotification_reportsPositionsAfterEachCatchUp() throws IOException {
         append(other, "s", 2);
         String id = subscribe(client, 1, "ESUB", "s", "FROM", "0", "WITH", "CAUGHTUP");
         String caughtUp = ">3\r\n+caughtup\r\n+" + id + "\r\n%1\r\n$1\r\ns\r\n:";
@@ -442,7 +442,7 @@ class SubscriptionsTest {
     }
 
     @Test
-    void customPushKind_sendsFlatMessagesWithoutConfirmation() throws IOException {
+    void customPushType_sendsFlatMessagesAndNoSubscribeConfirmation() throws IOException {
         String reply = client.call("ESUB", "s", "WITH", "PUSH", "sierra");
         String id = reply.substring(1, 37);
         assertThat(reply).isEqualTo("+" + id + "\r\n");

@@ -9,8 +9,8 @@ import io.sierra.protocol.id.PartitionKey;
 import io.sierra.protocol.id.StreamId;
 import io.sierra.server.cli.CommandLineResult;
 import io.sierra.server.testing.RealServer;
-import io.sierra.server.testing.Reply;
 import io.sierra.server.testing.RespClient;
+import io.sierra.server.testing.RespReply;
 import io.sierra.storage.EventStore;
 import io.sierra.storage.Features;
 import io.sierra.storage.StoreOptions;
@@ -74,12 +74,12 @@ class SystemStreamAppendTest {
         return new String(command.getBytes(UTF_8), ISO_8859_1).split(" ");
     }
 
-    private Reply call(String command) throws IOException {
-        return Reply.parse(client.call(words(command)));
+    private RespReply call(String command) throws IOException {
+        return RespReply.parse(client.call(words(command)));
     }
 
-    private Reply succeed(String command) throws IOException {
-        Reply reply = call(command);
+    private RespReply succeed(String command) throws IOException {
+        RespReply reply = call(command);
         assertThat(reply.isError()).as("%s: %s", command, reply).isFalse();
         return reply;
     }
@@ -100,9 +100,9 @@ class SystemStreamAppendTest {
             member.call("HELLO", "3");
             assertThat(member.call(words("EPSUB * FROM " + from + " WITH GROUP " + group)))
                     .startsWith("+");
-            List<Reply> push = Reply.read(member).elements();
+            List<RespReply> push = RespReply.read(member).elements();
             while (!push.getFirst().text().equals("assigned")) {
-                push = Reply.read(member).elements();
+                push = RespReply.read(member).elements();
             }
             return push.get(2).elements().get(1).number();
         }
@@ -191,7 +191,7 @@ class SystemStreamAppendTest {
     }
 
     @Test
-    void systemStreamTakeover_setsAStoreFeature_andHidesStrayVersions() throws IOException {
+    void reclaimingASystemStream_setsAFeatureFlag_andHidesClientEvents() throws IOException {
         server.appendUnchecked("$users", STRAY, "A", "");
         assertThat(features()).doesNotContain(Features.TAKEOVERS);
         succeed("ACL SETUSER ann on");
@@ -203,7 +203,7 @@ class SystemStreamAppendTest {
     }
 
     @Test
-    void systemStreamTakeover_isRecordedInANetworkBackup() throws IOException {
+    void reclaimingASystemStream_isRecordedInANetworkBackup() throws IOException {
         server.appendUnchecked("$users", STRAY, "A", "");
         assertThat(run("backup", "target").exitCode()).isZero();
         succeed("ACL SETUSER ann on");
@@ -226,13 +226,14 @@ class SystemStreamAppendTest {
         succeed("ACL DELUSER ann");
 
         assertThat(succeed("ACL USERS").elements())
-                .extracting(Reply::text)
+                .extracting(RespReply::text)
                 .containsExactlyInAnyOrder("default", "bea");
     }
 
     @ParameterizedTest
     @ValueSource(strings = {"größe", "{größe}"})
-    void group_afterStrayEvents_startsAndKeepsItsCheckpoint(String group) throws IOException {
+    void group_withStrayEventsInItsStateStream_startsAndKeepsItsCheckpoint(String group)
+            throws IOException {
         server.appendUnchecked("$group-" + group, STRAY, "GroupChanged", STATE);
 
         assertThat(join(group, "LATEST")).isEqualTo(1);

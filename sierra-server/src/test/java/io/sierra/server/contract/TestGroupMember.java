@@ -2,8 +2,8 @@ package io.sierra.server.contract;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.sierra.server.testing.Reply;
 import io.sierra.server.testing.RespClient;
+import io.sierra.server.testing.RespReply;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.HashSet;
@@ -27,24 +27,24 @@ final class TestGroupMember implements AutoCloseable {
     TestGroupMember(RespClient connection, String name) throws IOException {
         this.connection = connection;
         connection.call("HELLO", "3", "SETNAME", name);
-        Reply reply = call("EPSUB * FROM 0 WITH GROUP g NAMES 1 E".split(" "));
+        RespReply reply = call("EPSUB * FROM 0 WITH GROUP g NAMES 1 E".split(" "));
         assertThat(reply.isError()).as(reply.text()).isFalse();
         id = reply.string();
     }
 
     /** Returns the group's entry in the reply to {@code ESUBS GROUPS}. */
-    static Reply groupAt(RespClient client) throws IOException {
+    static RespReply groupAt(RespClient client) throws IOException {
         client.call("HELLO", "3");
-        return Reply.parse(client.call("ESUBS", "GROUPS")).elements().getFirst();
+        return RespReply.parse(client.call("ESUBS", "GROUPS")).elements().getFirst();
     }
 
     /** Sends a command, and records any pushes that arrive before the reply. */
-    Reply call(String... command) throws IOException {
+    RespReply call(String... command) throws IOException {
         connection.send(command);
-        Reply reply = Reply.read(connection);
+        RespReply reply = RespReply.read(connection);
         while (reply.type() == '>') {
             note(reply.elements());
-            reply = Reply.read(connection);
+            reply = RespReply.read(connection);
         }
         return reply;
     }
@@ -52,7 +52,7 @@ final class TestGroupMember implements AutoCloseable {
     /** Reads pushes until the condition holds, without sending anything. */
     void listenUntil(BooleanSupplier condition) throws IOException {
         while (!condition.getAsBoolean()) {
-            note(Reply.read(connection).elements());
+            note(RespReply.read(connection).elements());
         }
     }
 
@@ -68,11 +68,11 @@ final class TestGroupMember implements AutoCloseable {
         }
     }
 
-    private void note(List<Reply> push) {
+    private void note(List<RespReply> push) {
         switch (push.getFirst().string()) {
             case "assigned" -> {
                 partitions.clear();
-                List<Reply> positions = push.get(2).elements();
+                List<RespReply> positions = push.get(2).elements();
                 for (int i = 0; i < positions.size(); i += 2) {
                     partitions.add((int) positions.get(i).number());
                 }

@@ -4,8 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.sierra.server.testing.AbstractServerTest;
 import io.sierra.server.testing.RealServer;
-import io.sierra.server.testing.Reply;
 import io.sierra.server.testing.RespClient;
+import io.sierra.server.testing.RespReply;
 import io.sierra.testing.IntegrationTest;
 import java.io.IOException;
 import java.util.ArrayList;
@@ -35,7 +35,7 @@ class TransactionTest extends AbstractServerTest<RealServer> {
     @ValueSource(strings = {"2", "3"})
     void exec_returnsEachCommandsUsualReply(String protocol) throws IOException {
         client.call("HELLO", protocol);
-        Reply reply =
+        RespReply reply =
                 transaction(
                         words("EAPPEND a E PARTITION_KEY " + KEY),
                         words("EMAPPEND " + KEY + " b E c E"),
@@ -44,7 +44,7 @@ class TransactionTest extends AbstractServerTest<RealServer> {
 
         assertThat(reply.elements()).hasSize(4);
         char map = protocol.equals("3") ? '%' : '*';
-        Reply first = reply.elements().get(0);
+        RespReply first = reply.elements().get(0);
         assertThat(first.type()).isEqualTo(map);
         assertThat(first.map())
                 .containsOnlyKeys(
@@ -55,7 +55,7 @@ class TransactionTest extends AbstractServerTest<RealServer> {
                         "stream_version",
                         "timestamp");
         assertThat(first.get("partition_sequence").number()).isZero();
-        Reply many = reply.elements().get(1);
+        RespReply many = reply.elements().get(1);
         assertThat(many.type()).isEqualTo(map);
         assertThat(many.get("first_partition_sequence").number()).isEqualTo(1);
         assertThat(many.get("last_partition_sequence").number()).isEqualTo(2);
@@ -73,7 +73,7 @@ class TransactionTest extends AbstractServerTest<RealServer> {
         client.call("EAPPEND", "a", "E", "4");
 
         List<String> ids = new ArrayList<>();
-        for (Reply event : Reply.parse(client.call("ESCAN", "a", "-", "+")).events()) {
+        for (RespReply event : RespReply.parse(client.call("ESCAN", "a", "-", "+")).events()) {
             ids.add(event.get("transaction_id").string());
         }
         assertThat(ids).hasSize(4);
@@ -141,7 +141,7 @@ class TransactionTest extends AbstractServerTest<RealServer> {
     @Test
     void reads_atAnyPosition_seeTheStateBeforeTheTransaction() throws IOException {
         client.call("EAPPEND", "a", "E", "PARTITION_KEY", KEY);
-        Reply reply =
+        RespReply reply =
                 transaction(
                         words("EAPPEND a E PARTITION_KEY " + KEY + " EVENT_ID " + ID + 1),
                         words("ESVER a PARTITION_KEY " + KEY),
@@ -166,7 +166,7 @@ class TransactionTest extends AbstractServerTest<RealServer> {
     @Test
     void readOnlyTransaction_readsSucceedOrFailIndependently() throws IOException {
         client.call("EAPPEND", "a", "E");
-        Reply reply = transaction(words("ESVER a"), words("EPSEQ 4711"), words("ESVER a"));
+        RespReply reply = transaction(words("ESVER a"), words("EPSEQ 4711"), words("ESVER a"));
 
         assertThat(reply.elements().get(0).number()).isZero();
         assertThat(reply.elements().get(1).text()).startsWith("INVALIDARG partition 4711 does not");
@@ -243,7 +243,7 @@ class TransactionTest extends AbstractServerTest<RealServer> {
         assertThat(client.call("WATCH", "a")).contains("EXPECTED_VERSION");
         assertThat(client.call("UNWATCH")).isEqualTo("+QUEUED\r\n");
 
-        Reply reply = Reply.parse(client.call("EXEC"));
+        RespReply reply = RespReply.parse(client.call("EXEC"));
         assertThat(reply.elements()).hasSize(2);
         assertThat(reply.elements().get(1).string()).isEqualTo("OK");
     }
@@ -253,7 +253,7 @@ class TransactionTest extends AbstractServerTest<RealServer> {
     void abortedTransaction_doesNotApplyItsAcknowledgement() throws IOException {
         try (RespClient subscriber = server.connect()) {
             subscriber.call("HELLO", "3");
-            String id = Reply.parse(subscriber.call("ESUB", "s", "WINDOW", "1")).string();
+            String id = RespReply.parse(subscriber.call("ESUB", "s", "WINDOW", "1")).string();
             subscriber.readFrame();
             client.call("EAPPEND", "s", "E");
             client.call("EAPPEND", "s", "E");
@@ -263,15 +263,15 @@ class TransactionTest extends AbstractServerTest<RealServer> {
             assertThat(client.call("EXEC")).startsWith("-EXECABORT WRONGVER ");
             assertThat(subscriber.call("PING")).isEqualTo("+PONG\r\n");
 
-            Reply done = transaction(words("EACK " + id + " 0"), words("EAPPEND a E"));
+            RespReply done = transaction(words("EACK " + id + " 0"), words("EAPPEND a E"));
             assertThat(done.elements().get(0).string()).isEqualTo("OK");
             assertThat(subscriber.readFrame()).startsWith(">4");
         }
     }
 
-    private Reply transaction(String[]... commands) throws IOException {
+    private RespReply transaction(String[]... commands) throws IOException {
         begin(commands);
-        return Reply.parse(client.call("EXEC"));
+        return RespReply.parse(client.call("EXEC"));
     }
 
     private void begin(String[]... commands) throws IOException {

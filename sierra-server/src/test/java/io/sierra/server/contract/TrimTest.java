@@ -13,8 +13,8 @@ import io.sierra.server.commands.events.StreamOrder;
 import io.sierra.server.commands.events.TrimCommand;
 import io.sierra.server.testing.AbstractServerTest;
 import io.sierra.server.testing.RealServer;
-import io.sierra.server.testing.Reply;
 import io.sierra.server.testing.RespClient;
+import io.sierra.server.testing.RespReply;
 import io.sierra.storage.Features;
 import io.sierra.storage.erase.Expiry;
 import io.sierra.storage.read.EraseOrder;
@@ -48,8 +48,9 @@ class TrimTest extends AbstractServerTest<RealServer> {
         }
     }
 
-    private Reply call(String command) throws IOException {
-        return Reply.parse(client.call(new String(command.getBytes(UTF_8), ISO_8859_1).split(" ")));
+    private RespReply call(String command) throws IOException {
+        return RespReply.parse(
+                client.call(new String(command.getBytes(UTF_8), ISO_8859_1).split(" ")));
     }
 
     /** Returns the reply on one line, without the length prefixes of strings. */
@@ -91,7 +92,7 @@ class TrimTest extends AbstractServerTest<RealServer> {
     }
 
     @Test
-    void eslife_reportsTheLatestTrimmedTime_onRequest() throws IOException {
+    void eslife_optionallyReportsTheNewestTrimmedTimestamp() throws IOException {
         assertThat(line("ESLIFE 客户-1 WITH TRIMMED")).endsWith(" latest_trimmed_time $-1");
         call("ETRIM 客户-1 KEEP 2");
         assertThat(line("ESLIFE 客户-1 PARTITION_KEY " + KEY + " WITH TRIMMED"))
@@ -201,7 +202,7 @@ class TrimTest extends AbstractServerTest<RealServer> {
     }
 
     @Test
-    void trimAll_ofAnEmptiedStream_endsItsGeneration() throws IOException {
+    void trimAll_ofAnEmptiedStream_endsTheStreamGeneration() throws IOException {
         call("ETRIM 客户-1 KEEP 0");
         assertThat(line("ESLIFE 客户-1")).startsWith("*8 begins :0 first_version $-1 ");
 
@@ -212,7 +213,7 @@ class TrimTest extends AbstractServerTest<RealServer> {
 
     @Test
     void retryWithSameId_doesNotTrimNewerEvents() throws IOException {
-        Reply first = call("ETRIM 客户-1 ALL EVENT_ID " + ID);
+        RespReply first = call("ETRIM 客户-1 ALL EVENT_ID " + ID);
         call("EAPPEND 客户-1 Named");
 
         assertThat(call("ETRIM 客户-1 ALL EVENT_ID " + ID)).isEqualTo(first);
@@ -318,11 +319,13 @@ class TrimTest extends AbstractServerTest<RealServer> {
         try (RespClient member = server.connect()) {
             member.call("HELLO", "3");
             String id =
-                    Reply.parse(member.call("EPSUB * FROM 0 WITH GROUP g NAMES 1 Named".split(" ")))
+                    RespReply.parse(
+                                    member.call(
+                                            "EPSUB * FROM 0 WITH GROUP g NAMES 1 Named".split(" ")))
                             .text();
-            List<Reply> push = Reply.read(member).elements();
+            List<RespReply> push = RespReply.read(member).elements();
             while (!push.getFirst().text().equals("message")) {
-                push = Reply.read(member).elements();
+                push = RespReply.read(member).elements();
             }
 
             assertThat(push.getLast().get("stream_version").number()).isEqualTo(4);

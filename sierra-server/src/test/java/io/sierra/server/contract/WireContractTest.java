@@ -9,8 +9,8 @@ import io.sierra.protocol.id.StreamId;
 import io.sierra.server.resp.RespLimits;
 import io.sierra.server.testing.AbstractServerTest;
 import io.sierra.server.testing.RealServer;
-import io.sierra.server.testing.Reply;
 import io.sierra.server.testing.RespClient;
+import io.sierra.server.testing.RespReply;
 import io.sierra.testing.IntegrationTest;
 import java.io.IOException;
 import java.util.ArrayList;
@@ -50,7 +50,7 @@ class WireContractTest extends AbstractServerTest<RealServer> {
     }
 
     @Test
-    void thirdArgument_isThePayloadUnlessItIsAnOption() throws IOException {
+    void thirdEappendArgument_isThePayloadUnlessItIsAnOption() throws IOException {
         call("EAPPEND", "s", "E", "{\"a\":1}");
 
         assertThat(scan("s").getFirst().get("payload").string()).isEqualTo("{\"a\":1}");
@@ -85,7 +85,7 @@ class WireContractTest extends AbstractServerTest<RealServer> {
     @Test
     void retriedAppend_returnsTheOriginalReplyOrAConflict() throws IOException {
         String[] append = {"EAPPEND", "s", "E", "EVENT_ID", ID, "PAYLOAD", "p", "METADATA", "m"};
-        Reply first = call(append);
+        RespReply first = call(append);
         call("EAPPEND", "s", "E");
 
         assertThat(call(append)).isEqualTo(first);
@@ -101,7 +101,7 @@ class WireContractTest extends AbstractServerTest<RealServer> {
         assertThat(call("ESVER", "s").number()).isEqualTo(1);
 
         String[] both = {"EMAPPEND", KEY, "a", "E", "EVENT_ID", ID, "b", "E", "EVENT_ID", OTHER_ID};
-        Reply stored = call(both);
+        RespReply stored = call(both);
         assertThat(call(both)).isEqualTo(stored);
         assertThat(error("EMAPPEND", KEY, "a", "E", "EVENT_ID", ID, "c", "E"))
                 .as("all of its events or none")
@@ -178,7 +178,7 @@ class WireContractTest extends AbstractServerTest<RealServer> {
 
         assertThat(call("ESVER", "s", "PARTITION_KEY", here).number()).isZero();
         assertThat(call("ESVER", "s", "PARTITION_KEY", there).number()).isEqualTo(1);
-        List<Reply> found = call("ESCAN", "s", "-", "+", "PARTITION_KEY", here).events();
+        List<RespReply> found = call("ESCAN", "s", "-", "+", "PARTITION_KEY", here).events();
         assertThat(found).hasSize(1);
         assertThat(found.getFirst().get("payload").string()).isEqualTo("here");
     }
@@ -188,7 +188,7 @@ class WireContractTest extends AbstractServerTest<RealServer> {
         try (RespClient other = server.connect()) {
             for (int i = 0; i < 200; i++) {
                 String stream = "stream-" + i;
-                Reply appended = call("EAPPEND", stream, "E", "PARTITION_KEY", KEY);
+                RespReply appended = call("EAPPEND", stream, "E", "PARTITION_KEY", KEY);
                 String id = appended.get("event_id").string();
                 for (RespClient reader : List.of(other, client)) {
                     assertThat(call(reader, "EGET", id).get("event_id").string()).isEqualTo(id);
@@ -231,7 +231,7 @@ class WireContractTest extends AbstractServerTest<RealServer> {
     void emappendReply_usesBulkStringsForUnsafeStreamIds() throws IOException {
         client.call("HELLO", "3");
 
-        List<Reply> events =
+        List<RespReply> events =
                 call("EMAPPEND", KEY, "plain", "E", "OK", "E", "a\rb", "E", "a\nb", "E").events();
 
         assertThat(events)
@@ -263,9 +263,9 @@ class WireContractTest extends AbstractServerTest<RealServer> {
 
     @Test
     void resp2_encodesIdsAsBulkStrings_andBooleansAsIntegers() throws IOException {
-        Reply appended = call("EAPPEND", "s", "E", "EVENT_ID", ID);
-        Reply page = call("ESCAN", "s", "-", "+");
-        Reply event = page.events().getFirst();
+        RespReply appended = call("EAPPEND", "s", "E", "EVENT_ID", ID);
+        RespReply page = call("ESCAN", "s", "-", "+");
+        RespReply event = page.events().getFirst();
 
         assertThat(appended.type()).isEqualTo('*');
         assertThat(appended.elements().getFirst().type()).as("a key").isEqualTo('$');
@@ -282,7 +282,7 @@ class WireContractTest extends AbstractServerTest<RealServer> {
     @Test
     void hello_returnsServerFieldsInAFixedOrder() throws IOException {
         for (String version : List.of("2", "3")) {
-            Reply hello = call("HELLO", version, "AUTH", "default", "x", "SETNAME", "me");
+            RespReply hello = call("HELLO", version, "AUTH", "default", "x", "SETNAME", "me");
             assertThat(hello.map().keySet())
                     .containsExactly(
                             "server",
@@ -307,7 +307,7 @@ class WireContractTest extends AbstractServerTest<RealServer> {
     void libraryCommands_succeedOrReturnTheRedisUnknownCommandError() throws IOException {
         client.sendRaw("ping\r\n");
         assertThat(client.readFrame()).isEqualTo("+PONG\r\n");
-        for (Reply name : call("COMMAND", "LIST").elements()) {
+        for (RespReply name : call("COMMAND", "LIST").elements()) {
             if (!name.string().equals("quit")) {
                 assertThat(call(name.string()).text()).doesNotStartWith("ERR unknown command");
             }
@@ -364,11 +364,11 @@ class WireContractTest extends AbstractServerTest<RealServer> {
         client.sendRaw(requests.toString());
 
         for (int i = 0; i < rounds; i++) {
-            assertThat(Reply.read(client).get("stream_version").number()).isEqualTo(i);
-            assertThat(Reply.read(client).string()).isEqualTo("echo-" + i);
-            assertThat(Reply.read(client).number()).isEqualTo(i);
-            assertThat(Reply.read(client).get("stream_version").number()).isZero();
-            assertThat(Reply.read(client).events()).as("none behind it").hasSize(1);
+            assertThat(RespReply.read(client).get("stream_version").number()).isEqualTo(i);
+            assertThat(RespReply.read(client).string()).isEqualTo("echo-" + i);
+            assertThat(RespReply.read(client).number()).isEqualTo(i);
+            assertThat(RespReply.read(client).get("stream_version").number()).isZero();
+            assertThat(RespReply.read(client).events()).as("none behind it").hasSize(1);
         }
     }
 
@@ -384,7 +384,7 @@ class WireContractTest extends AbstractServerTest<RealServer> {
         List<String> request = new ArrayList<>(List.of(scan));
         request.addAll(2, List.of(start, end));
         request.addAll(List.of("COUNT", Integer.toString(count)));
-        Reply page = call(request.toArray(new String[0]));
+        RespReply page = call(request.toArray(new String[0]));
         String number = scan[0].equals("ESCAN") ? "stream_version" : "partition_sequence";
         List<Long> expected = new ArrayList<>();
         for (long i = first; i <= last; i++) {
@@ -404,7 +404,7 @@ class WireContractTest extends AbstractServerTest<RealServer> {
         return key;
     }
 
-    private List<Reply> scan(String stream) throws IOException {
+    private List<RespReply> scan(String stream) throws IOException {
         return call("ESCAN", stream, "-", "+").events();
     }
 
@@ -412,17 +412,17 @@ class WireContractTest extends AbstractServerTest<RealServer> {
         return call(client, scan).events().stream().map(e -> e.get("event_id").string()).toList();
     }
 
-    private Reply call(String... request) throws IOException {
+    private RespReply call(String... request) throws IOException {
         return call(client, request);
     }
 
-    private static Reply call(RespClient client, String... request) throws IOException {
-        return Reply.parse(client.call(request));
+    private static RespReply call(RespClient client, String... request) throws IOException {
+        return RespReply.parse(client.call(request));
     }
 
     /** Sends a request that must fail, and returns the error text. */
     private String error(String... request) throws IOException {
-        Reply reply = call(request);
+        RespReply reply = call(request);
         assertThat(reply.isError()).as("%s", reply).isTrue();
         return reply.text();
     }

@@ -4,8 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.sierra.server.testing.AbstractServerTest;
 import io.sierra.server.testing.RealServer;
-import io.sierra.server.testing.Reply;
 import io.sierra.server.testing.RespClient;
+import io.sierra.server.testing.RespReply;
 import io.sierra.testing.IntegrationTest;
 import java.io.IOException;
 import java.util.List;
@@ -64,14 +64,14 @@ class XaddTest extends AbstractServerTest<RealServer> {
     }
 
     private String call(String line) throws IOException {
-        return EntryCommandHelper.call(client, line);
+        return StreamEntryCommandHelper.call(client, line);
     }
 
     @Test
     void xadd_storesFieldsAsJsonPayload() throws IOException {
         long before = System.currentTimeMillis();
         String id =
-                EntryCommandHelper.call(
+                StreamEntryCommandHelper.call(
                         client,
                         List.of("XADD", "客户", "*", "größe", "客户", "data", "{\"total\": 12.50}"));
 
@@ -197,7 +197,7 @@ class XaddTest extends AbstractServerTest<RealServer> {
         }
         long last = 0;
         for (int i = 0; i < 500; i++) {
-            String id = Reply.read(client).string();
+            String id = RespReply.read(client).string();
             long millis = Long.parseLong(id.substring(0, id.indexOf('-')));
             assertThat(id).endsWith("-" + i);
             assertThat(millis).isGreaterThanOrEqualTo(last);
@@ -237,9 +237,9 @@ class XaddTest extends AbstractServerTest<RealServer> {
     void strictVersioning_requiresAnExplicitVersion() throws IOException {
         try (RealServer strict = new RealServer(settings -> settings.strict = true);
                 RespClient writer = strict.connect()) {
-            assertThat(EntryCommandHelper.call(writer, "XADD s * a b"))
+            assertThat(StreamEntryCommandHelper.call(writer, "XADD s * a b"))
                     .startsWith("INVALIDARG strict versioning");
-            assertThat(EntryCommandHelper.call(writer, "XADD s 0-0 a b")).endsWith("-0");
+            assertThat(StreamEntryCommandHelper.call(writer, "XADD s 0-0 a b")).endsWith("-0");
         }
     }
 

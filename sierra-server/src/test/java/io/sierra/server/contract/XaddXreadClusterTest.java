@@ -1,6 +1,6 @@
 package io.sierra.server.contract;
 
-import static io.sierra.server.contract.EntryCommandHelper.call;
+import static io.sierra.server.contract.StreamEntryCommandHelper.call;
 import static io.sierra.server.contract.XaddTest.FUTURE;
 import static io.sierra.server.contract.XaddTest.TAKEN;
 import static org.assertj.core.api.Assertions.assertThat;

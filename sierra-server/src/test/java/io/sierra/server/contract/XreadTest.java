@@ -41,7 +41,7 @@ class XreadTest extends AbstractServerTest<RealServer> {
     }
 
     private String call(String line) throws IOException {
-        return EntryCommandHelper.call(client, line);
+        return StreamEntryCommandHelper.call(client, line);
     }
 
     private String ids(String line) throws IOException {
@@ -145,7 +145,7 @@ class XreadTest extends AbstractServerTest<RealServer> {
             assertThat(call("EREAD BLOCK 0 STREAMS s $")).isEqualTo("nil");
             append("new", 2);
 
-            assertThat(EntryCommandHelper.next(reader)).isEqualTo("[[new [[2-0 [a b]]]]]");
+            assertThat(StreamEntryCommandHelper.next(reader)).isEqualTo("[[new [[2-0 [a b]]]]]");
         }
     }
 
@@ -157,7 +157,7 @@ class XreadTest extends AbstractServerTest<RealServer> {
             awaitBlocked();
             append("s", 4, 5, 3);
 
-            assertThat(EntryCommandHelper.next(reader)).isEqualTo("[[s [[3-3 [a b]]]]]");
+            assertThat(StreamEntryCommandHelper.next(reader)).isEqualTo("[[s [[3-3 [a b]]]]]");
         }
     }
 
@@ -167,8 +167,8 @@ class XreadTest extends AbstractServerTest<RealServer> {
                 RespClient.request("XADD", "s", "5-0", "a", "b")
                         + RespClient.request("XREAD", "STREAMS", "s", "+"));
 
-        assertThat(EntryCommandHelper.next(client)).isEqualTo("5-0");
-        assertThat(EntryCommandHelper.next(client)).isEqualTo("[[s [[5-0 [a b]]]]]");
+        assertThat(StreamEntryCommandHelper.next(client)).isEqualTo("5-0");
+        assertThat(StreamEntryCommandHelper.next(client)).isEqualTo("[[s [[5-0 [a b]]]]]");
     }
 
     @Test

@@ -1,7 +1,7 @@
 package io.sierra.server.docs;
 
-import static io.sierra.server.docs.ReferencePage.code;
-import static io.sierra.server.docs.ReferencePage.markUp;
+import static io.sierra.server.docs.ReferencePageBuilder.code;
+import static io.sierra.server.docs.ReferencePageBuilder.markUp;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.sierra.server.cli.CommandSpecs;
@@ -18,9 +18,9 @@ import picocli.CommandLine.Model.UsageMessageSpec;
 @IntegrationTest
 final class CommandLinePageTest {
     @Test
-    void pageIsCurrent() {
+    void committedPage_matchesGeneratedText() {
         List<CommandSpec> commands = withSubcommands(CommandSpecs.root()).toList();
-        ReferencePage page = new ReferencePage("Command-line reference");
+        ReferencePageBuilder page = new ReferencePageBuilder("Command-line reference");
         page.add(
                 """
                 `sierradb` without a subcommand runs the server. The subcommands are administration tools.
@@ -70,7 +70,7 @@ final class CommandLinePageTest {
                         .flatMap(child -> withSubcommands(child.getCommandSpec())));
     }
 
-    private static void describe(ReferencePage page, CommandSpec command) {
+    private static void describe(ReferencePageBuilder page, CommandSpec command) {
         UsageMessageSpec usage = command.usageMessage();
         assertThat(usage.footer()).as("examples of %s", command.name()).isNotEmpty();
         assertThat(usage.exitCodeList()).as("exit codes of %s", command.name()).isNotEmpty();

@@ -18,18 +18,21 @@ class CommandPagesTest {
     private final CommandTable table = CommandTable.load();
 
     @Test
-    void pages_areCurrent() throws IOException {
+    void committedPages_matchGeneratedText() throws IOException {
         Map<String, String> pages;
         try (RealServer server = new RealServer()) {
             pages =
-                    new CommandPages(table, source -> CommandExample.run(server.address(), source))
+                    new CommandPageGenerator(
+                                    table,
+                                    source -> CommandExampleRunner.run(server.address(), source))
                             .generate();
         }
 
         assertThat(table.names())
                 .as("commands without a text in sierra-server/src/docs/commands")
                 .allMatch(name -> pages.containsKey(name + ".md"));
-        pages.forEach((name, content) -> GeneratedPage.assertCurrent(PAGES.resolve(name), content));
+        pages.forEach((name, content) ->
+                GeneratedPageChecker.assertCurrent(PAGES.resolve(name), content));
         try (Stream<Path> files = Files.list(PAGES)) {
             assertThat(files.filter(file -> !pages.containsKey(String.valueOf(file.getFileName()))))
                     .as("pages that belong to no command; delete them")

@@ -1,6 +1,6 @@
 package io.sierra.server.docs;
 
-import static io.sierra.server.docs.ReferencePage.code;
+import static io.sierra.server.docs.ReferencePageBuilder.code;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.sierra.server.cli.CommandSpecs;
@@ -28,9 +28,9 @@ final class ConfigurationPageTest {
     private record Entry(String comment, String range, String value) {}
 
     @Test
-    void pageIsCurrent() throws IOException {
+    void committedPage_matchesGeneratedText() throws IOException {
         Map<String, Entry> example = readExample();
-        ReferencePage page = new ReferencePage("Configuration reference");
+        ReferencePageBuilder page = new ReferencePageBuilder("Configuration reference");
         page.add(
                 """
                 This page lists every setting with its default, its environment variable and its flag.
@@ -80,7 +80,7 @@ final class ConfigurationPageTest {
                 "the server's options and the comments in [sierra.toml](../../config/sierra.toml)");
     }
 
-    private static void describe(ReferencePage page, KnownSetting setting, Entry entry) {
+    private static void describe(ReferencePageBuilder page, KnownSetting setting, Entry entry) {
         page.add("### " + code(setting.key()));
         page.add(entry.comment());
         String values =

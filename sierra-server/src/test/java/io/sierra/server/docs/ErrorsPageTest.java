@@ -1,6 +1,6 @@
 package io.sierra.server.docs;
 
-import static io.sierra.server.docs.ReferencePage.code;
+import static io.sierra.server.docs.ReferencePageBuilder.code;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.sierra.protocol.reply.ErrorCode;
@@ -70,8 +70,8 @@ final class ErrorsPageTest {
     }
 
     @Test
-    void pageIsCurrent() {
-        ReferencePage page = new ReferencePage("Error codes");
+    void committedPage_matchesGeneratedText() {
+        ReferencePageBuilder page = new ReferencePageBuilder("Error codes");
         page.add(
                 """
                 The first word of an error reply is the error code. Codes never change, so base your error handling on the code and not on the message.

@@ -1,7 +1,7 @@
 package io.sierra.server.docs;
 
-import static io.sierra.server.docs.ReferencePage.code;
-import static io.sierra.server.docs.ReferencePage.markUp;
+import static io.sierra.server.docs.ReferencePageBuilder.code;
+import static io.sierra.server.docs.ReferencePageBuilder.markUp;
 import static java.util.stream.Collectors.joining;
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -105,7 +105,7 @@ final class MetricsPageTest {
     @TempDir Path directory;
 
     @Test
-    void pageIsCurrent() throws Exception {
+    void committedPage_matchesGeneratedText() throws Exception {
         String scrape = MetricCoverageFixture.scrape(directory);
         List<MatchResult> alerts =
                 ALERT.matcher(Files.readString(Path.of("../deploy/prometheus/sierradb.rules.yml")))
@@ -119,7 +119,7 @@ final class MetricsPageTest {
                 .as("MetricCoverageFixture must make the server report every metric")
                 .containsExactlyInAnyOrderElementsOf(declaredNames());
 
-        ReferencePage page = new ReferencePage("Metrics reference");
+        ReferencePageBuilder page = new ReferencePageBuilder("Metrics reference");
         page.add(
                 """
                 The server exports these metrics at `/metrics` on its admin port, in the Prometheus or OpenMetrics text format:

@@ -2,7 +2,7 @@ package io.sierra.server.e2e;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.sierra.server.testing.Reply;
+import io.sierra.server.testing.RespReply;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -34,7 +34,7 @@ final class AcknowledgedEventLog {
             long sentAt) {
 
         /** Parses an event from a push or a scan page. */
-        static Event of(Reply map) {
+        static Event of(RespReply map) {
             return new Event(
                     (int) map.get("partition_id").number(),
                     map.get("partition_sequence").number(),

@@ -1,6 +1,6 @@
 package io.sierra.server.e2e;
 
-import io.sierra.server.testing.Reply;
+import io.sierra.server.testing.RespReply;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
@@ -62,7 +62,7 @@ final class AppendLedger {
     }
 
     /** Records the reply to the oldest unanswered append. */
-    void onReply(Reply reply) {
+    void onReply(RespReply reply) {
         if (reply.isError()) {
             throw new AssertionError(reply.text());
         }

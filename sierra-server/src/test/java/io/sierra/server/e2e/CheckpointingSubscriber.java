@@ -4,8 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.sierra.server.e2e.AcknowledgedEventLog.Event;
 import io.sierra.server.testing.RealServer;
-import io.sierra.server.testing.Reply;
 import io.sierra.server.testing.RespClient;
+import io.sierra.server.testing.RespReply;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
@@ -67,20 +67,20 @@ final class CheckpointingSubscriber {
     private String readToReply(RespClient client) throws IOException {
         String frame = client.readFrame();
         while (frame.startsWith(">")) {
-            onPush(Reply.parse(frame));
+            onPush(RespReply.parse(frame));
             frame = client.readFrame();
         }
         return frame;
     }
 
-    private void onPush(Reply push) {
+    private void onPush(RespReply push) {
         if (push.elements().get(0).string().equals("message")) {
             Event event = Event.of(push.elements().get(3));
             events.add(event);
             positions.put(event.partitionId(), event.sequence() + 1);
             last = push.elements().get(2).number();
         } else {
-            List<Reply> map = push.elements().get(2).elements();
+            List<RespReply> map = push.elements().get(2).elements();
             for (int i = 0; i < map.size(); i += 2) {
                 positions.put((int) map.get(i).number(), map.get(i + 1).number());
             }

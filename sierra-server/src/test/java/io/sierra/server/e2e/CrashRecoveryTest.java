@@ -3,8 +3,8 @@ package io.sierra.server.e2e;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.sierra.server.e2e.AppendLedger.SentAppend;
-import io.sierra.server.testing.Reply;
 import io.sierra.server.testing.RespClient;
+import io.sierra.server.testing.RespReply;
 import io.sierra.testing.IntegrationTest;
 import io.sierra.testing.ScaledTest;
 import java.io.IOException;
@@ -38,7 +38,7 @@ class CrashRecoveryTest {
 
     @ParameterizedTest(name = "-Dsierra.seed={0}")
     @MethodSource("seeds")
-    void acknowledgedAppendsSurviveOnce_andUnansweredAppendsCanBeRetried(long seed)
+    void acknowledgedAppendsAreStoredExactlyOnce_andUnansweredAppendsCanBeRetried(long seed)
             throws Exception {
         Random random = new Random(seed);
         List<AppendLedger> ledgers = new ArrayList<>();
@@ -87,7 +87,7 @@ class CrashRecoveryTest {
                 }
                 client.sendRaw(requests.toString());
                 for (int i = 0; i < PIPELINE; i++) {
-                    ledger.onReply(Reply.read(client));
+                    ledger.onReply(RespReply.read(client));
                     replyCounter.increment();
                 }
             }
@@ -112,14 +112,14 @@ class CrashRecoveryTest {
             ledger.unanswered().forEach(s -> retries.append(RespClient.request(s.words())));
             client.sendRaw(retries.toString());
             for (SentAppend _ : ledger.unanswered()) {
-                ledger.onReply(Reply.read(client));
+                ledger.onReply(RespReply.read(client));
             }
             Map<String, String> expected = new HashMap<>();
             ledger.answered().forEach(s -> expected.putAll(s.events()));
             assertThat(streamsById(client, ledger)).isEqualTo(expected);
             String anyId = expected.keySet().iterator().next();
             client.send("EGET", anyId);
-            assertThat(Reply.read(client).get("event_id").string()).isEqualTo(anyId);
+            assertThat(RespReply.read(client).get("event_id").string()).isEqualTo(anyId);
         }
     }
 
@@ -140,8 +140,8 @@ class CrashRecoveryTest {
                         "5000",
                         "PARTITION_KEY",
                         ledger.key());
-                Reply page = Reply.read(client);
-                for (Reply event : page.events()) {
+                RespReply page = RespReply.read(client);
+                for (RespReply event : page.events()) {
                     assertThat(event.get("stream_version").number()).isEqualTo(next);
                     next++;
                     assertThat(found.put(event.get("event_id").string(), stream)).isNull();

@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.sierra.server.testing.AbstractServerTest;
 import io.sierra.server.testing.RealServer;
-import io.sierra.server.testing.Reply;
+import io.sierra.server.testing.RespReply;
 import io.sierra.testing.IntegrationTest;
 import java.io.IOException;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -28,7 +28,7 @@ class ExampleCommandsTest extends AbstractServerTest<RealServer> {
     @ValueSource(ints = {2, 3})
     void eappendExample_storesThePayload(int version) throws IOException {
         speak(version);
-        Reply reply =
+        RespReply reply =
                 run(
                         "EAPPEND user-123 UserRegistered PAYLOAD"
                                 + " '{\"email\":\"a@example.com\",\"name\":\"Alice\"}'");
@@ -50,7 +50,7 @@ class ExampleCommandsTest extends AbstractServerTest<RealServer> {
         speak(version);
 
         assertAppended(run("EAPPEND user-123 UserCreated '{\"name\": \"Alice\"}'"), 6);
-        Reply page = run("ESCAN user-123 - +");
+        RespReply page = run("ESCAN user-123 - +");
         assertPage(page, 1);
         assertEvent(
                 page.events().getFirst(), "user-123", "UserCreated", "{\"name\": \"Alice\"}", "");
@@ -81,11 +81,11 @@ class ExampleCommandsTest extends AbstractServerTest<RealServer> {
         String command = "EAPPEND orders OrderPlaced EVENT_ID " + KEY + " EXPECTED_VERSION empty";
         assertThat(run("EGET " + KEY).isNull()).isTrue();
 
-        Reply first = run(command);
+        RespReply first = run(command);
         assertAppended(first, 6);
         assertThat(first.get("event_id").string()).isEqualTo(KEY);
         assertThat(run(command)).as("sent again").isEqualTo(first);
-        Reply event = run("EGET " + KEY);
+        RespReply event = run("EGET " + KEY);
         assertEvent(event, "orders", "OrderPlaced", "", "");
         assertThat(event.get("event_id").string()).isEqualTo(KEY);
     }
@@ -94,7 +94,7 @@ class ExampleCommandsTest extends AbstractServerTest<RealServer> {
     @ValueSource(ints = {2, 3})
     void emappendExample_appendsToTwoStreams(int version) throws IOException {
         speak(version);
-        Reply reply =
+        RespReply reply =
                 run(
                         "EMAPPEND "
                                 + KEY
@@ -108,7 +108,7 @@ class ExampleCommandsTest extends AbstractServerTest<RealServer> {
         assertThat(reply.get("last_partition_sequence").number()).isEqualTo(1);
         assertThat(reply.events()).hasSize(2);
         assertThat(reply.events().get(1).get("stream_id").string()).isEqualTo("stream2");
-        Reply page = run("EPSCAN " + KEY + " - + COUNT 100");
+        RespReply page = run("EPSCAN " + KEY + " - + COUNT 100");
         assertPage(page, 2);
         assertEvent(page.events().get(0), "stream1", "EventA", "{\"data\":\"value1\"}", "");
         assertEvent(page.events().get(1), "stream2", "EventB", "{\"data\":\"value2\"}", "");
@@ -125,12 +125,12 @@ class ExampleCommandsTest extends AbstractServerTest<RealServer> {
         }
         run("EAPPEND my-stream E keyed PARTITION_KEY " + KEY);
 
-        Reply page = run("ESCAN my-stream 0 100 COUNT 50");
+        RespReply page = run("ESCAN my-stream 0 100 COUNT 50");
         assertThat(page.events()).hasSize(50);
         assertThat(page.get("has_more").bool()).isTrue();
         assertThat(page.events().get(49).get("stream_version").number()).isEqualTo(49);
         assertPage(run("ESCAN my-stream 10 59 COUNT 50"), 50);
-        Reply keyed = run("ESCAN my-stream - + PARTITION_KEY " + KEY);
+        RespReply keyed = run("ESCAN my-stream - + PARTITION_KEY " + KEY);
         assertPage(keyed, 1);
         assertEvent(keyed.events().getFirst(), "my-stream", "E", "keyed", "");
         assertThat(run("ESVER my-stream").number()).isEqualTo(59);
@@ -158,8 +158,8 @@ class ExampleCommandsTest extends AbstractServerTest<RealServer> {
     void helloAndPingExamples_work(int version) throws IOException {
         speak(version);
 
-        assertThat(run("PING")).isEqualTo(Reply.parse("+PONG\r\n"));
-        Reply hello = run("HELLO 3");
+        assertThat(run("PING")).isEqualTo(RespReply.parse("+PONG\r\n"));
+        RespReply hello = run("HELLO 3");
         assertThat(hello.type()).isEqualTo('%');
         assertThat(hello.get("server").string()).isEqualTo("sierradb");
         assertThat(hello.get("proto").number()).isEqualTo(3);
@@ -171,12 +171,12 @@ class ExampleCommandsTest extends AbstractServerTest<RealServer> {
         client.call("HELLO", Integer.toString(version));
     }
 
-    private Reply run(String line) throws IOException {
+    private RespReply run(String line) throws IOException {
         client.send(CommandLineSplitter.of(line));
-        return Reply.read(client);
+        return RespReply.read(client);
     }
 
-    private void assertAppended(Reply reply, int entries) {
+    private void assertAppended(RespReply reply, int entries) {
         assertMap(reply, entries);
         assertId(reply.get("event_id"));
         assertId(reply.get("partition_key"));
@@ -187,7 +187,7 @@ class ExampleCommandsTest extends AbstractServerTest<RealServer> {
     }
 
     private void assertEvent(
-            Reply event, String stream, String name, String payload, String metadata) {
+            RespReply event, String stream, String name, String payload, String metadata) {
         assertMap(event, 11);
         assertId(event.get("event_id"));
         assertId(event.get("transaction_id"));
@@ -197,25 +197,25 @@ class ExampleCommandsTest extends AbstractServerTest<RealServer> {
         assertBulk(event.get("metadata"), metadata);
     }
 
-    private void assertPage(Reply page, int count) {
+    private void assertPage(RespReply page, int count) {
         assertMap(page, 2);
         assertThat(page.get("has_more").type()).isEqualTo(protocol == 3 ? '#' : ':');
         assertThat(page.get("has_more").bool()).isFalse();
         assertThat(page.events()).hasSize(count);
     }
 
-    private void assertMap(Reply reply, int entries) {
+    private void assertMap(RespReply reply, int entries) {
         assertThat(reply.type()).as("%s", reply).isEqualTo(protocol == 3 ? '%' : '*');
         assertThat(reply.map()).hasSize(entries);
         assertThat(reply.elements().getFirst().type()).isEqualTo(protocol == 3 ? '+' : '$');
     }
 
-    private void assertId(Reply id) {
+    private void assertId(RespReply id) {
         assertThat(id.type()).isEqualTo(protocol == 3 ? '+' : '$');
         assertThat(id.text()).matches(UUID);
     }
 
-    private static void assertBulk(Reply bulk, String text) {
+    private static void assertBulk(RespReply bulk, String text) {
         assertThat(bulk.type()).isEqualTo('$');
         assertThat(bulk.text()).isEqualTo(text);
     }

@@ -5,8 +5,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import com.fasterxml.jackson.databind.node.ObjectNode;
-import io.sierra.server.testing.Reply;
 import io.sierra.server.testing.RespClient;
+import io.sierra.server.testing.RespReply;
 import io.sierra.testing.SystemTest;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -77,7 +77,7 @@ class ImportProcessTest {
             while (events < least) {
                 client.send("INFO", "persistence");
                 events =
-                        Reply.read(client)
+                        RespReply.read(client)
                                 .text()
                                 .lines()
                                 .filter(line -> line.startsWith("events:"))

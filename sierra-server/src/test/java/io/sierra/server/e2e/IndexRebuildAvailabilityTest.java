@@ -6,11 +6,11 @@ import io.sierra.cluster.LocalNode;
 import io.sierra.cluster.NodeOptions;
 import io.sierra.protocol.id.StreamId;
 import io.sierra.server.SierraServer;
-import io.sierra.server.testing.Gate;
 import io.sierra.server.testing.GatedDevice;
-import io.sierra.server.testing.Reply;
 import io.sierra.server.testing.RespClient;
+import io.sierra.server.testing.RespReply;
 import io.sierra.server.testing.TestServer;
+import io.sierra.server.testing.ThreadGate;
 import io.sierra.storage.StoreOptions;
 import io.sierra.testing.PollingSupport;
 import java.io.IOException;
@@ -40,7 +40,7 @@ final class IndexRebuildAvailabilityTest {
     private static final String SERVED = streamIn(0);
     private static final String LOADED = streamIn(1);
 
-    private final Gate gate = new Gate();
+    private final ThreadGate gate = new ThreadGate();
     @TempDir Path directory;
     private LocalNode node;
     private SierraServer server;
@@ -120,19 +120,20 @@ final class IndexRebuildAvailabilityTest {
             assertLoading(client);
             String id = subscribe(subscriber);
             listener.send("SUBSCRIBE", "sierra:all");
-            assertThat(Reply.read(listener).elements().getFirst().string()).isEqualTo("subscribe");
+            assertThat(RespReply.read(listener).elements().getFirst().string())
+                    .isEqualTo("subscribe");
             assertThat(client.call("PING")).isEqualTo("+PONG\r\n");
 
             gate.open();
 
             for (int cursor = 0; cursor < events; cursor++) {
-                List<Reply> push = Reply.read(subscriber).elements();
+                List<RespReply> push = RespReply.read(subscriber).elements();
                 assertThat(push.get(0).string()).isEqualTo("message");
                 assertThat(push.get(1).string()).isEqualTo(id);
                 assertThat(push.get(3).get("stream_version").number()).isEqualTo(cursor);
             }
             assertServed(client, LOADED, events);
-            assertThat(Reply.read(listener).elements().getLast().string()).contains("after");
+            assertThat(RespReply.read(listener).elements().getLast().string()).contains("after");
             assertThat(client.call("INFO", "persistence"))
                     .contains("\r\nindex_rebuild_state:off\r\n", "\r\nindex_rebuild_buckets:0\r\n")
                     .contains("\r\nbucket_1:state=writable,");
@@ -184,8 +185,8 @@ final class IndexRebuildAvailabilityTest {
     private static String subscribe(RespClient client) throws IOException {
         client.call("HELLO", "3");
         client.send("ESUB", LOADED, "FROM", "0", "WINDOW", "100000");
-        String id = Reply.read(client).string();
-        assertThat(Reply.read(client).elements().getFirst().string()).isEqualTo("subscribe");
+        String id = RespReply.read(client).string();
+        assertThat(RespReply.read(client).elements().getFirst().string()).isEqualTo("subscribe");
         return id;
     }
 
@@ -200,7 +201,7 @@ final class IndexRebuildAvailabilityTest {
 
             gate.open();
 
-            List<Reply> push = Reply.read(subscriber).elements();
+            List<RespReply> push = RespReply.read(subscriber).elements();
             assertThat(push.get(0).string()).isEqualTo("error");
             assertThat(push.get(2).string())
                     .startsWith("CLUSTERDOWN partition 1 is offline")
@@ -237,7 +238,8 @@ final class IndexRebuildAvailabilityTest {
         try (RespClient subscriber = connect();
                 RespClient client = connect()) {
             subscribe(subscriber);
-            assertThat(Reply.read(subscriber).elements().getFirst().string()).isEqualTo("message");
+            assertThat(RespReply.read(subscriber).elements().getFirst().string())
+                    .isEqualTo("message");
             assertServed(client, LOADED, events);
             assertThat(client.call("ESVER", SERVED)).isEqualTo(":" + events + "\r\n");
         }

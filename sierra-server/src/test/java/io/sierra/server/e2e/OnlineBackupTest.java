@@ -3,8 +3,8 @@ package io.sierra.server.e2e;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.sierra.server.e2e.AppendLedger.SentAppend;
-import io.sierra.server.testing.Reply;
 import io.sierra.server.testing.RespClient;
+import io.sierra.server.testing.RespReply;
 import io.sierra.storage.EventStore;
 import io.sierra.storage.MetaFile;
 import io.sierra.storage.StoreOptions;
@@ -137,7 +137,7 @@ class OnlineBackupTest {
                 }
                 client.sendRaw(requests.toString());
                 for (int i = 0; i < PIPELINE; i++) {
-                    Reply reply = Reply.read(client);
+                    RespReply reply = RespReply.read(client);
                     synchronized (ledger) {
                         ledger.onReply(reply);
                     }

@@ -3,8 +3,8 @@ package io.sierra.server.e2e;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.sierra.server.testing.RealServer;
-import io.sierra.server.testing.Reply;
 import io.sierra.server.testing.RespClient;
+import io.sierra.server.testing.RespReply;
 import io.sierra.testing.ChildJvm;
 import io.sierra.testing.SystemTest;
 import java.io.File;
@@ -172,7 +172,7 @@ class ProjectionExamplesTest {
         private void append(String stream, String name) throws IOException {
             // The payload imitates a field in redis-cli's output.
             client.send("EAPPEND", stream, name, "x\n 9# event_name => \"Placed\"");
-            assertThat(Reply.read(client).isError()).isFalse();
+            assertThat(RespReply.read(client).isError()).isFalse();
             appended.merge(name, 1L, Long::sum);
         }
 

@@ -4,8 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.sierra.server.e2e.AcknowledgedEventLog.Event;
 import io.sierra.server.testing.RealServer;
-import io.sierra.server.testing.Reply;
 import io.sierra.server.testing.RespClient;
+import io.sierra.server.testing.RespReply;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -103,13 +103,13 @@ final class RandomSubscriber implements AutoCloseable {
     private void readTo(String expected) throws IOException {
         String frame = client.readFrame();
         while (frame.startsWith(">")) {
-            onPush(Reply.parse(frame));
+            onPush(RespReply.parse(frame));
             frame = client.readFrame();
         }
         assertThat(frame).isEqualTo(expected);
     }
 
-    private void onPush(Reply push) {
+    private void onPush(RespReply push) {
         SubscriptionVerifier subscription = live.get(push.elements().get(1).string());
         Objects.requireNonNull(subscription, () -> "nobody asked for " + push).onPush(push);
     }
@@ -207,7 +207,7 @@ final class RandomSubscriber implements AutoCloseable {
         client.send(words.toArray(String[]::new));
         String frame = client.readFrame();
         while (frame.startsWith(">")) {
-            onPush(Reply.parse(frame));
+            onPush(RespReply.parse(frame));
             frame = client.readFrame();
         }
         assertThat(frame).as("%s", subscription).startsWith("+");

@@ -4,8 +4,8 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.sierra.server.testing.RealServer;
-import io.sierra.server.testing.Reply;
 import io.sierra.server.testing.RespClient;
+import io.sierra.server.testing.RespReply;
 import io.sierra.testing.IntegrationTest;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -40,11 +40,11 @@ class ReadmeTest {
         try (RealServer server = new RealServer();
                 RespClient client = server.connect()) {
             client.send(CommandLineSplitter.of(lines.get(0)));
-            assertThat(Reply.read(client).isError()).isFalse();
+            assertThat(RespReply.read(client).isError()).isFalse();
             client.send(CommandLineSplitter.of(lines.get(1)));
-            assertThat(Reply.read(client).toString()).contains("OrderPlaced", "total");
+            assertThat(RespReply.read(client).toString()).contains("OrderPlaced", "total");
             client.send(CommandLineSplitter.of(lines.get(0)));
-            assertThat(Reply.read(client).toString()).contains("WRONGVER");
+            assertThat(RespReply.read(client).toString()).contains("WRONGVER");
         }
     }
 
@@ -119,7 +119,7 @@ class ReadmeTest {
                 RespClient client = server.connect()) {
             for (String[] command : commands) {
                 client.send(command);
-                Reply reply = Reply.read(client);
+                RespReply reply = RespReply.read(client);
                 assertThat(reply.isError() || reply.isNull())
                         .as("%s: %s", String.join(" ", command), reply)
                         .isFalse();

@@ -5,11 +5,11 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.sierra.cluster.LocalNode;
 import io.sierra.cluster.NodeOptions;
 import io.sierra.server.SierraServer;
-import io.sierra.server.testing.Gate;
 import io.sierra.server.testing.GatedDevice;
-import io.sierra.server.testing.Reply;
 import io.sierra.server.testing.RespClient;
+import io.sierra.server.testing.RespReply;
 import io.sierra.server.testing.TestServer;
+import io.sierra.server.testing.ThreadGate;
 import io.sierra.storage.EventStore;
 import io.sierra.storage.StoreOptions;
 import io.sierra.storage.archive.ArchiveOptions;
@@ -54,7 +54,7 @@ final class SlowColdStorageTest {
                     .withPartitioning(1, 1)
                     .withSegmentSizeBytes(StoreOptions.MIN_SEGMENT_BYTES);
 
-    private final Gate gate = new Gate();
+    private final ThreadGate gate = new ThreadGate();
     private final List<RespClient> clients = new ArrayList<>();
     @TempDir Path home;
     private LocalNode node;
@@ -152,22 +152,22 @@ final class SlowColdStorageTest {
         return send("ESUB", stream, "FROM", "0", "WINDOW", "1000");
     }
 
-    private static void assertVersions(List<Reply> events, int count) {
+    private static void assertVersions(List<RespReply> events, int count) {
         assertThat(events)
                 .extracting(event -> event.get("stream_version").number())
                 .isEqualTo(LongStream.range(0, count).boxed().toList());
     }
 
-    private static List<Reply> polled(RespClient client) throws IOException {
-        return Reply.read(client).map().values().iterator().next().elements();
+    private static List<RespReply> polled(RespClient client) throws IOException {
+        return RespReply.read(client).map().values().iterator().next().elements();
     }
 
-    private static List<Reply> pushed(RespClient client, int count) throws IOException {
-        Reply.read(client); // subscription id
-        Reply.read(client); // subscription confirmation
-        List<Reply> events = new ArrayList<>();
+    private static List<RespReply> pushed(RespClient client, int count) throws IOException {
+        RespReply.read(client); // subscription id
+        RespReply.read(client); // subscription confirmation
+        List<RespReply> events = new ArrayList<>();
         while (events.size() < count) {
-            events.add(Reply.read(client).elements().get(3));
+            events.add(RespReply.read(client).elements().get(3));
         }
         return events;
     }
@@ -186,13 +186,13 @@ final class SlowColdStorageTest {
             LockSupport.parkNanos(TimeUnit.MILLISECONDS.toNanos(1));
         }
 
-        assertVersions(Reply.read(scan(NEW)).events(), 1);
+        assertVersions(RespReply.read(scan(NEW)).events(), 1);
         assertVersions(polled(poll(NEW)), 1);
         assertVersions(pushed(subscribe(NEW), 1), 1);
 
         gate.open();
         for (int i = 0; i < CLIENTS; i++) {
-            assertVersions(Reply.read(scans.get(i)).events(), EVENTS);
+            assertVersions(RespReply.read(scans.get(i)).events(), EVENTS);
             assertVersions(polled(polls.get(i)), POLLED);
             assertVersions(pushed(subscribers.get(i), EVENTS), EVENTS);
         }
@@ -201,7 +201,7 @@ final class SlowColdStorageTest {
     /** Retries the append of an archived event, which deduplication has to read. */
     private RespClient retryArchivedAppend() throws IOException {
         gate.open();
-        String id = Reply.read(scan(OLD)).events().get(ARCHIVED_VERSION).get("event_id").text();
+        String id = RespReply.read(scan(OLD)).events().get(ARCHIVED_VERSION).get("event_id").text();
         stop();
         start();
         gate.close();
@@ -216,11 +216,12 @@ final class SlowColdStorageTest {
         while (gate.waiting() == 0) {
             PollingSupport.pause();
         }
-        long other = Reply.read(send("EAPPEND", NEW, "E")).get("partition_sequence").number();
+        long other = RespReply.read(send("EAPPEND", NEW, "E")).get("partition_sequence").number();
         gate.open();
 
-        assertThat(Reply.read(client).get("stream_version").number()).isEqualTo(ARCHIVED_VERSION);
-        assertThat(Reply.read(client).get("partition_sequence").number()).isEqualTo(other + 1);
+        assertThat(RespReply.read(client).get("stream_version").number())
+                .isEqualTo(ARCHIVED_VERSION);
+        assertThat(RespReply.read(client).get("partition_sequence").number()).isEqualTo(other + 1);
     }
 
     @Test

@@ -64,7 +64,7 @@ class SpringExampleTest {
     }
 
     @Test
-    void excerptsAreInTheExample() throws Exception {
+    void documentedSnippets_matchTheExampleSource() throws Exception {
         Matcher excerpts = EXCERPT.matcher(Files.readString(DOCUMENT));
 
         assertThat(excerpts.results())

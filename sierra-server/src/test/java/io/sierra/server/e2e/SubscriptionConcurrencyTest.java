@@ -5,8 +5,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.sierra.server.e2e.AcknowledgedEventLog.Event;
 import io.sierra.server.testing.BufferLeakTracker;
 import io.sierra.server.testing.RealServer;
-import io.sierra.server.testing.Reply;
 import io.sierra.server.testing.RespClient;
+import io.sierra.server.testing.RespReply;
 import io.sierra.testing.SystemTest;
 import java.io.IOException;
 import java.util.ArrayList;
@@ -146,7 +146,7 @@ class SubscriptionConcurrencyTest {
                 }
                 client.sendRaw(requests.toString());
                 for (List<Event> events : batch) {
-                    onReply(Reply.read(client), events, log);
+                    onReply(RespReply.read(client), events, log);
                 }
                 Thread.sleep(random.nextInt(12));
             }
@@ -187,13 +187,13 @@ class SubscriptionConcurrencyTest {
         events.add(new Event(0, 0, stream, 0, name, payload, number));
     }
 
-    private static void onReply(Reply reply, List<Event> events, AcknowledgedEventLog log) {
+    private static void onReply(RespReply reply, List<Event> events, AcknowledgedEventLog log) {
         int partitionId = (int) reply.get("partition_id").number();
         boolean single = reply.map().containsKey("partition_sequence");
         long first = reply.get(single ? "partition_sequence" : "first_partition_sequence").number();
         for (int i = 0; i < events.size(); i++) {
             Event event = events.get(i);
-            Reply version = single ? reply : reply.events().get(i);
+            RespReply version = single ? reply : reply.events().get(i);
             log.onAcknowledged(
                     new Event(
                             partitionId,

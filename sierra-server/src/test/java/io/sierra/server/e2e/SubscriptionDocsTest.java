@@ -3,8 +3,8 @@ package io.sierra.server.e2e;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.sierra.server.testing.RealServer;
-import io.sierra.server.testing.Reply;
 import io.sierra.server.testing.RespClient;
+import io.sierra.server.testing.RespReply;
 import io.sierra.testing.IntegrationTest;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -55,7 +55,7 @@ class SubscriptionDocsTest {
                     client.call("HELLO", "3");
                     String id = "";
                     for (Example example : examples(page)) {
-                        Reply reply = run(client, example.command.replace("<id>", id));
+                        RespReply reply = run(client, example.command.replace("<id>", id));
                         check(page, example, reply);
                         id = example.command.matches("EP?SUB .*") ? reply.text() : id;
                         commands.add(example.command);
@@ -84,7 +84,7 @@ class SubscriptionDocsTest {
     }
 
     @Test
-    void excerptsAreInTheExampleLinkedBeforeThem() throws IOException {
+    void documentedSnippets_matchTheLinkedExampleFiles() throws IOException {
         List<String> languages = new ArrayList<>();
         for (Path page : pages()) {
             boolean snippet = WITH_SNIPPET.contains(page.getFileName().toString());
@@ -109,22 +109,22 @@ class SubscriptionDocsTest {
         assertThat(languages).containsAll(SOURCE_LANGUAGES);
     }
 
-    private static Reply run(RespClient client, String command) throws IOException {
+    private static RespReply run(RespClient client, String command) throws IOException {
         client.send(CommandLineSplitter.of(command));
         if (command.matches("P?SUBSCRIBE .*")) {
             client.send("PING"); // These commands reply only with pushes, unless they fail.
         }
-        Reply reply = Reply.read(client);
+        RespReply reply = RespReply.read(client);
         while (reply.type() == '>') {
-            reply = Reply.read(client);
+            reply = RespReply.read(client);
         }
         return reply;
     }
 
-    private static void check(Path page, Example example, Reply reply) {
+    private static void check(Path page, Example example, RespReply reply) {
         String description = "%s: %s: %s".formatted(page, example.command, reply);
         String first = example.output.isEmpty() ? "" : example.output.getFirst();
-        assertThat(flatten(reply).anyMatch(Reply::isError))
+        assertThat(flatten(reply).anyMatch(RespReply::isError))
                 .as(description)
                 .isEqualTo(first.startsWith(ERROR));
         if (first.startsWith(ERROR) || COMMAND.matcher(first).matches()) {
@@ -143,13 +143,13 @@ class SubscriptionDocsTest {
     }
 
     /** The values of a field anywhere in the reply, as redis-cli prints them. */
-    private static Stream<String> valuesOf(String field, Reply reply) {
+    private static Stream<String> valuesOf(String field, RespReply reply) {
         return flatten(reply)
                 .filter(part -> part.type() == '%' && part.map().containsKey(field))
                 .map(part -> printed(part.get(field)));
     }
 
-    private static String printed(Reply value) {
+    private static String printed(RespReply value) {
         return switch (value.type()) {
             case ':' -> "(integer) " + value.text();
             case '#' -> "(" + value.bool() + ")";
@@ -158,7 +158,7 @@ class SubscriptionDocsTest {
         };
     }
 
-    private static Stream<Reply> flatten(Reply reply) {
+    private static Stream<RespReply> flatten(RespReply reply) {
         return Stream.concat(
                 Stream.of(reply), reply.elements().stream().flatMap(SubscriptionDocsTest::flatten));
     }

@@ -6,8 +6,8 @@ import ch.qos.logback.classic.Level;
 import ch.qos.logback.classic.Logger;
 import io.sierra.protocol.id.StreamId;
 import io.sierra.server.testing.RealServer;
-import io.sierra.server.testing.Reply;
 import io.sierra.server.testing.RespClient;
+import io.sierra.server.testing.RespReply;
 import io.sierra.testing.IntegrationTest;
 import io.sierra.testing.PollingSupport;
 import java.io.IOException;
@@ -45,15 +45,16 @@ class SubscriptionFailureTest {
                     "buckets/0000%d/segments/0000000001/data.evts"
                             .formatted(partitionId % BUCKETS));
             client.send("EPSUB", Integer.toString(partitionId), "FROM", "0", "WINDOW", "10000");
-            String id = Reply.read(client).string();
-            assertThat(Reply.read(client).elements().getFirst().string()).isEqualTo("subscribe");
+            String id = RespReply.read(client).string();
+            assertThat(RespReply.read(client).elements().getFirst().string())
+                    .isEqualTo("subscribe");
 
             long sequence = 0;
-            Reply push = Reply.read(client);
+            RespReply push = RespReply.read(client);
             while (push.elements().getFirst().string().equals("message")) {
                 assertThat(push.elements().get(3).get("partition_sequence").number())
                         .isEqualTo(sequence++);
-                push = Reply.read(client);
+                push = RespReply.read(client);
             }
             assertThat(sequence).isBetween(20L, EVENTS - 20L);
             assertThat(push.elements().get(0).string()).isEqualTo("error");
@@ -63,13 +64,13 @@ class SubscriptionFailureTest {
                     .contains("data.evts");
 
             client.send("EAPPEND", "s", "E", "after");
-            assertThat(Reply.read(client).get("stream_version").number()).isEqualTo(EVENTS);
+            assertThat(RespReply.read(client).get("stream_version").number()).isEqualTo(EVENTS);
             assertThat(client.call("PING")).as("it is silent").isEqualTo("+PONG\r\n");
             assertThat(client.call("EUNSUB", id)).startsWith("-NOTFOUND");
             client.send("ESUB", "s", "FROM", Integer.toString(EVENTS));
-            Reply.read(client);
-            assertThat(Reply.read(client).elements().get(2).number()).isEqualTo(1);
-            assertThat(Reply.read(client).elements().get(3).get("payload").string())
+            RespReply.read(client);
+            assertThat(RespReply.read(client).elements().get(2).number()).isEqualTo(1);
+            assertThat(RespReply.read(client).elements().get(3).get("payload").string())
                     .as("what is whole can be followed")
                     .isEqualTo("after");
         }
@@ -108,12 +109,12 @@ class SubscriptionFailureTest {
                 RespClient client = server.connect()) {
             client.call("HELLO", "3");
             client.send("ESUB", "s");
-            String first = Reply.read(client).string();
-            Reply.read(client);
+            String first = RespReply.read(client).string();
+            RespReply.read(client);
             client.send("EPSUB", "*", "WITH", "PUSH", "sierra");
-            String second = Reply.read(client).string();
+            String second = RespReply.read(client).string();
             client.send("EAPPEND", "s", "E");
-            Reply.read(client);
+            RespReply.read(client);
 
             assertThat(server.terminate()).isZero();
             String rest = client.readToEnd();
@@ -148,7 +149,7 @@ class SubscriptionFailureTest {
             try (RespClient client = server.connect()) {
                 client.call("HELLO", "3");
                 client.send("EPSUB", "*");
-                String id = Reply.read(client).string();
+                String id = RespReply.read(client).string();
                 assertThat(
                                 RedisCli.run(
                                         server.address(),

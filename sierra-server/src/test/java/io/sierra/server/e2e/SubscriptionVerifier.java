@@ -3,7 +3,7 @@ package io.sierra.server.e2e;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.sierra.server.e2e.AcknowledgedEventLog.Event;
-import io.sierra.server.testing.Reply;
+import io.sierra.server.testing.RespReply;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -57,7 +57,7 @@ final class SubscriptionVerifier {
         windowEnd = Math.max(windowEnd, cut + 1 + window);
     }
 
-    void onPush(Reply push) {
+    void onPush(RespReply push) {
         switch (push.elements().get(0).string()) {
             case "message" -> onMessage(push);
             case "caughtup" -> onCaughtUp(push.elements().get(2));
@@ -65,7 +65,7 @@ final class SubscriptionVerifier {
         }
     }
 
-    private void onMessage(Reply push) {
+    private void onMessage(RespReply push) {
         assertThat(push.elements().get(2).number()).as("cursor of %s", this).isEqualTo(nextCursor);
         assertThat(nextCursor).as("window of %s", this).isLessThan(windowEnd);
         nextCursor++;
@@ -78,7 +78,7 @@ final class SubscriptionVerifier {
         return Objects.requireNonNull(sources.get(name), () -> this + " has no " + name);
     }
 
-    private void onCaughtUp(Reply map) {
+    private void onCaughtUp(RespReply map) {
         Map<String, Long> positions = new LinkedHashMap<>();
         for (int i = 0; i < map.elements().size(); i += 2) {
             positions.put(map.elements().get(i).text(), map.elements().get(i + 1).number());

@@ -1,6 +1,6 @@
 package io.sierra.server.e2e;
 
-import static io.sierra.server.testing.TestIdentity.PASSWORD;
+import static io.sierra.server.testing.TestTlsIdentity.PASSWORD;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
 
@@ -14,8 +14,8 @@ import io.sierra.server.access.AccessOptions;
 import io.sierra.server.connection.TlsEntrance;
 import io.sierra.server.testing.ProgramAssumptions;
 import io.sierra.server.testing.RespClient;
-import io.sierra.server.testing.TestIdentity;
 import io.sierra.server.testing.TestServer;
+import io.sierra.server.testing.TestTlsIdentity;
 import io.sierra.server.tls.TlsContext;
 import io.sierra.server.tls.TlsFiles;
 import io.sierra.testing.SystemTest;
@@ -54,9 +54,9 @@ class TlsTest {
     private static final int LONG = 3 << 20;
 
     @TempDir static Path files;
-    private static TestIdentity identity;
-    private static TestIdentity someClient;
-    private static TestIdentity stranger;
+    private static TestTlsIdentity identity;
+    private static TestTlsIdentity someClient;
+    private static TestTlsIdentity stranger;
 
     @TempDir Path directory;
 
@@ -79,9 +79,9 @@ class TlsTest {
 
     @BeforeAll
     static void makeFiles() throws Exception {
-        identity = TestIdentity.create(files, "server");
-        someClient = TestIdentity.create(files, "client");
-        stranger = TestIdentity.create(files, "stranger");
+        identity = TestTlsIdentity.create(files, "server");
+        someClient = TestTlsIdentity.create(files, "client");
+        stranger = TestTlsIdentity.create(files, "stranger");
     }
 
     private void start(boolean isOnly, @Nullable Path clientAuthorities) throws Exception {
@@ -236,7 +236,8 @@ class TlsTest {
         try (SSLSocket known = connect(identity.clientContext(List.of(someClient)))) {
             assertThat(ping(known)).isEqualTo("+PONG\r\n");
         }
-        for (List<TestIdentity> others : List.of(List.of(stranger), List.<TestIdentity>of())) {
+        for (List<TestTlsIdentity> others :
+                List.of(List.of(stranger), List.<TestTlsIdentity>of())) {
             try (SSLSocket socket = connect(identity.clientContext(others))) {
                 assertThatExceptionOfType(IOException.class).isThrownBy(() -> ping(socket));
             }

@@ -29,7 +29,7 @@ class TutorialTest {
     private static final List<String> PYTHONS = List.of("python3", "/usr/bin/python3");
 
     @Test
-    void theCodeBlocksAreTheProgram() throws IOException {
+    void codeBlocks_matchTheTutorialSource() throws IOException {
         assertThat(String.join("\n\n", blocks("python"))).isEqualTo(Files.readString(PROGRAM));
     }
 

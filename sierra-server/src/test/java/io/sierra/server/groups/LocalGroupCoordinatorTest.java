@@ -76,7 +76,9 @@ final class LocalGroupCoordinatorTest {
                                         throw Objects.requireNonNull(e.getCause());
                                     }
                                 });
-        group = new LocalGroupCoordinator(stream(), new MemberLiveness(node), Duration.ofNanos(1));
+        group =
+                new LocalGroupCoordinator(
+                        stream(), new MemberLivenessChecker(node), Duration.ofNanos(1));
     }
 
     /** Returns a working reader that reports all partitions as remote. */
@@ -108,12 +110,12 @@ final class LocalGroupCoordinatorTest {
         store.close();
     }
 
-    private GroupStream stream() {
-        return new GroupStream(node, GroupStream.idOf("g"));
+    private GroupStateStream stream() {
+        return new GroupStateStream(node, GroupStateStream.idOf("g"));
     }
 
     private Group state() throws IOException {
-        GroupStream stream = stream();
+        GroupStateStream stream = stream();
         stream.refresh();
         return Objects.requireNonNull(stream.group());
     }
@@ -273,7 +275,7 @@ final class LocalGroupCoordinatorTest {
 
     /** Otherwise, partitions would be assigned to a member that does not exist. */
     @Test
-    void join_failedButStored_isRolledBack() throws Exception {
+    void joinThatFailsAfterBeingStored_isRolledBack() throws Exception {
         failure = new Failure.OutcomeUnknown(0);
         isStored = true;
         assertThatThrownBy(() -> join(new TestMember(ALL))).isInstanceOf(GroupException.class);
@@ -303,7 +305,7 @@ final class LocalGroupCoordinatorTest {
     void memberOfDeletedGroup_isExcluded() throws Exception {
         TestMember member = new TestMember(ALL);
         join(member);
-        GroupStream stream = stream();
+        GroupStateStream stream = stream();
         stream.refresh();
         stream.delete();
 
@@ -330,7 +332,7 @@ final class LocalGroupCoordinatorTest {
 
     /** The metrics thread must not wait for other nodes. */
     @Test
-    void listNearby_excludesGroupsStoredOnOtherNodes() throws Exception {
+    void listingLocalGroups_excludesGroupsStoredOnOtherNodes() throws Exception {
         join(new TestMember(ALL));
         try (Groups groups = new Groups(node)) {
             assertThat(groups.listNearby()).hasSize(1);
@@ -361,7 +363,7 @@ final class LocalGroupCoordinatorTest {
         long before = state().generation();
         group.leave(first);
         group.reconcile();
-        GroupStream stream = stream();
+        GroupStateStream stream = stream();
         stream.refresh();
         stream.delete();
 

@@ -27,7 +27,7 @@ final class MemberTimeoutDetectorTest {
     }
 
     @Test
-    void timeoutRunsFromLastCommand_andStallFromLastAcknowledgement() {
+    void timeoutIsMeasuredFromLastCommand_andStallFromLastAcknowledgement() {
         advanceTo(54);
         assertThat(timeout.hangOf(waitSince(10, 50))).isNull();
         advanceTo(94);

@@ -33,7 +33,7 @@ class InfoReportTest {
 
     /** redis-cli --stat uses the first occurrence of each field name in the text. */
     @Test
-    void fieldNamesUsedByRedisCli_firstOccurAsFields() {
+    void fieldNamesThatRedisCliSearchesFor_doNotOccurEarlierInTheText() {
         String text = report.text(List.of());
 
         for (String name :
@@ -95,7 +95,7 @@ class InfoReportTest {
     }
 
     @Test
-    void lastHour_reportsTheTrafficBetweenTicks() {
+    void lastHour_reportsTheTrafficPerSamplingInterval() {
         report.onTick();
         metrics.loop(0).onFinished(1, 100, 2_000_000);
         metrics.loop(1).onFinished(0, 100, 50_000_000);

@@ -10,7 +10,7 @@ class LatencyHistogramTest {
 
     @ParameterizedTest
     @ValueSource(longs = {0, 1, 31, 32, 33, 63, 64, 1_000, 123_456, 999_999_999, 1L << 40})
-    void percentileNanos_oneValue_isThatValueWithinItsPrecision(long nanos) {
+    void percentileOfASingleSample_approximatesThatSample(long nanos) {
         LatencyHistogram histogram = new LatencyHistogram();
         histogram.record(nanos);
 

@@ -36,7 +36,7 @@ final class NextRestartTest {
 
     /** Under continuous appends, the instantaneous lag is rarely 0. */
     @Test
-    void followersCaughtUpToAnEarlierCommitIndex_areReady() {
+    void followersAtAnEarlierCommitIndex_stillAllowARestart() {
         List<ClusterStatus> before = reports(100, 90, 95);
         assertThat(next(before, before)).isEqualTo("restart: wait, node 1 lags");
         assertThat(next(before, reports(300, 100, 290))).isEqualTo("restart: ready");
@@ -44,7 +44,7 @@ final class NextRestartTest {
     }
 
     @Test
-    void unhealthyCluster_isNotReady() {
+    void unhealthyCluster_isNotReadyForARestart() {
         assertThat(next()).isEqualTo("restart: ready");
         cluster.down = Set.of(2);
         assertThat(next()).isEqualTo("restart: wait, partition 2 has no leader");
@@ -62,7 +62,7 @@ final class NextRestartTest {
 
     /** The stopped node's partitions already have new leaders. */
     @Test
-    void nodeDownOrUnableToWrite_isNotReady() {
+    void nodeDownOrUnableToWrite_preventsTheNextRestart() {
         List<ClusterStatus> all = reports(100, 100, 100);
         assertThat(NextRestart.of(all, all, Set.of(2), Contact::plain))
                 .hasToString("restart: wait, node 2 cannot write to its disk");

@@ -64,7 +64,8 @@ class DecoderFuzzTest {
 
     @ParameterizedTest(name = "-Dsierra.seed={0}")
     @MethodSource("seeds")
-    void aValidFrameAfterValidFramesIsDecoded(long seed) throws ProtocolException {
+    void randomlyChunkedValidFrames_doNotAffectDecodingOfTheNextFrame(long seed)
+            throws ProtocolException {
         Random random = new Random(seed);
         for (int round = 0; round < ROUNDS; round++) {
             DecoderDriver driver = new DecoderDriver(LIMITS);

@@ -32,7 +32,7 @@ class ErrorRepliesTest {
     }
 
     @Test
-    void ofTransaction_usesExecAbortOnlyIfTheOutcomeIsKnown() {
+    void transactionError_usesExecAbortOnlyIfTheOutcomeIsKnown() {
         Failure refused = new Failure.MailboxFull(3);
         Failure unknown = new Failure.WriteFailed(3, "worn out");
 

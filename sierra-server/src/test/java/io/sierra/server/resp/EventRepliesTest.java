@@ -37,7 +37,7 @@ class EventRepliesTest {
                     utf8("p"));
 
     @Test
-    void appended_goldenBytes() {
+    void appendReply_matchesExpectedBytes() {
         Appended result =
                 new Appended(
                         partitionKey(),
@@ -62,7 +62,7 @@ class EventRepliesTest {
     }
 
     @Test
-    void appendedMany_goldenBytes() {
+    void multiAppendReply_matchesExpectedBytes() {
         Appended result =
                 new Appended(
                         partitionKey(),
@@ -100,7 +100,7 @@ class EventRepliesTest {
     }
 
     @Test
-    void event_goldenBytes() {
+    void eventReply_matchesExpectedBytes() {
         expect(writer -> EventReplies.event(EVENT, writer), event3(), event2());
     }
 
@@ -120,7 +120,7 @@ class EventRepliesTest {
     }
 
     @Test
-    void page_goldenBytes() {
+    void pageReply_matchesExpectedBytes() {
         expect(
                 writer -> page(writer, true, 2),
                 "%2⏎+has_more⏎#t⏎+events⏎*2⏎" + event3() + event3(),

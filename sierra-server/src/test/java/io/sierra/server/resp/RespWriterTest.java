@@ -17,7 +17,7 @@ class RespWriterTest {
     private static final UUID SOME = UUID.fromString("01234567-89ab-cdef-8123-456789abcdef");
 
     @Test
-    void strings_goldenBytes() {
+    void strings_encodeToExpectedBytes() {
         expect(writer -> writer.simple("OK"), "+OK⏎", "+OK⏎");
         expect(writer -> writer.key(ReplyKey.of("events")), "$6⏎events⏎", "+events⏎");
         expect(writer -> writer.bulk("é"), "$2⏎é⏎", "$2⏎é⏎");
@@ -27,7 +27,7 @@ class RespWriterTest {
     }
 
     @Test
-    void uuid_goldenBytes() {
+    void uuid_encodesToExpectedBytes() {
         expect(
                 writer ->
                         writer.uuid(SOME.getMostSignificantBits(), SOME.getLeastSignificantBits()),
@@ -40,7 +40,7 @@ class RespWriterTest {
     }
 
     @Test
-    void aggregates_goldenBytes() {
+    void aggregates_encodeToExpectedBytes() {
         expect(writer -> writer.mapHeader(11), "*22⏎", "%11⏎");
         expect(writer -> writer.arrayHeader(0), "*0⏎", "*0⏎");
         expect(writer -> writer.setHeader(2), "*2⏎", "~2⏎");

@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.sierra.server.retention.internal.PolicyPreview;
 import io.sierra.server.retention.internal.PolicyVisibility;
-import io.sierra.server.testing.Reply;
+import io.sierra.server.testing.RespReply;
 import io.sierra.storage.Features;
 import io.sierra.testing.IntegrationTest;
 import java.io.IOException;
@@ -32,14 +32,16 @@ class RetentionDryRunTest extends AbstractSingleNodeTest {
     }
 
     private String preview(String change) {
-        Reply reply = calls.ok("ERETAIN " + change + " DRYRUN");
+        RespReply reply = calls.ok("ERETAIN " + change + " DRYRUN");
         assertThat(reply.get("complete").bool()).isTrue();
         List<String> numbers =
                 Stream.of("matched", "streams", "events", "oldest", "newest")
                         .map(reply::get)
                         .map(value -> value.isNull() ? "-" : "" + value.number())
                         .toList();
-        return numbers + " " + reply.get("sample").elements().stream().map(Reply::text).toList();
+        return numbers
+                + " "
+                + reply.get("sample").elements().stream().map(RespReply::text).toList();
     }
 
     @Test

@@ -4,7 +4,7 @@ import static io.sierra.server.testing.RealCluster.await;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.sierra.server.groups.SetAsideStreams;
-import io.sierra.server.testing.Reply;
+import io.sierra.server.testing.RespReply;
 import io.sierra.testing.IntegrationTest;
 import java.util.List;
 import org.junit.jupiter.api.Test;
@@ -29,7 +29,7 @@ class RetentionParkedStreamTest extends AbstractSingleNodeTest {
         try (RetentionTestClient member = new RetentionTestClient(server.connect())) {
             String id = member.join("Poison");
             for (long version : versions) {
-                List<Reply> push = member.nextEvent();
+                List<RespReply> push = member.nextEvent();
                 assertThat(push.get(3).get("stream_version").number()).isEqualTo(version);
                 calls.ok("EACK " + id + " " + push.get(2).number());
             }

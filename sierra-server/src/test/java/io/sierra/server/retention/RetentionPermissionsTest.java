@@ -2,7 +2,7 @@ package io.sierra.server.retention;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.sierra.server.testing.Reply;
+import io.sierra.server.testing.RespReply;
 import io.sierra.testing.IntegrationTest;
 import java.util.List;
 import org.junit.jupiter.api.Test;
@@ -80,7 +80,7 @@ class RetentionPermissionsTest extends AbstractSingleNodeTest {
 
         logInWith("%R~shop-* %W~hr-* +eretain");
         assertThat(listedPatterns()).containsExactly("s*", "shop-2", "shop-a*");
-        List<Reply> policies = calls.ok("ERETAIN").elements();
+        List<RespReply> policies = calls.ok("ERETAIN").elements();
         assertThat(policies.getFirst().get("oldest").number()).isEqualTo(2000);
         assertThat(policies.getFirst().get("gone").isNull()).isTrue();
         assertThat(policies.getLast().get("gone").number()).isZero();
@@ -108,9 +108,11 @@ class RetentionPermissionsTest extends AbstractSingleNodeTest {
         logInWith("%W~* %R~shop-* +eretain +etrim");
 
         assertThat(calls.error("ERETAIN * DAYS 1")).contains(" 2 events of 1 stream ");
-        Reply all = calls.ok("ERETAIN * DAYS 1 DRYRUN");
+        RespReply all = calls.ok("ERETAIN * DAYS 1 DRYRUN");
         assertThat(all.get("matched").number()).isEqualTo(1);
-        assertThat(all.get("sample").elements()).extracting(Reply::text).containsExactly("shop-1");
+        assertThat(all.get("sample").elements())
+                .extracting(RespReply::text)
+                .containsExactly("shop-1");
         assertThat(calls.ok("ERETAIN hr-miller DAYS 1 DRYRUN"))
                 .isEqualTo(calls.ok("ERETAIN hr-nobody DAYS 1 DRYRUN"));
         assertThat(calls.error("ERETAIN hr-jones REMOVE DRYRUN")).startsWith("NOTFOUND");

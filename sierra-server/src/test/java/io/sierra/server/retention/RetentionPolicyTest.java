@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.sierra.protocol.id.OwnStreams;
 import io.sierra.protocol.id.StreamId;
-import io.sierra.server.testing.Reply;
+import io.sierra.server.testing.RespReply;
 import io.sierra.storage.Features;
 import io.sierra.testing.IntegrationTest;
 import java.time.Duration;
@@ -25,7 +25,7 @@ class RetentionPolicyTest extends AbstractSingleNodeTest {
     }
 
     @Test
-    void countPolicy_trimsWithOneTombstoneAtQuarterOverLimit() throws Exception {
+    void countPolicy_writesOneTombstone_whenAStreamIs25PercentOverItsLimit() throws Exception {
         calls.append("größe-old", 100);
         calls.ok("ERETAIN größe-* EVENTS 40");
         calls.awaitFirst("größe-old", 60);
@@ -98,7 +98,7 @@ class RetentionPolicyTest extends AbstractSingleNodeTest {
         calls.awaitFirst("t-1", 10);
         restart();
 
-        List<Reply> rules = calls.ok("ERETAIN").elements();
+        List<RespReply> rules = calls.ok("ERETAIN").elements();
         assertThat(rules)
                 .extracting(rule -> rule.get("pattern").text())
                 .containsExactly("jobs", "t-*");
@@ -215,7 +215,7 @@ class RetentionPolicyTest extends AbstractSingleNodeTest {
     }
 
     @Test
-    void xaddTrimOptions_applyOnlyUnderAskedPolicy() throws Exception {
+    void xaddTrimOptions_applyOnlyIfTheRetentionPolicyAllowsThem() throws Exception {
         calls.ok("ERETAIN jobs-* ASKED");
         calls.repeat(30, "XADD other MAXLEN 5 * a 1");
         calls.repeat(30, "XADD jobs-silent * a 1");

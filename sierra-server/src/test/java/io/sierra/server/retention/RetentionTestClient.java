@@ -7,8 +7,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.sierra.cluster.Node;
 import io.sierra.protocol.id.StreamId;
 import io.sierra.server.testing.RealCluster;
-import io.sierra.server.testing.Reply;
 import io.sierra.server.testing.RespClient;
+import io.sierra.server.testing.RespReply;
 import io.sierra.server.testing.ShiftedClock;
 import io.sierra.storage.age.SegmentAges;
 import io.sierra.storage.erase.Erasure;
@@ -26,22 +26,22 @@ record RetentionTestClient(RespClient client) implements AutoCloseable {
         return new String(command.getBytes(UTF_8), ISO_8859_1).split(" ", -1);
     }
 
-    Reply call(String command) {
+    RespReply call(String command) {
         try {
-            return Reply.parse(client.call(words(command)));
+            return RespReply.parse(client.call(words(command)));
         } catch (IOException e) {
             throw new UncheckedIOException(e);
         }
     }
 
-    Reply ok(String command) {
-        Reply reply = call(command);
+    RespReply ok(String command) {
+        RespReply reply = call(command);
         assertThat(reply.isError()).as("%s: %s", command, reply.text()).isFalse();
         return reply;
     }
 
     String error(String command) {
-        Reply reply = call(command);
+        RespReply reply = call(command);
         assertThat(reply.isError()).as(command).isTrue();
         return new String(reply.text().getBytes(ISO_8859_1), UTF_8);
     }
@@ -63,7 +63,7 @@ record RetentionTestClient(RespClient client) implements AutoCloseable {
     }
 
     long firstOf(String scan) {
-        List<Reply> events = ok(scan).events();
+        List<RespReply> events = ok(scan).events();
         return events.isEmpty() ? -1 : events.getFirst().get("stream_version").number();
     }
 
@@ -88,7 +88,7 @@ record RetentionTestClient(RespClient client) implements AutoCloseable {
                 .anyMatch(group -> group.map().containsKey("set_aside"));
     }
 
-    private Reply group() {
+    private RespReply group() {
         return ok("ESUBS GROUPS").elements().getFirst();
     }
 
@@ -98,8 +98,8 @@ record RetentionTestClient(RespClient client) implements AutoCloseable {
         return ok("EPSUB * FROM 0 WITH GROUP g NAMES 1 " + eventName).string();
     }
 
-    List<Reply> nextEvent() throws IOException {
-        List<Reply> push = Reply.read(client).elements();
+    List<RespReply> nextEvent() throws IOException {
+        List<RespReply> push = RespReply.read(client).elements();
         return push.getFirst().string().equals("message") ? push : nextEvent();
     }
 

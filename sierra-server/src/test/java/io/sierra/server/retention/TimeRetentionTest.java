@@ -4,7 +4,7 @@ import static io.sierra.server.testing.RealCluster.await;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.sierra.server.cli.CommandLineResult;
-import io.sierra.server.testing.Reply;
+import io.sierra.server.testing.RespReply;
 import io.sierra.storage.segment.SegmentId;
 import io.sierra.testing.IntegrationTest;
 import java.io.IOException;
@@ -186,7 +186,7 @@ class TimeRetentionTest extends AbstractSingleNodeTest {
         awaitClockJumpDetected();
         String address = "127.0.0.1:" + server.address().getPort();
 
-        List<Reply> policies = calls.ok("ERETAIN").elements();
+        List<RespReply> policies = calls.ok("ERETAIN").elements();
         assertThat(policies.getFirst().get("warning").text())
                 .contains("720 hours", "ERETAIN CLOCK");
         assertThat(policies.getLast().get("warning").isNull()).isTrue();
@@ -222,7 +222,7 @@ class TimeRetentionTest extends AbstractSingleNodeTest {
     }
 
     @Test
-    void correctedSlowClock_agesEventsFromTimeOfCorrection() throws Exception {
+    void afterASlowClockIsCorrected_eventAgeCountsFromTheCorrection() throws Exception {
         calls.ok("ERETAIN t-* DAYS 3");
         calls.append("t-1", 2);
         endDay();

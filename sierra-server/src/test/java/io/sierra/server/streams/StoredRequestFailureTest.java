@@ -84,7 +84,7 @@ final class StoredRequestFailureTest {
     }
 
     @Test
-    void appendRejected_repliesTryAgain() {
+    void rejectedAppend_returnsTryAgainError() {
         String reply =
                 call(() -> node.refuseAppendsWith(new Failure.NoLeader(partitionId)), () -> {});
 
@@ -93,7 +93,7 @@ final class StoredRequestFailureTest {
     }
 
     @Test
-    void partitionUnavailableAfterAppend_repliesUnknown() {
+    void partitionUnavailableAfterAppend_reportsUnknownOutcome() {
         Failure unreachable = new Failure.PartitionUnreachable(partitionId);
 
         String reply = call(() -> node.failPartition(partitionId, unreachable), () -> {});
@@ -103,7 +103,7 @@ final class StoredRequestFailureTest {
     }
 
     @Test
-    void entriesUnreachableWhileReplying_repliesUnknown() {
+    void entriesUnreachableWhileReplying_reportsUnknownOutcome() {
         String reply =
                 call(
                         () -> {},

@@ -31,10 +31,10 @@ import org.jspecify.annotations.Nullable;
  */
 public final class FakeNode implements Node {
     /** Close this gate to block appends after they have been accepted. */
-    public final Gate appendGate = new Gate();
+    public final ThreadGate appendGate = new ThreadGate();
 
     /** Close this gate to block reads after they have started. */
-    public final Gate readGate = new Gate();
+    public final ThreadGate readGate = new ThreadGate();
 
     private final BackPressureCounts backPressure = new BackPressureCounts();
     private final Partitioning partitioning;

@@ -23,10 +23,10 @@ import org.jspecify.annotations.Nullable;
 final class FakeReader implements EventReader {
     private final Partitioning partitioning;
     private final List<FakePartition> partitions;
-    private final Gate gate;
+    private final ThreadGate gate;
     private volatile @Nullable String problem;
 
-    FakeReader(Partitioning partitioning, List<FakePartition> partitions, Gate gate) {
+    FakeReader(Partitioning partitioning, List<FakePartition> partitions, ThreadGate gate) {
         this.partitioning = partitioning;
         this.partitions = partitions;
         this.gate = gate;

@@ -10,17 +10,17 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.function.Predicate;
 
-/** Creates storage devices that block certain file operations until a {@link Gate} opens. */
+/** Creates storage devices that block certain file operations until a {@link ThreadGate} opens. */
 public final class GatedDevice {
     private GatedDevice() {}
 
     /** Blocks the creation of files whose path contains {@code pathPart}. */
-    public static Device open(Path directory, String pathPart, Gate gate) throws IOException {
+    public static Device open(Path directory, String pathPart, ThreadGate gate) throws IOException {
         return open(directory, "create", path -> path.contains(pathPart), gate);
     }
 
     /** Blocks reads from cold storage. */
-    public static Device withHeldArchive(Path directory, Gate gate) throws IOException {
+    public static Device withHeldArchive(Path directory, ThreadGate gate) throws IOException {
         return open(
                 directory,
                 "openForReading",
@@ -29,7 +29,7 @@ public final class GatedDevice {
     }
 
     private static Device open(
-            Path directory, String methodName, Predicate<String> isHeld, Gate gate)
+            Path directory, String methodName, Predicate<String> isHeld, ThreadGate gate)
             throws IOException {
         Device device = FileDevice.open(directory);
         return (Device)

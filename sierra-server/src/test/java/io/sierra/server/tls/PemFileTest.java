@@ -4,7 +4,7 @@ import static java.nio.charset.StandardCharsets.US_ASCII;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
 
-import io.sierra.server.testing.TestIdentity;
+import io.sierra.server.testing.TestTlsIdentity;
 import java.nio.file.Path;
 import java.security.KeyPairGenerator;
 import java.security.PrivateKey;
@@ -35,7 +35,7 @@ final class PemFileTest {
 
         byte[] pkcs1 = Arrays.copyOfRange(pkcs8, headerLength, pkcs8.length);
 
-        assertThat(read(TestIdentity.pem("RSA PRIVATE KEY", pkcs1))).isEqualTo(key);
+        assertThat(read(TestTlsIdentity.pem("RSA PRIVATE KEY", pkcs1))).isEqualTo(key);
     }
 
     /** The format of {@code openssl ecparam -genkey}, with the curve in a leading block. */
@@ -49,14 +49,15 @@ final class PemFileTest {
         ECPrivateKey read =
                 (ECPrivateKey)
                         read(
-                                TestIdentity.pem("EC PARAMETERS", hex.parseHex(curve))
-                                        + TestIdentity.pem("EC PRIVATE KEY", hex.parseHex(sec1)));
+                                TestTlsIdentity.pem("EC PARAMETERS", hex.parseHex(curve))
+                                        + TestTlsIdentity.pem(
+                                                "EC PRIVATE KEY", hex.parseHex(sec1)));
 
         assertThat(read.getS()).isEqualTo(key.getS());
         assertThat(read.getParams()).isEqualTo(key.getParams());
         for (int end = 0; end < sec1.length(); end += 2) {
             String truncated =
-                    TestIdentity.pem("EC PRIVATE KEY", hex.parseHex(sec1.substring(0, end)));
+                    TestTlsIdentity.pem("EC PRIVATE KEY", hex.parseHex(sec1.substring(0, end)));
             assertThatExceptionOfType(TlsFileException.class)
                     .isThrownBy(() -> read(truncated))
                     .withMessage(

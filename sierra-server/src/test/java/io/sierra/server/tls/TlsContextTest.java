@@ -1,11 +1,11 @@
 package io.sierra.server.tls;
 
-import static io.sierra.server.testing.TestIdentity.PASSWORD;
+import static io.sierra.server.testing.TestTlsIdentity.PASSWORD;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
 
 import io.netty.handler.ssl.SslContext;
-import io.sierra.server.testing.TestIdentity;
+import io.sierra.server.testing.TestTlsIdentity;
 import io.sierra.testing.IntegrationTest;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -29,14 +29,14 @@ import org.junit.jupiter.api.io.TempDir;
 @IntegrationTest
 final class TlsContextTest {
     @TempDir static Path directory;
-    private static TestIdentity server;
-    private static TestIdentity other;
+    private static TestTlsIdentity server;
+    private static TestTlsIdentity other;
     private static Path password;
 
     @BeforeAll
     static void makeFiles() throws Exception {
-        server = TestIdentity.create(directory, "server");
-        other = TestIdentity.create(directory, "other");
+        server = TestTlsIdentity.create(directory, "server");
+        other = TestTlsIdentity.create(directory, "other");
         password = Files.writeString(directory.resolve("password"), PASSWORD + "\nmore\n");
     }
 
@@ -68,7 +68,8 @@ final class TlsContextTest {
     @Test
     void encryptedKey_requiresCorrectPassword() throws Exception {
         Path key = directory.resolve("encrypted.key");
-        Files.writeString(key, TestIdentity.pem("ENCRYPTED PRIVATE KEY", encrypted(server.key())));
+        Files.writeString(
+                key, TestTlsIdentity.pem("ENCRYPTED PRIVATE KEY", encrypted(server.key())));
         Path wrong = Files.writeString(directory.resolve("wrong"), "another");
 
         assertThat(load(server.certificate(), key, password).current().isServer()).isTrue();
@@ -111,7 +112,7 @@ final class TlsContextTest {
         Path corrupt =
                 Files.writeString(
                         directory.resolve("damaged.key"),
-                        TestIdentity.pem("RSA PRIVATE KEY", new byte[8]));
+                        TestTlsIdentity.pem("RSA PRIVATE KEY", new byte[8]));
 
         assertRejected(
                 new TlsFiles(missing, server.key(), null, null),
@@ -193,7 +194,7 @@ final class TlsContextTest {
         }
     }
 
-    private static void copy(TestIdentity from, Path certificate, Path key) throws Exception {
+    private static void copy(TestTlsIdentity from, Path certificate, Path key) throws Exception {
         Files.copy(from.certificate(), certificate, StandardCopyOption.REPLACE_EXISTING);
         Files.copy(from.key(), key, StandardCopyOption.REPLACE_EXISTING);
     }

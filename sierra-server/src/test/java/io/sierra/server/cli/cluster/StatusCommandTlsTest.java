@@ -8,8 +8,8 @@ import io.sierra.server.cli.CommandLineResult;
 import io.sierra.server.connection.TlsEntrance;
 import io.sierra.server.testing.ClusterStatusFixture;
 import io.sierra.server.testing.FakeNode;
-import io.sierra.server.testing.TestIdentity;
 import io.sierra.server.testing.TestServer;
+import io.sierra.server.testing.TestTlsIdentity;
 import io.sierra.server.tls.TlsContext;
 import io.sierra.server.tls.TlsFiles;
 import io.sierra.testing.IntegrationTest;
@@ -33,7 +33,7 @@ final class StatusCommandTlsTest {
     private static final List<String> TLS = new ArrayList<>();
 
     @TempDir static Path home;
-    private static TestIdentity identity;
+    private static TestTlsIdentity identity;
 
     private final ClusterStatusFixture cluster = new ClusterStatusFixture();
 
@@ -45,7 +45,7 @@ final class StatusCommandTlsTest {
 
     @BeforeAll
     static void start() throws Exception {
-        identity = TestIdentity.create(home, "server");
+        identity = TestTlsIdentity.create(home, "server");
         TlsFiles files = new TlsFiles(identity.certificate(), identity.key(), null, null);
         for (int i = 0; i < 3; i++) {
             FakeNode node = new FakeNode();

@@ -5,8 +5,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.sierra.protocol.id.StreamId;
 import io.sierra.server.cli.CommandLineResult;
 import io.sierra.server.testing.RealServer;
-import io.sierra.server.testing.Reply;
 import io.sierra.server.testing.RespClient;
+import io.sierra.server.testing.RespReply;
 import io.sierra.testing.IntegrationTest;
 import java.io.IOException;
 import java.io.RandomAccessFile;
@@ -97,7 +97,7 @@ final class RepairAcceptLossTest {
         try (RealServer server = RealServer.withSmallSegmentsIn(directory);
                 RespClient client = connect(server)) {
             for (int i = 0; i < EVENTS; i++) {
-                Reply reply = append(client, i % 2 == 0 ? "s" : "t");
+                RespReply reply = append(client, i % 2 == 0 ? "s" : "t");
                 ids.add(reply.get("event_id").string());
             }
         }
@@ -141,22 +141,22 @@ final class RepairAcceptLossTest {
         }
     }
 
-    private static Reply nextEvent(RespClient client) throws IOException {
-        Reply push = Reply.read(client);
+    private static RespReply nextEvent(RespClient client) throws IOException {
+        RespReply push = RespReply.read(client);
         assertThat(push.elements().getFirst().string()).isEqualTo("message");
         return push.elements().get(3);
     }
 
     private static void subscribe(RespClient client, String... words) throws IOException {
         assertThat(call(client, words).isError()).isFalse();
-        Reply.read(client); // the subscription confirmation
+        RespReply.read(client); // the subscription confirmation
     }
 
     /** Pages through a stream or partition and returns one numeric field of each event. */
     private static List<Long> scan(RespClient client, String field, String command, String of)
             throws IOException {
         List<Long> numbers = new ArrayList<>();
-        Reply page;
+        RespReply page;
         do {
             long from = numbers.isEmpty() ? 0 : numbers.getLast() + 1;
             page = call(client, command, of, Long.toString(from), "+", "COUNT", "50");
@@ -165,8 +165,8 @@ final class RepairAcceptLossTest {
         return numbers;
     }
 
-    private static Reply append(RespClient client, String stream) throws IOException {
-        Reply reply;
+    private static RespReply append(RespClient client, String stream) throws IOException {
+        RespReply reply;
         do {
             String[] words = {"EAPPEND", stream, "E", "PARTITION_KEY", KEY.toString(), "PAYLOAD"};
             List<String> request = new ArrayList<>(List.of(words));
@@ -176,8 +176,8 @@ final class RepairAcceptLossTest {
         return reply;
     }
 
-    private static Reply call(RespClient client, String... words) throws IOException {
-        return Reply.parse(client.call(words));
+    private static RespReply call(RespClient client, String... words) throws IOException {
+        return RespReply.parse(client.call(words));
     }
 
     private static RespClient connect(RealServer server) throws IOException {

@@ -9,8 +9,8 @@ import io.sierra.server.cli.CommandLineResult;
 import io.sierra.server.groups.Group;
 import io.sierra.server.groups.GroupText;
 import io.sierra.server.testing.RealServer;
-import io.sierra.server.testing.Reply;
 import io.sierra.server.testing.RespClient;
+import io.sierra.server.testing.RespReply;
 import io.sierra.testing.IntegrationTest;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -62,14 +62,14 @@ final class CheckpointImporterTest {
         server = new RealServer();
     }
 
-    private Reply ask(String... command) throws IOException {
+    private RespReply ask(String... command) throws IOException {
         try (RespClient client = new RespClient(server.address())) {
             client.call("HELLO", "3");
             String[] bytes =
                     Stream.of(command)
                             .map(word -> new String(word.getBytes(UTF_8), ISO_8859_1))
                             .toArray(String[]::new);
-            return Reply.parse(client.call(bytes));
+            return RespReply.parse(client.call(bytes));
         }
     }
 
@@ -172,7 +172,7 @@ final class CheckpointImporterTest {
 
         CommandLineResult run = run("import");
         assertThat(run.exitCode()).as(run.err()).isZero();
-        Reply groups = ask("ESUBS", "GROUPS");
+        RespReply groups = ask("ESUBS", "GROUPS");
         assertThat(groups.elements()).hasSize(1);
         assertThat(RespClient.textOf(groups.elements().getFirst().get("group").text()))
                 .isEqualTo("größe");

@@ -8,8 +8,8 @@ import io.sierra.server.SierraServer;
 import io.sierra.server.access.AccessOptions;
 import io.sierra.server.cli.CommandLineResult;
 import io.sierra.server.connection.TlsEntrance;
-import io.sierra.server.testing.TestIdentity;
 import io.sierra.server.testing.TestServer;
+import io.sierra.server.testing.TestTlsIdentity;
 import io.sierra.server.tls.TlsContext;
 import io.sierra.server.tls.TlsFiles;
 import io.sierra.testing.IntegrationTest;
@@ -28,15 +28,15 @@ import org.junit.jupiter.api.io.TempDir;
 @IntegrationTest
 final class ServerOptionsTest {
     @TempDir static Path home;
-    private static TestIdentity identity;
-    private static TestIdentity client;
+    private static TestTlsIdentity identity;
+    private static TestTlsIdentity client;
     private static LocalNode node;
     private static SierraServer server;
 
     @BeforeAll
     static void start() throws Exception {
-        identity = TestIdentity.create(home, "server");
-        client = TestIdentity.create(home, "client");
+        identity = TestTlsIdentity.create(home, "server");
+        client = TestTlsIdentity.create(home, "client");
         node = LocalNode.open(NodeOptions.in(home.resolve("data")));
         TlsFiles files =
                 new TlsFiles(identity.certificate(), identity.key(), null, client.certificate());

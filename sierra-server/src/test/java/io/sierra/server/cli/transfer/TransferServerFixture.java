@@ -5,8 +5,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.sierra.protocol.id.StreamId;
 import io.sierra.server.cli.CommandLineResult;
 import io.sierra.server.testing.RealServer;
-import io.sierra.server.testing.Reply;
 import io.sierra.server.testing.RespClient;
+import io.sierra.server.testing.RespReply;
 import io.sierra.storage.StoreOptions;
 import io.sierra.storage.internal.SnapshotStreamNaming;
 import java.io.IOException;
@@ -47,9 +47,9 @@ final class TransferServerFixture implements AutoCloseable {
         client.call("HELLO", "3");
     }
 
-    Reply call(Object... command) throws IOException {
+    RespReply call(Object... command) throws IOException {
         String[] words = List.of(command).stream().map(Object::toString).toArray(String[]::new);
-        Reply reply = Reply.parse(client.call(words));
+        RespReply reply = RespReply.parse(client.call(words));
         assertThat(reply.isError()).as("%s: %s", List.of(words), reply.text()).isFalse();
         return reply;
     }
@@ -115,7 +115,7 @@ final class TransferServerFixture implements AutoCloseable {
     }
 
     long lastVersion(String stream) throws IOException {
-        Reply last = call("ESLIFE", stream).get("last_version");
+        RespReply last = call("ESLIFE", stream).get("last_version");
         return last.isNull() ? -1 : last.number();
     }
 
@@ -131,11 +131,11 @@ final class TransferServerFixture implements AutoCloseable {
     /** Reads the state as the Java client does; null if no snapshot covers the trimmed events. */
     @Nullable String state(String stream) throws IOException {
         long begins = call("ESLIFE", stream).get("begins").number();
-        List<Reply> events = scan(stream, stream);
+        List<RespReply> events = scan(stream, stream);
         long first = lastVersion(stream) + 1 - events.size();
         long version = begins - 1;
         String state = "";
-        List<Reply> snapshots = scan(stream + "~", stream);
+        List<RespReply> snapshots = scan(stream + "~", stream);
         if (!snapshots.isEmpty() && !snapshots.getLast().get("metadata").text().isEmpty()) {
             byte[] metadata =
                     snapshots.getLast().get("metadata").text().getBytes(StandardCharsets.UTF_8);
@@ -158,12 +158,12 @@ final class TransferServerFixture implements AutoCloseable {
                         "", payloadsOf(events.subList((int) (version + 1 - first), events.size())));
     }
 
-    private List<Reply> scan(String stream, String owner) throws IOException {
+    private List<RespReply> scan(String stream, String owner) throws IOException {
         return call("ESCAN", stream, "-", "+", "PARTITION_KEY", keyOf(owner), "COUNT", 10_000)
                 .events();
     }
 
-    private static List<String> payloadsOf(List<Reply> events) {
+    private static List<String> payloadsOf(List<RespReply> events) {
         return events.stream().map(event -> event.get("payload").text()).toList();
     }
 

@@ -6,18 +6,18 @@ import io.sierra.storage.read.EventView;
 import io.sierra.storage.read.ListedStream;
 
 /** A stream id with its partition key. The same id can exist in several partitions. */
-record KeyedStream(StreamId id, PartitionKey key) {
-    static KeyedStream of(EventView event) {
+record StreamIdWithPartitionKey(StreamId id, PartitionKey key) {
+    static StreamIdWithPartitionKey of(EventView event) {
         byte[] name = new byte[event.streamIdLengthBytes()];
         event.copyStreamId(name, 0);
-        return new KeyedStream(
+        return new StreamIdWithPartitionKey(
                 StreamId.ofUtf8(name),
                 new PartitionKey(
                         event.partitionKeyMostSignificantBits(),
                         event.partitionKeyLeastSignificantBits()));
     }
 
-    static KeyedStream of(ListedStream listed) {
-        return new KeyedStream(listed.streamId(), listed.partitionKey());
+    static StreamIdWithPartitionKey of(ListedStream listed) {
+        return new StreamIdWithPartitionKey(listed.streamId(), listed.partitionKey());
     }
 }

@@ -1,15 +1,15 @@
 package io.sierra.server.contract;
 
-import io.sierra.server.testing.Reply;
 import io.sierra.server.testing.RespClient;
+import io.sierra.server.testing.RespReply;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
 import java.util.stream.Collectors;
 
 /** Sends stream entry commands written as one line, and formats the replies compactly. */
-final class EntryCommandHelper {
-    private EntryCommandHelper() {}
+final class StreamEntryCommandHelper {
+    private StreamEntryCommandHelper() {}
 
     /** Sends a command, and formats its reply with {@code nil}, [arrays] and braced maps. */
     static String call(RespClient client, String line) throws IOException {
@@ -28,16 +28,18 @@ final class EntryCommandHelper {
     }
 
     private static String shortFormOf(String frame) {
-        return frame.equals("*-1\r\n") ? "nil" : RespClient.textOf(shortFormOf(Reply.parse(frame)));
+        return frame.equals("*-1\r\n")
+                ? "nil"
+                : RespClient.textOf(shortFormOf(RespReply.parse(frame)));
     }
 
-    private static String shortFormOf(Reply reply) {
+    private static String shortFormOf(RespReply reply) {
         if (reply.isNull()) {
             return "nil";
         }
         String elements =
                 reply.elements().stream()
-                        .map(EntryCommandHelper::shortFormOf)
+                        .map(StreamEntryCommandHelper::shortFormOf)
                         .collect(Collectors.joining(" "));
         return switch (reply.type()) {
             case '*' -> "[" + elements + "]";

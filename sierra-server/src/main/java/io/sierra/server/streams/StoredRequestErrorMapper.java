@@ -7,8 +7,8 @@ import io.sierra.server.resp.ReadFailures;
 import java.io.IOException;
 
 /** Keeps the errors of a request that is already stored from promising that nothing was done. */
-final class StoredRequestErrors {
-    private StoredRequestErrors() {}
+final class StoredRequestErrorMapper {
+    private StoredRequestErrorMapper() {}
 
     interface Step<T> {
         T run() throws IOException;

@@ -18,7 +18,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 /** An entry id means the same position before and after a trim, in every command. */
 @IntegrationTest
-class TrimmedIdsTest extends AbstractServerTest<RealServer> {
+class TrimmedEntryIdTest extends AbstractServerTest<RealServer> {
     @Override
     protected RealServer newServer() throws IOException {
         return new RealServer();
@@ -88,7 +88,7 @@ class TrimmedIdsTest extends AbstractServerTest<RealServer> {
     }
 
     @Test
-    void streamThatAlwaysHasAnEntry_isNeverReadAsEmpty() throws Exception {
+    void nonEmptyStream_neverAppearsEmptyDuringTrims() throws Exception {
         try (RespClient writer = server.connect()) {
             FutureTask<Void> trimming =
                     new FutureTask<>(() -> {

@@ -6,7 +6,7 @@ package io.sierra.server.config;
  * @param origin the file, variable or flag that set the value, for messages
  * @param form the syntactic form of the value
  */
-record RawValue(String text, String origin, Form form) {
+record RawSettingValue(String text, String origin, Form form) {
 
     /** The syntactic forms of values in files. Variables and flags are always text. */
     enum Form {
@@ -19,7 +19,7 @@ record RawValue(String text, String origin, Form form) {
         NOTHING
     }
 
-    RawValue(String text, String origin) {
+    RawSettingValue(String text, String origin) {
         this(text, origin, Form.TEXT);
     }
 }

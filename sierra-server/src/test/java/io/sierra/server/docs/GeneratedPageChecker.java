@@ -10,12 +10,12 @@ import java.nio.file.Path;
 import java.util.Objects;
 
 /** Compares a committed page of the manual with the text that its generator produces. */
-public final class GeneratedPage {
+public final class GeneratedPageChecker {
     private static final String UPDATE = "sierra.docs.update";
     private static final String HOW_TO_REGENERATE =
             "./mvnw test -pl sierra-server -am -Dtest='*PageTest,*PagesTest' -D" + UPDATE + "=true";
 
-    private GeneratedPage() {}
+    private GeneratedPageChecker() {}
 
     /**
      * Fails unless the page has exactly this content. With {@code -Dsierra.docs.update=true},

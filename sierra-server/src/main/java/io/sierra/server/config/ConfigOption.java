@@ -3,15 +3,15 @@ package io.sierra.server.config;
 import java.util.Locale;
 
 /**
- * The definition of one setting; see {@link Options}. Parsing, validation, environment variable
- * names and the test of the example file all derive from these definitions.
+ * The definition of one setting; see {@link ConfigOptions}. Parsing, validation, environment
+ * variable names and the test of the example file all derive from these definitions.
  *
  * @param key the dotted key, as in a file
  * @param defaultText the default value as text
  * @param unused why this setting of the original SierraDB has no effect here; empty if it has an
  *     effect
  */
-record Option<T>(String key, ValueType<T> type, String defaultText, String unused) {
+record ConfigOption<T>(String key, OptionType<T> type, String defaultText, String unused) {
     static final String ENVIRONMENT_PREFIX = "SIERRA_";
 
     /** Returns the environment variable, for example {@code SIERRA_NETWORK_CLIENT_ADDRESS}. */
@@ -21,7 +21,7 @@ record Option<T>(String key, ValueType<T> type, String defaultText, String unuse
 
     /** Returns true if the value must not appear in messages or replies. */
     boolean isSecret() {
-        return equals(Options.ACCESS_PASSWORD);
+        return equals(ConfigOptions.ACCESS_PASSWORD);
     }
 
     boolean isUsed() {

@@ -14,7 +14,7 @@ import java.util.UUID;
 import org.junit.jupiter.api.Test;
 
 /** Tests how a consumer group parks and redelivers poison events. */
-final class GroupParkingTest {
+final class GroupStreamParkingTest {
     private static final Filter ALL = new Filter(List.of(), "");
     private static final Member MEMBER = new Member(new UUID(0, 1), "", 0, 0);
 
@@ -35,7 +35,7 @@ final class GroupParkingTest {
     }
 
     @Test
-    void severalUnacknowledgedEvents_becomeSuspects_butAreNotParked() {
+    void failureWithSeveralUnacknowledgedEvents_marksThemSuspectWithoutParking() {
         for (int i = 0; i < 5; i++) {
             group = group.suspecting(MEMBER.id(), new Unacknowledged(Map.of(0, 7L), null), 1);
         }
@@ -96,7 +96,7 @@ final class GroupParkingTest {
     }
 
     @Test
-    void releaseWithoutParking_resumesAtFirstParkedEvent() throws IOException {
+    void olderServerWithoutParkingSupport_resumesAtFirstParkedEvent() throws IOException {
         park(4, "客户");
         group = group.moved(MEMBER.id(), Map.of(0, 50L));
         byte[] text = GroupText.write(group);
@@ -109,7 +109,7 @@ final class GroupParkingTest {
     }
 
     @Test
-    void olderOrUnknownNode_preventsParking_evenWhenDown() throws GroupException {
+    void parking_cannotBeEnabled_whileANodeHasAnOlderOrUnknownVersion() throws GroupException {
         Groups.requireOnAllNodes(clusterWith(downWith(6)));
 
         assertThatThrownBy(() -> Groups.requireOnAllNodes(clusterWith(downWith(5))))

@@ -3,8 +3,8 @@ package io.sierra.server.docs;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.sierra.server.testing.Reply;
 import io.sierra.server.testing.RespClient;
+import io.sierra.server.testing.RespReply;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.net.InetSocketAddress;
@@ -20,7 +20,7 @@ import java.util.regex.MatchResult;
 import java.util.regex.Pattern;
 
 /** Runs an example of the command reference, and prints the replies in the style of redis-cli. */
-final class CommandExample {
+final class CommandExampleRunner {
     private static final String PUSH = "(push)";
     private static final String SHOWN_TIME = "1767225600000";
     private static final Pattern STEP = Pattern.compile("(?m)^(?=> |\\(push\\)$)");
@@ -35,11 +35,11 @@ final class CommandExample {
 
     private final RespClient client;
     private final String source;
-    private final Queue<Reply> pushes = new ArrayDeque<>();
+    private final Queue<RespReply> pushes = new ArrayDeque<>();
     private final Map<String, String> shownUuids = new HashMap<>();
     private final Map<String, String> realByShown = new HashMap<>();
 
-    private CommandExample(RespClient client, String source) {
+    private CommandExampleRunner(RespClient client, String source) {
         this.client = client;
         this.source = source;
     }
@@ -47,7 +47,7 @@ final class CommandExample {
     /** Runs the example on a new connection and returns its transcript. */
     static String run(InetSocketAddress server, String source) {
         try (RespClient client = new RespClient(server)) {
-            CommandExample example = new CommandExample(client, source);
+            CommandExampleRunner example = new CommandExampleRunner(client, source);
             var _ = example.call("HELLO 3");
             StringBuilder transcript = new StringBuilder();
             for (String step : STEP.split(source, -1)) {
@@ -66,7 +66,7 @@ final class CommandExample {
         String[] lineAndSample = step.split("\n", 2);
         String line = lineAndSample[0];
         String sample = lineAndSample[1].strip();
-        Reply reply = line.equals(PUSH) ? nextPush() : call(line.substring(2));
+        RespReply reply = line.equals(PUSH) ? nextPush() : call(line.substring(2));
         String shown = VARYING.matcher(print(reply)).replaceAll(this::stable).stripTrailing();
         assertThat(reply.isError())
                 .as("whether the reply to %s is an error: %s", line, shown)
@@ -78,7 +78,7 @@ final class CommandExample {
         return step;
     }
 
-    private Reply call(String line) throws IOException {
+    private RespReply call(String line) throws IOException {
         List<String> words =
                 WORD.matcher(line)
                         .results()
@@ -86,17 +86,17 @@ final class CommandExample {
                         .map(word -> realByShown.getOrDefault(word, word))
                         .toList();
         client.send(words.toArray(String[]::new));
-        Reply reply = Reply.read(client);
+        RespReply reply = RespReply.read(client);
         // SUBSCRIBE and its relatives reply with a push.
         while (reply.type() == '>' && !words.getFirst().endsWith("SUBSCRIBE")) {
             pushes.add(reply);
-            reply = Reply.read(client);
+            reply = RespReply.read(client);
         }
         return reply;
     }
 
-    private Reply nextPush() throws IOException {
-        return pushes.isEmpty() ? Reply.read(client) : pushes.remove();
+    private RespReply nextPush() throws IOException {
+        return pushes.isEmpty() ? RespReply.read(client) : pushes.remove();
     }
 
     /** Replaces a value that differs between runs. Later commands may use the replacement. */
@@ -139,7 +139,7 @@ final class CommandExample {
         return Pattern.compile(regex.toString(), Pattern.DOTALL);
     }
 
-    private static String print(Reply reply) {
+    private static String print(RespReply reply) {
         String text = RespClient.textOf(reply.text());
         return switch (reply.type()) {
             case '+' -> text;
@@ -153,14 +153,14 @@ final class CommandExample {
         };
     }
 
-    private static String printElements(Reply reply) {
+    private static String printElements(RespReply reply) {
         boolean isMap = reply.type() == '%';
-        List<Reply> elements = reply.elements();
+        List<RespReply> elements = reply.elements();
         int count = isMap ? elements.size() / 2 : elements.size();
         String format = "%" + Integer.toString(count).length() + "s" + (isMap ? "# " : ") ");
         List<String> lines = new ArrayList<>();
         for (int i = 0; i < count; i++) {
-            Reply value = elements.get(isMap ? 2 * i + 1 : i);
+            RespReply value = elements.get(isMap ? 2 * i + 1 : i);
             String arrow = value.elements().isEmpty() ? " => " : " =>\n";
             String item = (isMap ? print(elements.get(2 * i)) + arrow : "") + print(value);
             String label = format.formatted(i + 1);

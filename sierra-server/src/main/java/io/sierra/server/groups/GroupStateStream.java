@@ -23,8 +23,8 @@ import org.slf4j.LoggerFactory;
  * The system stream {@code $group-<name>}, whose last event is the state of a consumer group.
  * Concurrent changes are resolved by expected version and retried.
  */
-final class GroupStream {
-    private static final Logger LOG = LoggerFactory.getLogger(GroupStream.class);
+final class GroupStateStream {
+    private static final Logger LOG = LoggerFactory.getLogger(GroupStateStream.class);
 
     static final String PREFIX = OwnStreams.GROUP_PREFIX;
 
@@ -46,7 +46,7 @@ final class GroupStream {
     private long version = NONE;
     private @Nullable Group group;
 
-    GroupStream(Node node, StreamId streamId) {
+    GroupStateStream(Node node, StreamId streamId) {
         this.node = node;
         this.streamId = streamId;
         this.stream =
@@ -55,7 +55,7 @@ final class GroupStream {
                         streamId,
                         streamId.defaultPartitionKey(),
                         RETRY_BACKOFF,
-                        GroupStream::toException);
+                        GroupStateStream::toException);
     }
 
     int partitionId() {

@@ -26,7 +26,7 @@ import java.util.stream.Stream;
  * Generates the command reference from {@code commands.json} and the texts in {@code
  * src/docs/commands}. The README in {@code src/docs} describes their format.
  */
-final class CommandPages {
+final class CommandPageGenerator {
     private static final Path SOURCE = Path.of("src", "docs", "commands");
     private static final Pattern TITLE = Pattern.compile("(?m)(?:\\A|(?<=\n\n))# ");
     private static final Pattern EXAMPLE = Pattern.compile("(?s)```example\n(.*?)```");
@@ -44,7 +44,7 @@ final class CommandPages {
     private final UnaryOperator<String> examples;
 
     /** Takes a function that runs an example and returns its transcript. */
-    CommandPages(CommandTable table, UnaryOperator<String> examples) {
+    CommandPageGenerator(CommandTable table, UnaryOperator<String> examples) {
         this.table = table;
         this.examples = examples;
     }

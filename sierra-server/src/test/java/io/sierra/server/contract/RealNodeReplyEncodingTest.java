@@ -5,9 +5,9 @@ import io.sierra.server.testing.ServerUnderTest;
 import io.sierra.testing.IntegrationTest;
 import java.io.IOException;
 
-/** Runs {@link GoldenBytesTest} against a real store. */
+/** Runs {@link ReplyEncodingTest} against a real store. */
 @IntegrationTest
-class RealNodeGoldenBytesTest extends GoldenBytesTest {
+class RealNodeReplyEncodingTest extends ReplyEncodingTest {
     @Override
     protected ServerUnderTest newServer() throws IOException {
         return new RealServer();

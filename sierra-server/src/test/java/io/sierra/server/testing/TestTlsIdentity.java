@@ -24,16 +24,16 @@ import javax.net.ssl.TrustManagerFactory;
  * @param key PEM file with the key
  * @param trusted PKCS#12 trust store with only the certificate
  */
-public record TestIdentity(Path store, Path certificate, Path key, Path trusted) {
+public record TestTlsIdentity(Path store, Path certificate, Path key, Path trusted) {
     public static final String PASSWORD = "a password";
 
     private static final String ALIAS = "test";
 
     /** Creates files whose names begin with {@code name}. */
-    public static TestIdentity create(Path directory, String name)
+    public static TestTlsIdentity create(Path directory, String name)
             throws IOException, InterruptedException, GeneralSecurityException {
-        TestIdentity identity =
-                new TestIdentity(
+        TestTlsIdentity identity =
+                new TestTlsIdentity(
                         directory.resolve(name + ".p12"),
                         directory.resolve(name + ".crt"),
                         directory.resolve(name + ".key"),
@@ -83,7 +83,7 @@ public record TestIdentity(Path store, Path certificate, Path key, Path trusted)
     }
 
     /** Returns a client context that trusts this certificate and presents {@code own}. */
-    public SSLContext clientContext(List<TestIdentity> own)
+    public SSLContext clientContext(List<TestTlsIdentity> own)
             throws IOException, GeneralSecurityException {
         TrustManagerFactory trust =
                 TrustManagerFactory.getInstance(TrustManagerFactory.getDefaultAlgorithm());

@@ -6,7 +6,7 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /** Parses and classifies the cluster addresses of nodes. */
-final class ClusterAddress {
+final class ClusterAddressParser {
     /** The placeholder address in configuration files of the original SierraDB. */
     private static final String ANY = "/ip4/0.0.0.0/tcp/0";
 
@@ -14,11 +14,11 @@ final class ClusterAddress {
     private static final Pattern PATH =
             Pattern.compile("/(?:ip4|ip6|dns|dns4|dns6)/([^/]+)/tcp/(\\d+)");
 
-    private ClusterAddress() {}
+    private ClusterAddressParser() {}
 
     /** Returns true if the text leaves the choice of address to the server. */
     static boolean isAutomatic(String text) {
-        return text.equalsIgnoreCase(ValueTypes.AUTO) || text.equals(ANY);
+        return text.equalsIgnoreCase(OptionTypes.AUTO) || text.equals(ANY);
     }
 
     /**

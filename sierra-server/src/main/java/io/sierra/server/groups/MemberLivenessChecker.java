@@ -6,13 +6,13 @@ import io.sierra.server.groups.Group.Member;
 import java.lang.management.ManagementFactory;
 
 /** Checks whether a member's node still runs the process in which the member joined. */
-final class MemberLiveness {
+final class MemberLivenessChecker {
     private final Node node;
 
     /** Start time of this process; used on a single-node server. */
     private final long startMillis = ManagementFactory.getRuntimeMXBean().getStartTime();
 
-    MemberLiveness(Node node) {
+    MemberLivenessChecker(Node node) {
         this.node = node;
     }
 

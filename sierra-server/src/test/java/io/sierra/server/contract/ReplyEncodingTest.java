@@ -9,7 +9,7 @@ import java.io.IOException;
 import org.junit.jupiter.api.Test;
 
 /** Compares RESP2 and RESP3 replies with the exact expected bytes. */
-class GoldenBytesTest extends AbstractServerTest<ServerUnderTest> {
+class ReplyEncodingTest extends AbstractServerTest<ServerUnderTest> {
     private static final String KEY = "7e124fe8-fe28-5398-bb95-53973100148f";
     private static final String ID = "0198c5f1-0000-7000-8000-000000000001";
     private static final String UUID = "[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}";

@@ -24,7 +24,7 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /** Controls one page in a headless Chromium through the DevTools protocol. */
-public final class Browser implements AutoCloseable {
+public final class HeadlessBrowser implements AutoCloseable {
     /** The name of the executable on Debian. */
     public static final String PROGRAM = "chromium";
 
@@ -44,7 +44,7 @@ public final class Browser implements AutoCloseable {
     private int lastId;
 
     /** Starts Chromium with an empty profile. */
-    public Browser() throws IOException, InterruptedException {
+    public HeadlessBrowser() throws IOException, InterruptedException {
         profile = Files.createTempDirectory("sierra-browser");
         process =
                 new ProcessBuilder(
@@ -247,7 +247,7 @@ public final class Browser implements AutoCloseable {
         all.forEach(ProcessHandle::destroyForcibly);
         all.forEach(one -> one.onExit().orTimeout(10, TimeUnit.SECONDS).join());
         try (Stream<Path> files = Files.walk(profile)) {
-            files.sorted(Comparator.reverseOrder()).forEach(Browser::delete);
+            files.sorted(Comparator.reverseOrder()).forEach(HeadlessBrowser::delete);
         }
     }
 

@@ -6,12 +6,12 @@ import java.util.Set;
  * Parses and describes the values of an option. Every source supplies text, so a value means the
  * same in a file, in the environment and on the command line.
  */
-interface ValueType<T> {
+interface OptionType<T> {
 
     /** Parses a value; throws {@link IllegalArgumentException} if the value is not allowed. */
     T parse(String text);
 
-    Set<RawValue.Form> forms();
+    Set<RawSettingValue.Form> forms();
 
     /** Describes the allowed values and their unit, to complete the phrase "must be". */
     String allowed();

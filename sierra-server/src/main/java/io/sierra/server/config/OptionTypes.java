@@ -9,8 +9,8 @@ import java.util.function.Function;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
-/** Factory methods for the {@link ValueType}s of options. */
-final class ValueTypes {
+/** Factory methods for the {@link OptionType}s of options. */
+final class OptionTypes {
     /** The keyword for a value that the server determines at startup. */
     static final String AUTO = "auto";
 
@@ -19,17 +19,17 @@ final class ValueTypes {
     /** Examples for error messages about cluster addresses. */
     static final String CLUSTER_ADDRESSES = "10.0.0.1:7000 or /ip4/10.0.0.1/tcp/7000";
 
-    private static final Set<RawValue.Form> ONE_VALUE =
-            Set.of(RawValue.Form.TEXT, RawValue.Form.LITERAL);
+    private static final Set<RawSettingValue.Form> ONE_VALUE =
+            Set.of(RawSettingValue.Form.TEXT, RawSettingValue.Form.LITERAL);
 
-    private static final Set<RawValue.Form> TEXT_OR_LIST =
-            Set.of(RawValue.Form.TEXT, RawValue.Form.LIST);
+    private static final Set<RawSettingValue.Form> TEXT_OR_LIST =
+            Set.of(RawSettingValue.Form.TEXT, RawSettingValue.Form.LIST);
 
-    private ValueTypes() {}
+    private OptionTypes() {}
 
     private record SimpleValueType<T>(
-            String allowed, Set<RawValue.Form> forms, Function<String, T> parser)
-            implements ValueType<T> {
+            String allowed, Set<RawSettingValue.Form> forms, Function<String, T> parser)
+            implements OptionType<T> {
         SimpleValueType(String allowed, Function<String, T> parser) {
             this(allowed, ONE_VALUE, parser);
         }
@@ -40,7 +40,7 @@ final class ValueTypes {
         }
     }
 
-    static ValueType<Boolean> bool() {
+    static OptionType<Boolean> bool() {
         return new SimpleValueType<>(
                 "true or false",
                 text ->
@@ -52,14 +52,14 @@ final class ValueTypes {
     }
 
     /** An integer in an inclusive range; {@code unit} may be empty. */
-    static ValueType<Integer> integer(int min, int max, String unit) {
+    static OptionType<Integer> integer(int min, int max, String unit) {
         String ofUnit = unit.isEmpty() ? "" : " of " + unit;
         return new SimpleValueType<>(
                 "a whole number" + ofUnit + ", " + min + " to " + max,
                 text -> Math.toIntExact(inRange(Long.parseLong(text), min, max)));
     }
 
-    static ValueType<Long> bytes(long min, long max) {
+    static OptionType<Long> bytes(long min, long max) {
         return new SimpleValueType<>(
                 "a size, "
                         + ByteSize.format(min)
@@ -69,11 +69,11 @@ final class ValueTypes {
                 text -> inRange(ByteSize.parse(text), min, max));
     }
 
-    static <E extends Enum<E>> ValueType<E> oneOf(Class<E> type) {
+    static <E extends Enum<E>> OptionType<E> oneOf(Class<E> type) {
         return oneOf(type, constant -> constant.name().toLowerCase(Locale.ROOT));
     }
 
-    static <E extends Enum<E>> ValueType<E> oneOf(Class<E> type, Function<E, String> name) {
+    static <E extends Enum<E>> OptionType<E> oneOf(Class<E> type, Function<E, String> name) {
         List<E> constants = List.of(type.getEnumConstants());
         return new SimpleValueType<>(
                 constants.stream().map(name).collect(Collectors.joining(", ")),
@@ -84,10 +84,10 @@ final class ValueTypes {
                                 .orElseThrow(() -> new IllegalArgumentException(text)));
     }
 
-    static ValueType<Path> path() {
+    static OptionType<Path> path() {
         return new SimpleValueType<>(
                 "a path",
-                Set.of(RawValue.Form.TEXT), // as a number, 0100 would name another directory
+                Set.of(RawSettingValue.Form.TEXT), // as a number, 0100 would name another directory
                 text -> {
                     if (text.isEmpty()) {
                         throw new IllegalArgumentException("empty");
@@ -96,13 +96,13 @@ final class ValueTypes {
                 });
     }
 
-    static ValueType<HostAndPort> address() {
+    static OptionType<HostAndPort> address() {
         return new SimpleValueType<>(
                 "an address and a port like 0.0.0.0:9090 or [::1]:9090", HostAndPort::parse);
     }
 
     /** A value of {@code type}, or {@value #OFF}, which parses as empty. */
-    static <T> ValueType<Optional<T>> offOr(ValueType<T> type) {
+    static <T> OptionType<Optional<T>> offOr(OptionType<T> type) {
         return new SimpleValueType<>(
                 type.allowed() + ", or \"off\"",
                 type.forms(),
@@ -113,14 +113,17 @@ final class ValueTypes {
     }
 
     /** A cluster address, or empty if the server should choose. The address is parsed on use. */
-    static ValueType<Optional<String>> clusterAddress() {
+    static OptionType<Optional<String>> clusterAddress() {
         return new SimpleValueType<>(
                 "an address, or \"auto\"",
-                text -> ClusterAddress.isAutomatic(text) ? Optional.empty() : Optional.of(text));
+                text ->
+                        ClusterAddressParser.isAutomatic(text)
+                                ? Optional.empty()
+                                : Optional.of(text));
     }
 
     /** A list of cluster addresses: an array in files, comma-separated elsewhere. */
-    static ValueType<List<HostAndPort>> clusterAddresses() {
+    static OptionType<List<HostAndPort>> clusterAddresses() {
         return new SimpleValueType<>(
                 "a list of addresses like " + CLUSTER_ADDRESSES,
                 TEXT_OR_LIST,
@@ -129,13 +132,13 @@ final class ValueTypes {
                                 ? List.of()
                                 : Stream.of(text.split(",", -1))
                                         .map(String::strip)
-                                        .map(ClusterAddress::parse)
+                                        .map(ClusterAddressParser::parse)
                                         .toList());
     }
 
     /** A path, or empty for an empty string. */
-    static ValueType<Optional<Path>> pathOrNone() {
-        ValueType<Path> path = path();
+    static OptionType<Optional<Path>> pathOrNone() {
+        OptionType<Path> path = path();
         return new SimpleValueType<>(
                 path.allowed(),
                 path.forms(),
@@ -143,15 +146,15 @@ final class ValueTypes {
     }
 
     /** A string that is never displayed, or empty for an empty string. */
-    static ValueType<Optional<String>> secret() {
+    static OptionType<Optional<String>> secret() {
         return new SimpleValueType<>(
                 "a string",
-                Set.of(RawValue.Form.TEXT), // a number would lose its original spelling
+                Set.of(RawSettingValue.Form.TEXT), // a number would lose its original spelling
                 text -> text.isEmpty() ? Optional.empty() : Optional.of(text));
     }
 
     /** A set of words: an array in files, comma-separated elsewhere. */
-    static ValueType<Set<String>> words() {
+    static OptionType<Set<String>> words() {
         return new SimpleValueType<>(
                 "a list of words",
                 TEXT_OR_LIST,
@@ -164,11 +167,14 @@ final class ValueTypes {
     }
 
     /** A list of ids: an array in files, comma-separated elsewhere. */
-    static ValueType<List<Integer>> ids() {
-        ValueType<Integer> id = integer(0, 65_535, "");
+    static OptionType<List<Integer>> ids() {
+        OptionType<Integer> id = integer(0, 65_535, "");
         return new SimpleValueType<>(
                 "a list of ids, 0 to 65535",
-                Set.of(RawValue.Form.TEXT, RawValue.Form.LITERAL, RawValue.Form.LIST),
+                Set.of(
+                        RawSettingValue.Form.TEXT,
+                        RawSettingValue.Form.LITERAL,
+                        RawSettingValue.Form.LIST),
                 text ->
                         text.isEmpty()
                                 ? List.of()
@@ -176,7 +182,7 @@ final class ValueTypes {
     }
 
     /** A value of {@code type}, or {@value #AUTO}, which parses as empty. */
-    static <T> ValueType<Optional<T>> autoOr(ValueType<T> type) {
+    static <T> OptionType<Optional<T>> autoOr(OptionType<T> type) {
         return new SimpleValueType<>(
                 type.allowed() + ", or \"auto\"",
                 type.forms(),

@@ -1,7 +1,7 @@
 package io.sierra.server.testing;
 
 /** A reusable barrier that blocks threads while it is closed. Initially open. */
-public final class Gate {
+public final class ThreadGate {
     private boolean open = true;
     private int waiting;
 

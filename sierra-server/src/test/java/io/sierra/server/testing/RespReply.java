@@ -14,14 +14,14 @@ import java.util.Objects;
  * @param text the value of a scalar, with one character per byte
  * @param elements the elements of an aggregate; alternating keys and values for a map
  */
-public record Reply(char type, String text, List<Reply> elements) {
+public record RespReply(char type, String text, List<RespReply> elements) {
 
-    public static Reply read(RespClient client) throws IOException {
+    public static RespReply read(RespClient client) throws IOException {
         return parse(client.readFrame());
     }
 
     /** Parses a string that holds exactly one frame. */
-    public static Reply parse(String frame) {
+    public static RespReply parse(String frame) {
         return new Parser(frame).next();
     }
 
@@ -53,20 +53,20 @@ public record Reply(char type, String text, List<Reply> elements) {
     }
 
     /** Returns the entries of a map, which RESP2 encodes as an array of keys and values. */
-    public Map<String, Reply> map() {
+    public Map<String, RespReply> map() {
         check(type == '%' || type == '*', "a map");
-        Map<String, Reply> map = new LinkedHashMap<>();
+        Map<String, RespReply> map = new LinkedHashMap<>();
         for (int i = 0; i < elements.size(); i += 2) {
             map.put(elements.get(i).string(), elements.get(i + 1));
         }
         return map;
     }
 
-    public Reply get(String key) {
+    public RespReply get(String key) {
         return Objects.requireNonNull(map().get(key), () -> key + " is not in " + this);
     }
 
-    public List<Reply> events() {
+    public List<RespReply> events() {
         return get("events").elements();
     }
 
@@ -84,7 +84,7 @@ public record Reply(char type, String text, List<Reply> elements) {
             this.frame = frame;
         }
 
-        Reply next() {
+        RespReply next() {
             int end = frame.indexOf("\r\n", position);
             char type = frame.charAt(position);
             String head = frame.substring(position + 1, end);
@@ -93,26 +93,26 @@ public record Reply(char type, String text, List<Reply> elements) {
                 case '$', '=' -> bulk(type, head);
                 case '*', '~', '>' -> aggregate(type, Integer.parseInt(head));
                 case '%' -> aggregate(type, 2 * Integer.parseInt(head));
-                default -> new Reply(type, head, List.of());
+                default -> new RespReply(type, head, List.of());
             };
         }
 
-        private Reply bulk(char type, String head) {
+        private RespReply bulk(char type, String head) {
             int length = Integer.parseInt(head);
             if (length < 0) {
-                return new Reply(type, head, List.of());
+                return new RespReply(type, head, List.of());
             }
             String body = frame.substring(position, position + length);
             position += length + 2;
-            return new Reply(type, body, List.of());
+            return new RespReply(type, body, List.of());
         }
 
-        private Reply aggregate(char type, int count) {
-            List<Reply> elements = new ArrayList<>();
+        private RespReply aggregate(char type, int count) {
+            List<RespReply> elements = new ArrayList<>();
             for (int i = 0; i < count; i++) {
                 elements.add(next());
             }
-            return new Reply(type, "", elements);
+            return new RespReply(type, "", elements);
         }
     }
 }

@@ -7,7 +7,7 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /** Builds a Markdown page of the reference from blocks. */
-final class ReferencePage {
+final class ReferencePageBuilder {
     /**
      * Code spans, and plain words that are code: flags, variables, paths, settings and commands.
      */
@@ -17,7 +17,7 @@ final class ReferencePage {
 
     private final List<String> blocks = new ArrayList<>();
 
-    ReferencePage(String title) {
+    ReferencePageBuilder(String title) {
         add("# " + title);
     }
 
@@ -39,7 +39,7 @@ final class ReferencePage {
     void assertCurrent(String name, String source) {
         add("---");
         add("This page is generated from " + source + ". Do not edit it by hand.");
-        GeneratedPage.assertCurrent(
+        GeneratedPageChecker.assertCurrent(
                 Path.of("..", "docs", "reference", name), String.join("\n\n", blocks) + "\n");
     }
 
