@@ -53,7 +53,6 @@ final class ClusterAddressParser {
                 .orElse(address.host().equalsIgnoreCase("localhost"));
     }
 
-    /** Returns true for a wildcard address such as {@code 0.0.0.0}. */
     static boolean isWildcard(HostAndPort address) {
         return literal(address).map(InetAddress::isAnyLocalAddress).orElse(false);
     }

@@ -13,8 +13,8 @@ import org.jspecify.annotations.Nullable;
  */
 final class ClusterSettingsBuilder {
     /**
-     * Cluster port of node 0 in a local cluster; node n adds n. These ports are neither used by
-     * well-known software nor ephemeral, and neither is a node's optional second port, 97 higher.
+     * The cluster port of node 0 when all nodes run on one machine; node n uses this port + n, and
+     * optionally a second port 97 higher. None of these ports is well-known or ephemeral.
      */
     static final int FIRST_LOCAL_PORT = 17_090;
 

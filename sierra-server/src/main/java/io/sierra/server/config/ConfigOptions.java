@@ -31,14 +31,14 @@ final class ConfigOptions {
     private static final int MINUTE_MILLIS = 60_000;
     private static final int MAX_COUNT = 65_535;
 
-    /** The maximum that Linux accepts. */
+    /** The longest TCP keepalive idle time that Linux accepts. */
     private static final int MAX_KEEPALIVE_SECONDS = 32_767;
 
     private static final long KIB = 1024;
     private static final long MIB = 1024 * KIB;
     private static final long GIB = 1024 * MIB;
 
-    /** Largest size that one Java array and one frame hold comfortably. */
+    /** The upper limit for buffer size settings, which safely fits a Java array and a frame. */
     private static final long MAX_BUFFER = GIB;
 
     private static final String CATCH_UP = "a node catches up from the log of another node";
@@ -237,7 +237,7 @@ final class ConfigOptions {
     static final ConfigOption<Optional<Path>> TLS_CLIENT_AUTHORITIES =
             option("tls.client_authorities", pathOrNone(), "");
 
-    /** Options by key, in the order above. */
+    /** All options by key, in declaration order. */
     static final Map<String, ConfigOption<?>> ALL = Collections.unmodifiableMap(TABLE);
 
     /** Options that have no effect on a single-node server. */

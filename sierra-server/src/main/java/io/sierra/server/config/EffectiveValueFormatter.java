@@ -49,7 +49,10 @@ final class EffectiveValueFormatter {
         return values;
     }
 
-    /** Formats a value. An absent value keeps its written form: empty, off or auto. */
+    /**
+     * Formats a setting's value. If the value is absent, returns the configured text: an empty
+     * string, "off" or "auto".
+     */
     private static String format(Object value, String written) {
         return switch (value) {
             case Optional<?> optional ->

@@ -48,7 +48,7 @@ final class ListenerSettingsBuilder {
         }
     }
 
-    /** Returns the plain client address, or else the TLS address. */
+    /** Returns the plaintext client address, or the TLS address if there is none. */
     HostAndPort clients() {
         return values.get(ConfigOptions.NETWORK_CLIENT_ADDRESS)
                 .or(() -> values.get(ConfigOptions.NETWORK_TLS_ADDRESS))

@@ -13,6 +13,6 @@ interface OptionType<T> {
 
     Set<RawSettingValue.Form> forms();
 
-    /** Describes the allowed values and their unit, to complete the phrase "must be". */
+    /** Describes the allowed values, for an error message of the form "x must be ...". */
     String allowed();
 }

@@ -101,7 +101,7 @@ final class OptionTypes {
                 "an address and a port like 0.0.0.0:9090 or [::1]:9090", HostAndPort::parse);
     }
 
-    /** A value of {@code type}, or {@value #OFF}, which parses as empty. */
+    /** Returns a type that accepts a value of {@code type}, or {@value #OFF} for no value. */
     static <T> OptionType<Optional<T>> offOr(OptionType<T> type) {
         return new SimpleValueType<>(
                 type.allowed() + ", or \"off\"",
@@ -136,7 +136,7 @@ final class OptionTypes {
                                         .toList());
     }
 
-    /** A path, or empty for an empty string. */
+    /** Returns the type of an optional path. An empty string means no path. */
     static OptionType<Optional<Path>> pathOrNone() {
         OptionType<Path> path = path();
         return new SimpleValueType<>(
@@ -145,7 +145,7 @@ final class OptionTypes {
                 text -> text.isEmpty() ? Optional.empty() : Optional.of(path.parse(text)));
     }
 
-    /** A string that is never displayed, or empty for an empty string. */
+    /** Returns the type of an optional secret, never displayed. An empty string means none. */
     static OptionType<Optional<String>> secret() {
         return new SimpleValueType<>(
                 "a string",
@@ -181,7 +181,7 @@ final class OptionTypes {
                                 : Stream.of(text.split(",", -1)).map(id::parse).toList());
     }
 
-    /** A value of {@code type}, or {@value #AUTO}, which parses as empty. */
+    /** Returns a type that accepts a value of {@code type}, or {@value #AUTO} for no value. */
     static <T> OptionType<Optional<T>> autoOr(OptionType<T> type) {
         return new SimpleValueType<>(
                 type.allowed() + ", or \"auto\"",

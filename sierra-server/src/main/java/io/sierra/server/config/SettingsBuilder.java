@@ -52,7 +52,7 @@ final class SettingsBuilder {
         }
     }
 
-    /** Reports values that are valid alone but not together. */
+    /** Reports counts that are valid individually but inconsistent with each other. */
     private void checkCounts() {
         int partitions = partitions();
         int buckets = buckets();
@@ -102,7 +102,7 @@ final class SettingsBuilder {
         }
     }
 
-    /** Builds the access settings. Stores from releases without users default to unprotected. */
+    /** Builds the access settings. Protected mode defaults to off for stores that predate ACLs. */
     private Settings.Access access() {
         return new Settings.Access(
                 get(ConfigOptions.ACCESS_PASSWORD).orElse(null),

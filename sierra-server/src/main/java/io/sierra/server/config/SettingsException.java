@@ -2,7 +2,7 @@ package io.sierra.server.config;
 
 import java.util.List;
 
-/** One or more settings are invalid. The message lists all of them, so one startup finds all. */
+/** Thrown for invalid settings. The message lists every error, not only the first. */
 public final class SettingsException extends Exception {
     private static final long serialVersionUID = 1L;
 

@@ -43,7 +43,7 @@ public final class ClientAccess {
     /** The error for a channel that the client may not subscribe to. */
     public static final String NO_CHANNEL = "NOPERM No permissions to access a channel";
 
-    /** The error in protected mode, which lists the three remedies. */
+    /** The error reply in protected mode, which lists three ways to allow remote clients. */
     private static final String PROTECTED =
             "DENIED this server has no password, so it accepts only local clients: set a password"
                 + " (access.password), listen only on loopback (--client-address 127.0.0.1:9090),"
@@ -52,12 +52,12 @@ public final class ClientAccess {
     private final Access access;
     private final boolean isTrusted;
 
-    /** True once the users have been loaded. Never reverts to false. */
+    /** True once the user accounts have been loaded. Never reverts to false. */
     private boolean usersLoaded;
 
     private boolean hasLoggedIn;
 
-    /** Null until the client authenticates, if it must. Also read by {@code CLIENT LIST}. */
+    /** The logged-in account, or null before authentication. Read by {@code CLIENT LIST}. */
     @Published private volatile @Nullable Account account;
 
     ClientAccess(Access access, @Nullable SocketAddress client, @Nullable SocketAddress server) {
@@ -183,7 +183,7 @@ public final class ClientAccess {
                         .formatted(known.name(), name);
     }
 
-    /** Returns the variant of {@link #noLogin} for HELLO, which can itself authenticate. */
+    /** Returns the "authentication required" error for HELLO, which has its own AUTH option. */
     public String noLoginWithHello() {
         String text = noLogin();
         return text.equals(NO_LOGIN) ? NO_LOGIN_WITH_HELLO : text;

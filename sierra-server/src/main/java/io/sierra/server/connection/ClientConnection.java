@@ -379,7 +379,7 @@ public final class ClientConnection extends ChannelInboundHandlerAdapter {
         }
     }
 
-    /** Returns true on the first call for this connection in a batch of completions. */
+    /** Marks the connection as part of this completion batch; returns true if newly marked. */
     boolean markTouched() {
         boolean first = !touched;
         touched = true;
@@ -428,7 +428,10 @@ public final class ClientConnection extends ChannelInboundHandlerAdapter {
         }
     }
 
-    /** Waits for asynchronous work first, because the shutdown error says nothing was done. */
+    /**
+     * Starts closing on shutdown, but only after asynchronous commands have finished, because the
+     * shutdown error tells the client that its command had no effect.
+     */
     private void endIfShuttingDown() {
         if (shuttingDown && !handler.isWorking()) {
             closing = true;
@@ -661,7 +664,7 @@ public final class ClientConnection extends ChannelInboundHandlerAdapter {
         return !stalled;
     }
 
-    /** Returns true below the low-water marks, which avoid frequent and costly resumes. */
+    /** Returns true if in-flight requests and unsent output are low enough to resume reading. */
     private boolean mayResume() {
         return inFlight.isHalfEmpty()
                 && channel.isWritable()

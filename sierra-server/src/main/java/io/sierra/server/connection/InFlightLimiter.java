@@ -25,7 +25,7 @@ final class InFlightLimiter {
         bytes -= lengthBytes;
     }
 
-    /** Returns the size of the in-flight appends. */
+    /** Returns the total size of the in-flight appends, in bytes. */
     long bytes() {
         return bytes;
     }

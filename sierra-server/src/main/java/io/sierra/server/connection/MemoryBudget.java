@@ -24,7 +24,7 @@ public final class MemoryBudget {
 
     private static final int LOW_MEMORY_STREAMING_THRESHOLD_BYTES = 128 << 10;
 
-    /** Results queued for the event loops may use up to the limit divided by this number. */
+    /** Results queued for the event loops may use at most 1/4 of the memory limit. */
     private static final int QUEUED_FRACTION = 4;
 
     private static final long PAUSE_NANOS = 50_000;

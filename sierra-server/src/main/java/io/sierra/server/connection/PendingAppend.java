@@ -107,7 +107,7 @@ public class PendingAppend extends AppendRequest implements PendingReply, Comple
         return lengthBytes;
     }
 
-    /** Returns the part of {@link #lengthBytes} not reserved by decoding: half the overhead. */
+    /** Returns the bytes to reserve on top of the decoded request: half the per-event overhead. */
     final long moreBytes() {
         return (long) EVENT_BYTES / 2 * command.events().size();
     }

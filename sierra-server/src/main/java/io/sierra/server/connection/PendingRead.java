@@ -87,7 +87,7 @@ final class PendingRead extends EncodedReply {
         return held;
     }
 
-    /** Returns the number of the connection's last append before this read. */
+    /** Returns the ordinal of the last append that the connection submitted before this read. */
     long afterAppend() {
         return afterAppend;
     }

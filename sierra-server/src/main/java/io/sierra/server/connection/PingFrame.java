@@ -13,7 +13,7 @@ final class PingFrame {
     private static final int LENGTH = 14;
     private static final int TAIL_OFFSET = LENGTH - Long.BYTES;
 
-    /** The first eight bytes of {@code *1 $4 PING}. The tails are the last eight, and overlap. */
+    /** The first eight bytes of an encoded PING request. */
     private static final long HEAD = bytes("*1\r\n$4\r\n");
 
     private static final long UPPER_TAIL = bytes("\r\nPING\r\n");

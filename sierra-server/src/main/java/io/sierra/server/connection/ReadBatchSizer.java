@@ -6,7 +6,7 @@ package io.sierra.server.connection;
  * that disk reads run in parallel on all threads. Not thread-safe.
  */
 final class ReadBatchSizer {
-    /** Reads that a thread takes even if other threads are idle: about 50 microseconds of work. */
+    /** The minimum batch size, about 50 microseconds of work, even if other threads are idle. */
     static final int MIN_BATCH = 16;
 
     static final int MAX_BATCH = 32;

@@ -32,7 +32,7 @@ public record ReadContext(
         ByteBufAllocator allocator) {
     private static final int FIRST_CAPACITY = 512;
 
-    /** Number of parts after which a read must leave the shared reader thread. */
+    /** Number of steps after which a long read moves from a shared to a dedicated thread. */
     private static final int MAX_PARTS_ON_SHARED_THREAD = 10;
 
     public Frames newFrames() {
@@ -40,8 +40,8 @@ public record ReadContext(
     }
 
     /**
-     * Called after each part of a long read. Restarts the read on a dedicated thread once it has
-     * too many parts, and cancels it there if the client has disconnected.
+     * Called after each step of a long read. After too many steps, restarts the read on a dedicated
+     * thread, where it is cancelled if the client has disconnected.
      */
     public static void requirePatience(int parts) throws IOException {
         if (parts <= MAX_PARTS_ON_SHARED_THREAD) {

@@ -61,7 +61,10 @@ final class ReadDispatcher {
         }
     }
 
-    /** Completes startable reads inline or adds them to {@link #started}; true if any completed. */
+    /**
+     * Completes each ready read inline or adds it to {@link #started}. Returns true if any read
+     * completed inline.
+     */
     private boolean start() {
         boolean done = false;
         PendingRead read = next == null ? sequencer.pollReady() : next;

@@ -74,7 +74,7 @@ final class ReadSequencer {
         return !appends.isEmpty();
     }
 
-    /** Releases the reads whose earlier appends have all finished. */
+    /** Marks waiting reads as ready once all their preceding appends have finished. */
     void onAppendDone() {
         PendingAppend first = appends.peek();
         while (first != null && first.isDone()) {

@@ -37,7 +37,7 @@ public final class ReplyQueue {
     private @Nullable ByteBuf writerTarget;
     private long blockedBytes;
 
-    /** The last queued buffer while replies are being added to it, and its bytes counted so far. */
+    /** The buffer at the tail of the queue while replies are still being added to it. */
     private @Nullable ByteBuf tailBuffer;
 
     private int tailCountedBytes;
@@ -119,8 +119,8 @@ public final class ReplyQueue {
     }
 
     /**
-     * Expands the {@link PendingReply} that is being written into several replies. Replies that
-     * {@code replies} adds, even pending ones, precede all replies that are already queued.
+     * Replaces the {@link PendingReply} being written with the replies that {@code replies} adds.
+     * These are sent before all replies that were already queued, even if they are still pending.
      */
     public void inPlace(Runnable replies) {
         countTailBytes();

@@ -49,8 +49,8 @@ public sealed interface Request permits Request.Now, Request.Append, Request.Fol
     }
 
     /**
-     * A subscription, blocking read or other request that starts after all earlier appends and
-     * reads of the connection and before later ones. LATEST is resolved at that point.
+     * A request that acts as a pipeline barrier, such as a subscription or blocking read. It starts
+     * after the connection's earlier appends and reads, and resolves LATEST at that point.
      *
      * @param latest the partitions that are read from LATEST
      */

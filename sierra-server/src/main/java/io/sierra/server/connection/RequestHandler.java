@@ -21,7 +21,7 @@ public interface RequestHandler {
     /** Returns true if a request is deferred and has no placeholder in the reply queue yet. */
     boolean keepsRequest();
 
-    /** Returns true if another thread is executing the deferred request, possibly with effect. */
+    /** Returns true if another thread is still executing the deferred request. */
     default boolean isWorking() {
         return false;
     }
@@ -41,7 +41,10 @@ public interface RequestHandler {
     /** Ends all subscriptions and waiting requests, sending {@code reason} unless it is null. */
     void end(@Nullable Failure reason);
 
-    /** Ends work authorized under permissions that have changed, or whose user was deleted. */
+    /**
+     * Closes the connection if its user was deleted, or has work that the old permissions
+     * authorized.
+     */
     void onChangedRights(boolean isUserDeleted);
 
     interface Factory {

@@ -70,10 +70,10 @@ public record Group(
         }
     }
 
-    /** A stall: a client (given by name or address) has long held events without any ack. */
+    /** Records that a client (name or address) has stopped acknowledging its events. */
     public record Hang(String client, long sinceMillis) {}
 
-    /** The removal of a silent member, whose client is given by name or else by address. */
+    /** Records that an unresponsive client (name or address) was removed from the group. */
     public record Timeout(String client, long atMillis) {}
 
     /**
@@ -118,7 +118,6 @@ public record Group(
         this(filter, generation, members, partitions, lastTimeout, /* maxDeliveries= */ 0);
     }
 
-    /** Creates a group in which no member has timed out. */
     public Group(Filter filter, long generation, List<Member> members, List<Share> partitions) {
         this(filter, generation, members, partitions, /* lastTimeout= */ null);
     }
@@ -171,8 +170,8 @@ public record Group(
     }
 
     /**
-     * Returns the partitions that some member cannot read. They are balanced separately, because
-     * otherwise a member that took one over would hand it back.
+     * Returns the partitions that some member cannot read. They are balanced separately, so that
+     * rebalancing does not move them back to that member.
      */
     private Set<Integer> degraded() {
         Set<Integer> degraded = new HashSet<>();
@@ -199,8 +198,8 @@ public record Group(
     }
 
     /**
-     * Returns the partitions that a member must release: its surplus, partitions that only other
-     * members can read, and partitions with a parked stream that is due for redelivery.
+     * Returns the partitions that a member must give up: those beyond its fair share, those that it
+     * cannot read but others can, and those with a parked stream due for redelivery.
      */
     Set<Integer> partitionsToRelease(UUID member) {
         Set<Integer> degraded = degraded();
@@ -222,7 +221,7 @@ public record Group(
         return found;
     }
 
-    /** Returns how many partitions a member must release to balance the group. */
+    /** Returns how many partitions a member owns beyond its fair share. */
     int surplusOf(UUID member) {
         Set<Integer> degraded = degraded();
         Map<UUID, Integer> counts = counts(id -> !degraded.contains(id));
@@ -312,7 +311,7 @@ public record Group(
         return with(members, free).assignUnowned();
     }
 
-    /** Sets all checkpoints and unparks all streams. The new generation alerts the members. */
+    /** Resets all checkpoints, unparks all streams, and starts a new group generation. */
     Group setTo(long[] positions) {
         List<Share> set = new ArrayList<>(positions.length);
         for (int id = 0; id < positions.length; id++) {
@@ -335,8 +334,8 @@ public record Group(
     }
 
     /**
-     * Marks the events that a departing member left unacknowledged as suspects. If there is just
-     * one, counts a failed delivery against it, and parks it at the limit.
+     * Marks a departing member's unacknowledged events as suspected poison events. A sole such
+     * event is charged a failed delivery, and is parked at the delivery limit.
      */
     Group suspecting(UUID member, Unacknowledged events, long nowMillis) {
         if (maxDeliveries == 0) {

@@ -45,8 +45,8 @@ public interface GroupMember {
     void assign(SortedMap<Integer, Long> partitions, long generation);
 
     /**
-     * Like {@link #assign(SortedMap, long)}, but skips parked events. A partition whose {@linkplain
-     * SetAside#round round} has changed restarts.
+     * Like {@link #assign(SortedMap, long)}, but skips parked events. A partition restarts if its
+     * {@linkplain SetAside#round parking epoch} has changed.
      *
      * @param shares all partitions of the group, by id
      */
@@ -54,12 +54,12 @@ public interface GroupMember {
         assign(partitions, generation);
     }
 
-    /** Returns each assigned partition's {@linkplain SetAside#round round}, unless it is 0. */
+    /** Returns the nonzero {@linkplain SetAside#round parking epochs}, by assigned partition. */
     default Map<Integer, Long> rounds() {
         return Map.of();
     }
 
-    /** Returns this member's unacknowledged events; none if it is in another generation. */
+    /** Returns this member's unacknowledged events; none if {@code generation} does not match. */
     default Unacknowledged unacknowledged(long generation) {
         return Unacknowledged.NONE;
     }
@@ -68,8 +68,8 @@ public interface GroupMember {
     void giveUp(Set<Integer> partitionIds);
 
     /**
-     * Returns the checkpoints of the released partitions whose events are acknowledged, or are
-     * unlikely ever to be. Empty while an instruction is still in flight.
+     * Returns the checkpoints of the revoked partitions that are ready for handover: their events
+     * are acknowledged, or are unlikely ever to be. Empty while an instruction is still in flight.
      *
      * @param generation the group's generation; the result is empty if the member is in another
      */

@@ -66,7 +66,7 @@ public final class Groups implements AutoCloseable {
         this(node, DEFAULT_MEMBER_TIMEOUT);
     }
 
-    /** Creates the manager. A silent member loses its events after the timeout, unless zero. */
+    /** Creates the manager. A {@code memberTimeout} of zero means that members never time out. */
     public Groups(Node node, Duration memberTimeout) {
         this.node = node;
         this.memberTimeout = memberTimeout;
@@ -178,8 +178,8 @@ public final class Groups implements AutoCloseable {
     }
 
     /**
-     * Requires every node to support parking, even nodes that are down: an older release would drop
-     * the fields that it does not know from a group's state.
+     * Throws unless every node, even one that is down, supports parking. An older server version
+     * would drop the parking fields from a group's state.
      */
     static void requireOnAllNodes(@Nullable ClusterStatus cluster) throws GroupException {
         if (cluster == null) {
@@ -270,7 +270,7 @@ public final class Groups implements AutoCloseable {
         for (ListedStream stream : page.streams()) {
             GroupStateStream state = new GroupStateStream(node, stream.streamId());
             if (stream.partitionId() != state.partitionId()) {
-                continue; // events under another key, which earlier releases accepted
+                continue; // stray events under another partition key
             }
             state.refresh(reader);
             Group group = withLiveMembers(state);

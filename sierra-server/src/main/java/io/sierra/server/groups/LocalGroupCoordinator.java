@@ -38,7 +38,10 @@ final class LocalGroupCoordinator {
     /** The poll interval, which bounds how long a replicated change goes unnoticed. */
     private static final long POLL_INTERVAL_MILLIS = 100;
 
-    /** Interval between checkpoints. A crash redelivers the events acknowledged since the last. */
+    /**
+     * How often checkpoints are stored. Events acknowledged in between are redelivered after a
+     * crash.
+     */
     private static final long CHECKPOINT_INTERVAL_NANOS = TimeUnit.SECONDS.toNanos(5);
 
     /** How long a node may be unreachable before its members are removed. */
@@ -249,8 +252,8 @@ final class LocalGroupCoordinator {
     }
 
     /**
-     * Returns a member's checkpoints in the current round. Reads the rounds first, because a member
-     * can enter the group's round concurrently, but cannot leave it.
+     * Returns a member's checkpoints that belong to the group's current parking epochs. Reads the
+     * member's epochs first, because they can concurrently catch up with the group's.
      */
     private static Map<Integer, Long> ofThisRound(
             GroupMember member, Group group, Supplier<Map<Integer, Long>> positions) {
@@ -258,7 +261,9 @@ final class LocalGroupCoordinator {
         return ofRounds(rounds, group, positions.get());
     }
 
-    /** Keeps only the partitions in which the member's round equals the group's round. */
+    /**
+     * Keeps the checkpoints of the partitions where member and group have the same parking epoch.
+     */
     private static Map<Integer, Long> ofRounds(
             Map<Integer, Long> rounds, Group group, Map<Integer, Long> positions) {
         Map<Integer, Long> current = new HashMap<>(positions);
@@ -270,8 +275,8 @@ final class LocalGroupCoordinator {
 
     /**
      * Records a member's stall or read failures, or removes the member after a timeout. The last
-     * member is never removed, since no other could take over. Two nodes cannot remove the last two
-     * members concurrently, because only one of their changes is stored.
+     * member is never removed, because no other could take over. Two nodes cannot remove the last
+     * two members concurrently, because only one of their changes is stored.
      */
     private Group withHealthOf(GroupMember member, Group group) {
         Member known = group.memberOf(member.id());

@@ -8,7 +8,7 @@ import org.jspecify.annotations.Nullable;
 
 /** Detects group members that have stalled or timed out. Not thread-safe. */
 final class MemberTimeoutDetector {
-    /** A longer gap between checks means a process pause, after which commands may be unread. */
+    /** A gap between checks longer than this is a process pause, not client inactivity. */
     private static final long PROCESS_PAUSE_NANOS = TimeUnit.SECONDS.toNanos(5);
 
     private final Duration timeout;
@@ -41,7 +41,7 @@ final class MemberTimeoutDetector {
         return !timeout.isZero() && silenceNanos >= timeout.toNanos();
     }
 
-    /** Returns a stall if no acknowledgement has come for too long, despite other commands. */
+    /** Returns a stall record if the client has acknowledged nothing for too long, or else null. */
     @Nullable Hang hangOf(@Nullable Wait wait) {
         Duration limit = timeout.isZero() ? Groups.DEFAULT_MEMBER_TIMEOUT : timeout;
         return wait == null || nowNanos - wait.sinceNanos() < limit.toNanos()

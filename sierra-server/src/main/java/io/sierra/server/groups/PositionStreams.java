@@ -17,7 +17,7 @@ import java.util.Set;
  * processors. Losing the newest checkpoint would cause all events to be processed again.
  */
 public final class PositionStreams {
-    /** The error text for an attempt to erase only the newest checkpoint. */
+    /** The error text for a rejected attempt to erase the newest checkpoint. */
     public static final String STAYS = StreamTrimOperation.CHECKPOINT_STAYS;
 
     private static final Set<String> GROUP_EVENTS =

@@ -18,9 +18,8 @@ import java.util.function.UnaryOperator;
  * partition is reread from the stream's sequence, delivering only that stream up to the checkpoint.
  * The stream's events thus keep their order, and none is held in memory.
  *
- * @param round counts the changes that a member must know of before it continues to read; each
- *     comes with a handover. Checkpoints of an earlier round are ignored, because they skipped
- *     different streams
+ * @param round the parking epoch, incremented by each change that requires a handover. Checkpoints
+ *     of an earlier epoch are ignored, because they skipped different streams
  * @param suspectsEnd events before this sequence are delivered one at a time; 0 for none
  * @param blamed the sequence of the event to which {@code deliveries} refers
  * @param deliveries the failed deliveries of that event; 0 if no event is blamed
@@ -64,7 +63,7 @@ public record SetAside(
         return event.sequence() == blamed ? deliveries + 1 : 1;
     }
 
-    /** Marks the events before sequence {@code end} as suspects. */
+    /** Marks the events before sequence {@code end} as suspected poison events. */
     SetAside suspecting(long end) {
         return new SetAside(round + 1, Math.max(suspectsEnd, end), blamed, deliveries, streams);
     }

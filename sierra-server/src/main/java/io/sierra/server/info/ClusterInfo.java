@@ -20,16 +20,19 @@ public final class ClusterInfo {
     private static final String THIS_NODE = "cluster_this_node";
     private static final String REPLICATION_FACTOR = "cluster_replication_factor";
 
-    /** Must not start with "cluster_node_" or "cluster_partition_", which old tools match. */
+    /**
+     * An INFO field. Avoids the prefixes cluster_node_ and cluster_partition_, which old tools
+     * match.
+     */
     private static final String SIZE = "cluster_size";
 
     private static final String WAITS_FOR = "cluster_waits_for";
     private static final String NODE = "cluster_node_";
 
-    /** A node's rejection reason is free text, so it gets a separate line. */
+    /** Prefix of the INFO field that says why a node was rejected from the cluster. */
     private static final String REFUSAL = "cluster_refusal_";
 
-    /** The value is how many milliseconds the node's clock is ahead. */
+    /** Prefix of the INFO field that says how many milliseconds a node's clock is ahead. */
     private static final String WRONG_CLOCK = "cluster_wrong_clock_";
 
     private static final String PARTITION = "cluster_partition_";
@@ -256,7 +259,7 @@ public final class ClusterInfo {
             return Long.parseLong(text(name));
         }
 
-        /** Returns the number, or 0 if the node's older release does not report the field. */
+        /** Returns a numeric field, or 0 if the node runs an older version that omits the field. */
         long numberIfAny(String name) {
             return values.containsKey(name) ? number(name) : 0;
         }

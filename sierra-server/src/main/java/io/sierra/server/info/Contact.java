@@ -21,7 +21,7 @@ public record Contact(String address, String obstacle) {
      * Returns the contact for a tool that uses TLS.
      *
      * @param areClientAddressesTls true if the nodes' client addresses accept TLS, which is the
-     *     fallback for older releases that report no TLS address
+     *     fallback for older versions that report no TLS address
      */
     public static Contact byTls(Member node, boolean areClientAddressesTls) {
         if (areClientAddressesTls && !node.release().tellsTlsAddress()) {

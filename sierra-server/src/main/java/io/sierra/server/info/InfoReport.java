@@ -118,7 +118,7 @@ public final class InfoReport {
         sections.add(new Section(title, byDefault, body));
     }
 
-    /** A section of the report. Several parts can share a title and differ in their default. */
+    /** A section of INFO. Sections may share a title, with only some shown by default. */
     private record Section(String title, boolean byDefault, Consumer<InfoWriter> body) {
         boolean isAmong(List<String> names) {
             return names.contains(title.toLowerCase(Locale.ROOT))

@@ -62,7 +62,7 @@ public final class LatencyHistogram {
         return 0;
     }
 
-    /** See {@link CommandLatencies#upToMicros}. */
+    /** Returns the cumulative number of calls for each power-of-two bound in microseconds. */
     static SequencedMap<Long, Long> upToMicros(long[] totals) {
         SequencedMap<Long, Long> upTo = new LinkedHashMap<>();
         long micros = 1;

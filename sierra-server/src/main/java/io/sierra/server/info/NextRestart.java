@@ -17,7 +17,7 @@ import org.jspecify.annotations.Nullable;
  * @param reason why a restart is not safe, or empty if it is
  */
 public record NextRestart(Answer answer, String reason) {
-    /** With fewer replicas, a quorum needs every replica. */
+    /** The fewest replicas with which a partition keeps its quorum while one node restarts. */
     private static final int MIN_REPLICAS = 3;
 
     public enum Answer {

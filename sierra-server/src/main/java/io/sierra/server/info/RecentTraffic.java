@@ -25,10 +25,10 @@ public final class RecentTraffic {
     private final Queue<Sample> samples = new ConcurrentLinkedQueue<>();
     private Counts before;
 
-    /** Rates per second and latencies between two ticks. */
+    /** The rates per second and the latencies of one sampling interval. */
     private record Sample(long events, long commands, long appendMicros, long readMicros) {}
 
-    /** The cumulative counters at one tick. */
+    /** The cumulative counters at one sampling time. */
     private record Counts(OptionalLong events, long commands, long[] appends, long[] reads) {}
 
     RecentTraffic(ServerMetrics metrics, Node node) {
@@ -76,7 +76,7 @@ public final class RecentTraffic {
         before = now;
     }
 
-    /** Returns the p99 between two ticks. Ignores negative deltas after CONFIG RESETSTAT. */
+    /** Returns an interval's p99 latency. Ignores negative deltas after CONFIG RESETSTAT. */
     private static long p99Micros(long[] before, long[] now) {
         long[] between = LatencyHistogram.newTotals();
         for (int i = 0; i < between.length; i++) {

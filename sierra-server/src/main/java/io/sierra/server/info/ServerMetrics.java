@@ -66,12 +66,10 @@ public final class ServerMetrics {
         }
     }
 
-    /** Returns the channels that clients are subscribed to. */
     public NamesInUse channels() {
         return channels;
     }
 
-    /** Returns the patterns that clients are subscribed to. */
     public NamesInUse patterns() {
         return patterns;
     }

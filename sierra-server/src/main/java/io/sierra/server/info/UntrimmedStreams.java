@@ -14,7 +14,7 @@ import org.slf4j.LoggerFactory;
 public final class UntrimmedStreams {
     private static final Logger LOG = LoggerFactory.getLogger(UntrimmedStreams.class);
 
-    /** Maximum number of streams to log. INFO names none, because its users may lack permission. */
+    /** Maximum number of stream names to log. INFO omits them, as its users may lack permission. */
     private static final int MAX_LOGGED = 20;
 
     /** Maximum number of streams to track. Appends to further streams are still counted. */

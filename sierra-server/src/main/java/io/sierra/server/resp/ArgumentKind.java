@@ -2,33 +2,30 @@ package io.sierra.server.resp;
 
 /** The RESP type of a request element. Ordinary clients send only bulk strings. */
 public enum ArgumentKind {
-    /** {@code $}, or a word of an inline command. */
+    /** A bulk string ({@code $}), or a word of an inline command. */
     BULK("string"),
-    /** {@code +}. */
+    /** A simple string ({@code +}). */
     SIMPLE("string"),
-    /** {@code =} with the format {@code txt}. */
+    /** A verbatim string ({@code =}) with the format {@code txt}. */
     VERBATIM("string"),
-    /** {@code =} with another format, which no argument accepts. */
+    /** A verbatim string whose format is not {@code txt}. No command accepts it. */
     OTHER_VERBATIM("string"),
-    /** {@code :}, validated to fit a signed 64-bit integer. */
+    /** An integer ({@code :}), validated to fit a signed 64-bit value. */
     NUMBER("number"),
-    /** <code>(</code>, not validated. */
+    /** A RESP3 big number, whose digits are not validated. */
     BIG_NUMBER("number"),
-    /** {@code _}. */
     NULL("null"),
-    /** {@code #}. */
     BOOLEAN("boolean"),
-    /** {@code ,}. */
     DOUBLE("double"),
-    /** {@code *} inside a request; its elements are dropped. */
+    /** An array nested in a request. Its elements are dropped. */
     ARRAY("array"),
-    /** {@code %}; its entries are dropped. */
+    /** A map nested in a request. Its entries are dropped. */
     MAP("map"),
-    /** {@code ~}; its elements are dropped. */
+    /** A set nested in a request. Its elements are dropped. */
     SET("set"),
-    /** {@code >}; its elements are dropped. */
+    /** A push frame nested in a request. Its elements are dropped. */
     PUSH("push"),
-    /** {@code -} or {@code !}. */
+    /** A simple error ({@code -}) or a bulk error ({@code !}). */
     ERROR("error");
 
     private final String label;

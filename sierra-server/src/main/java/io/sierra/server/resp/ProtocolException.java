@@ -2,7 +2,7 @@ package io.sierra.server.resp;
 
 import org.jspecify.annotations.Nullable;
 
-/** A RESP framing error that closes the connection. Clients cause it, so it has no trace. */
+/** A RESP framing error that closes the connection. A client error, so it has no stack trace. */
 public final class ProtocolException extends Exception {
     private final @Nullable String reply;
 

@@ -34,7 +34,7 @@ public final class RequestDecoder {
     /** Initial allocation for a string. A declared length is not trusted until its bytes arrive. */
     private static final int INITIAL_BODY_BYTES = 16 << 10;
 
-    /** The full length is allocated once more than length / this divisor has arrived. */
+    /** A string's full declared length is allocated once more than 1/4 of it has arrived. */
     private static final int FULL_ALLOCATION_DIVISOR = 4;
 
     /** Memory that a request may use without a reservation, and the minimum reservation size. */

@@ -70,7 +70,9 @@ final class CountRetention {
         Arrays.fill(nextSequence, NOT_LED);
     }
 
-    /** Does bounded work, which is repeated after a failure; returns true if more is ready. */
+    /**
+     * Does one batch of trimming, which is retried after a failure; returns true if more remains.
+     */
     boolean step(PolicySet current) throws IOException, RetentionException {
         if (!current.equals(rules)) {
             rules = current;

@@ -26,7 +26,7 @@ final class DeferredTrimQueue {
     private final TrimPlanner trimPlanner;
     private final Map<StreamIdWithPartitionKey, Retention.Wish> waiting = new ConcurrentHashMap<>();
 
-    /** The streams left in this round. The pause between rounds lets requests coalesce. */
+    /** The streams left in this pass over the queue. Requests coalesce between passes. */
     private Iterator<StreamIdWithPartitionKey> round = Collections.emptyIterator();
 
     DeferredTrimQueue(
@@ -47,7 +47,7 @@ final class DeferredTrimQueue {
         }
     }
 
-    /** Executes one batch of requests; returns true if the round has more. Not thread-safe. */
+    /** Executes a batch of trims; returns true if the current pass has more. Not thread-safe. */
     boolean step() throws IOException, RetentionException {
         if (!round.hasNext()) {
             round = waiting.keySet().iterator();
@@ -59,7 +59,7 @@ final class DeferredTrimQueue {
                 taken.put(stream, Objects.requireNonNull(waiting.get(stream)));
             }
         }
-        PolicySet rules = policyStore.rules(); // read last: no request is newer
+        PolicySet rules = policyStore.rules(); // at least as recent as the requests
         List<TombstoneWriter.Tombstone> found = new ArrayList<>();
         trimPlanner.beginBatch();
         FailureCollector failures = new FailureCollector();

@@ -12,7 +12,7 @@ import org.jspecify.annotations.Nullable;
 
 /** Trims the {@code $group-} streams, of which only the newest state is read. Not thread-safe. */
 final class GroupStreamTrimmer {
-    /** Minimum number of states per tombstone. A busy group stores this many in ten minutes. */
+    /** Minimum obsolete group states to trim at once: about ten minutes' worth for a busy group. */
     static final int MIN_TRIMMED_STATES = 120;
 
     private static final int STEP_STREAMS = 100;

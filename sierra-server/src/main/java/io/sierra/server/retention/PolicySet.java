@@ -18,10 +18,13 @@ import org.jspecify.annotations.Nullable;
  */
 final class PolicySet {
 
-    /** Limits the policies, since each event is matched against all and each change stores all. */
+    /**
+     * The limit exists because each event is matched against every policy, and each change stores
+     * all of them.
+     */
     static final int MAX_POLICIES = 256;
 
-    /** An exact name precedes a prefix of the same length, and both precede an inherited name. */
+    /** Match order: longest first, then explicit before inherited, then exact before prefix. */
     private static final Comparator<PolicyMatcher> LONGEST_FIRST =
             Comparator.comparingInt((PolicyMatcher match) -> -match.name.length)
                     .thenComparing(match -> match.isInherited)

@@ -41,8 +41,8 @@ public final class Retention implements AutoCloseable {
     private static final long MAX_COUNT_DELAY_NANOS = TimeUnit.MINUTES.toNanos(10);
 
     /**
-     * The delay for storing counts is the policies' age divided by this number, because operators
-     * watch the counts of new policies.
+     * Counts of expired events are stored at intervals of 1/10 of the policies' age, because
+     * operators watch new policies most closely.
      */
     private static final int COUNT_DELAY_DIVISOR = 10;
 
@@ -55,7 +55,7 @@ public final class Retention implements AutoCloseable {
     private final DeferredTrimQueue deferredTrims;
     private final PeriodicTask mainTask;
 
-    /** Null if the node has no segments. */
+    /** Enforces the {@code DAYS} policies. Null if the node has no segments. */
     private final @Nullable TimeRetention timeRetention;
 
     /** {@code DAYS} policies have their own thread, because their steps can take long. */
@@ -64,7 +64,10 @@ public final class Retention implements AutoCloseable {
     /** True once {@link #timeTask} has read the latest policies. Confined to that thread. */
     private boolean hasTimeTaskSynced;
 
-    /** The last step's policies. Only {@link #mainTask} uses this field and the next two. */
+    /**
+     * The policies that the last step applied. Only {@link #mainTask} uses this field and the next
+     * two.
+     */
     private @Nullable PolicySet appliedPolicies;
 
     private long appliedSinceNanos;

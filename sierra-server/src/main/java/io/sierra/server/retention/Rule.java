@@ -17,10 +17,9 @@ public record Rule(String pattern, Keep keep, long count) {
     /** The pattern that matches all streams, except those that begin with {@code $}. */
     public static final String EVERYTHING = "*";
 
-    /** A hundred years. */
     private static final long MAX_DAYS = 36_500;
 
-    /** More events than any stream has, yet far from an overflow. */
+    /** An upper bound that exceeds any real stream's length, yet cannot cause an overflow. */
     private static final long MAX_EVENTS = 1_000_000_000_000L;
 
     /** Minimum number of events that justify a tombstone, which is kept forever. */

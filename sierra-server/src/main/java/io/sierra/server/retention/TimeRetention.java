@@ -100,7 +100,10 @@ final class TimeRetention {
         this.throttle = throttle;
     }
 
-    /** Checks the clock and writes the tombstones that are due. */
+    /**
+     * Checks the clock and writes the tombstones that are due. Returns false: no more work is
+     * ready.
+     */
     boolean step(PolicySet rules) throws IOException, RetentionException {
         List<Rule> byDays = rules.ofKind(Rule.Keep.DAYS);
         dueMillis.keySet().removeIf(task -> !byDays.contains(task.rule));
@@ -153,7 +156,9 @@ final class TimeRetention {
         return StreamCursor.of(node, task.rule, id -> id == task.partitionId);
     }
 
-    /** Expires the policy's events before sequence {@code end}; returns false to be retried. */
+    /**
+     * Expires the policy's events before sequence {@code end}; returns false if a retry is needed.
+     */
     private boolean expirePrefix(PolicySet rules, PolicyPartition task, long end)
             throws IOException, RetentionException {
         if (!hasStreams(task)) {
@@ -162,7 +167,7 @@ final class TimeRetention {
         List<StreamIdWithPartitionKey> grouped = streamsNeededByGroups(task);
         if (grouped.size() > MAX_EXEMPT_STREAMS
                 || grouped.stream().anyMatch(stream -> stream.id().toString().endsWith("*"))) {
-            return trimAll(rules, task, end); // a tombstone cannot exempt these
+            return trimAll(rules, task, end); // a prefix tombstone cannot exempt the streams
         }
         List<String> except = new ArrayList<>(rules.within(task.rule));
         Set<StreamId> exempt =

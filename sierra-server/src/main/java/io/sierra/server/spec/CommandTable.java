@@ -18,7 +18,7 @@ public final class CommandTable {
     private final Map<String, CommandSpec> commands = new LinkedHashMap<>();
     private final Map<String, String> releases;
 
-    /** {@code releases} maps each command added after the first release to its release. */
+    /** Creates the table. {@code releases} maps newer commands to the version that added them. */
     CommandTable(List<CommandSpec> commands, Map<String, String> releases) {
         this.releases = releases;
         for (CommandSpec command : commands) {
@@ -48,7 +48,7 @@ public final class CommandTable {
         return parent == null ? null : findSubcommand(parent, lowerCase.substring(bar + 1));
     }
 
-    /** The release that added a command. A subcommand has the release of its command. */
+    /** Returns the server version that added a command, or a subcommand's parent command. */
     public String since(CommandSpec command) {
         return releases.getOrDefault(command.name().split("\\|", 2)[0], FIRST_RELEASE);
     }

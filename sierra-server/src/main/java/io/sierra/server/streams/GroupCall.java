@@ -22,12 +22,12 @@ public interface GroupCall {
         return null;
     }
 
-    /** Replies after the request was applied, or returns false to be planned again instead. */
+    /** Replies after the request was applied. Returns false if the call must be planned again. */
     default boolean answer(Round round, Outcome outcome) throws IOException {
         throw new IllegalStateException("answer() requires that plan() returned a request");
     }
 
-    /** Replies without a request. The groups include all commits from before the call began. */
+    /** Replies to a call that stored no request. The group state includes all earlier commits. */
     void answer(Round round) throws IOException;
 
     /** Replies with an error. May be called from any thread. */

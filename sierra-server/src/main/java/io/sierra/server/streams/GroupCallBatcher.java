@@ -28,7 +28,7 @@ final class GroupCallBatcher {
 
     private static final int MAX_CALLS = 1024;
 
-    /** Maximum number of entries to offer beyond this node's demand. */
+    /** Maximum number of entries to read ahead beyond what this node's consumers requested. */
     private static final long MAX_SPARE = 20_000;
 
     /** Maximum time that the thread waits for work. */
@@ -54,8 +54,7 @@ final class GroupCallBatcher {
     private boolean isClosed;
 
     /**
-     * Extra entries to offer: twice the number that other nodes recently delivered between the
-     * reading and the applying of an offer.
+     * Entries to read ahead: twice as many as other nodes recently took from this node's offers.
      */
     private long spare;
 
@@ -148,7 +147,7 @@ final class GroupCallBatcher {
         }
     }
 
-    /** Serves the calls and blocked consumers. If it throws, {@code open} is still unanswered. */
+    /** Serves calls and blocked consumers. On failure, {@code open} holds the unanswered calls. */
     private void serve(List<GroupCall> open) throws IOException {
         boolean isLatest = node.seesLatest() || open.stream().anyMatch(GroupCall::needsLatest);
         StoredGroups loaded = load(isLatest);
@@ -157,7 +156,7 @@ final class GroupCallBatcher {
         if (!isLatest
                 && !open.isEmpty()
                 && plans.stream().allMatch(plan -> plan.request() == null)) {
-            loaded = load(/* asksLeader= */ true); // no append will reveal what this node lacks
+            loaded = load(/* asksLeader= */ true); // without an append, this node may be stale
             round = new Round(loaded);
             plans = plan(round, open);
         }
@@ -209,7 +208,7 @@ final class GroupCallBatcher {
         }
     }
 
-    /** Replies to the calls or defers them to the next batch; true if an event was stored. */
+    /** Answers the calls or defers them to the next batch. Returns true if an event was stored. */
     private boolean execute(Round round, List<PlannedCall> plans) {
         List<PlannedCall> changes = plans.stream().filter(plan -> plan.request() != null).toList();
         List<GroupCall> readOnlyCalls =
@@ -242,7 +241,7 @@ final class GroupCallBatcher {
                         }
                     });
         }
-        // The append revealed all earlier commits, which may change these calls' plans.
+        // The append brought this node up to date, so plan the read-only calls again.
         Round after = new Round(round.groups());
         for (GroupCall call : readOnlyCalls) {
             answer(
@@ -258,7 +257,7 @@ final class GroupCallBatcher {
         return true;
     }
 
-    /** Stores the requests after the offers that they need; returns the requests' outcomes. */
+    /** Appends the requests, preceded by their entry offers; returns each request's outcome. */
     private List<Outcome> store(Round round, List<PlannedCall> changes) throws IOException {
         List<GroupRequest> requests = new ArrayList<>(round.offers(spare));
         int offers = requests.size();

@@ -207,7 +207,7 @@ final class RequestLogReplayer {
         return new GroupsSnapshot(position, lists).digest();
     }
 
-    /** Returns true if the requests since the last snapshot outweigh it and {@code minBytes}. */
+    /** Returns true if the log has grown by the last snapshot's size and by {@code minBytes}. */
     boolean needsSnapshot(long minBytes) {
         return bytesSinceSnapshot >= Math.max(minBytes, snapshotBytes);
     }

@@ -147,7 +147,7 @@ public final class StoredGroups {
     long dropTrimmed() throws IOException {
         long count = 0;
         for (String name : List.copyOf(all().keySet())) {
-            StreamGroup group = group(name); // an earlier drop may reveal its deletion
+            StreamGroup group = group(name); // null if it was deleted meanwhile
             List<Entry> deleted =
                     group == null
                             ? List.of()

@@ -6,7 +6,7 @@ import io.sierra.server.resp.ErrorReplies;
 import io.sierra.server.resp.ReadFailures;
 import java.io.IOException;
 
-/** Keeps the errors of a request that is already stored from promising that nothing was done. */
+/** Reports errors that occur after a request is stored as UNKNOWN, as it may have taken effect. */
 final class StoredRequestErrorMapper {
     private StoredRequestErrorMapper() {}
 

@@ -111,7 +111,7 @@ final class StoredRequestLog implements RequestLog {
         return append(appendOf(name, /* id= */ null, payload));
     }
 
-    /** Returns true if the store already uses trims. A first trim would lock out older releases. */
+    /** Returns true if the store already uses trims, which older server versions cannot read. */
     boolean mayTrim() {
         return node.features().contains(Features.EXPIRED);
     }

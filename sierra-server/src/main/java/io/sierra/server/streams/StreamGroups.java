@@ -113,7 +113,7 @@ public final class StreamGroups implements AutoCloseable {
         return queue;
     }
 
-    /** Rejects the creation of a group if any node's release lacks consumer groups on streams. */
+    /** Throws if any node runs a server version without consumer groups on streams. */
     public void requireCapability() {
         ClusterStatus cluster = node.clusterStatus();
         for (ClusterStatus.Member member :
@@ -182,7 +182,7 @@ public final class StreamGroups implements AutoCloseable {
     }
 
     /**
-     * Removes newly trimmed entries from the pending lists of a stream's groups, since no claim
+     * Removes newly trimmed entries from the pending lists of a stream's groups, because no claim
      * would ever remove parked entries. Blocks. After a failure, the entries stay until they are
      * claimed.
      */

@@ -6,7 +6,7 @@ import java.util.Optional;
 
 /** Suggests the known word that a misspelt word most likely means. */
 public final class DidYouMean {
-    /** Letters per tolerated mistake: one wrong letter in four is still recognisable. */
+    /** A suggestion may differ from the input by one typo per this many letters. */
     private static final int LETTERS_PER_MISTAKE = 4;
 
     private DidYouMean() {}

@@ -19,7 +19,7 @@ public final class Utf8 {
         return isValid(bytes, bytes.length);
     }
 
-    /** Validates the first {@code length} bytes, with a fast path for ASCII. */
+    /** Returns true if the first {@code length} bytes are valid UTF-8. Fast for ASCII. */
     public static boolean isValid(byte[] bytes, int length) {
         int bits = 0;
         for (int i = 0; i < length; i++) {
@@ -30,7 +30,7 @@ public final class Utf8 {
                         Unpooled.wrappedBuffer(bytes), 0, length, StandardCharsets.UTF_8);
     }
 
-    /** Validates data in chunks, for data that is too long to copy at once. */
+    /** Returns true if the data is valid UTF-8. Reads it in chunks, because it may be large. */
     public static boolean isValid(StoredBytes bytes) throws IOException {
         CharsetDecoder decoder = StandardCharsets.UTF_8.newDecoder();
         ByteBuffer part = ByteBuffer.allocate(PART_BYTES);

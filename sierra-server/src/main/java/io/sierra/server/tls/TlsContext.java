@@ -94,7 +94,9 @@ public final class TlsContext implements AutoCloseable {
         poller = thread;
     }
 
-    /** Reloads changed files once they are stable, as key and certificate change separately. */
+    /**
+     * Reloads the files once they stop changing, as key and certificate are replaced separately.
+     */
     private void pollFiles() {
         List<ByteBuffer> now = files.contents();
         if (!now.equals(lastContents)) {

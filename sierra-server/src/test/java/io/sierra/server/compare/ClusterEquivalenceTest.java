@@ -39,7 +39,7 @@ class ClusterEquivalenceTest {
     private static final int NODES = 3;
     private static final Partitioning PARTITIONING = new Partitioning(8, 2);
 
-    /** Time limit per seed, after which no new round starts. */
+    /** Time limit per seed, after which no further commands are generated. */
     private static final Duration TIME_LIMIT =
             Duration.ofSeconds(Long.getLong("sierra.seconds", 15));
 

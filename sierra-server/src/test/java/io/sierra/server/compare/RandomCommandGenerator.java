@@ -56,7 +56,7 @@ final class RandomCommandGenerator {
         this.keyOfOrders = OwnStreams.keyOfOrders(partitionId).toString();
     }
 
-    /** Returns a random command that modifies at most events, not connection or server state. */
+    /** Returns a random command that may change events, but not connection or server state. */
     String any() {
         int kind = random.nextInt(100);
         if (kind < 35) {

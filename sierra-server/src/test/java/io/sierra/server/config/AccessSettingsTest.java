@@ -33,7 +33,7 @@ final class AccessSettingsTest {
         assertThat(host.settings().access().isProtected()).isFalse();
     }
 
-    /** Stores of earlier releases have random ids, and may have passwordless remote clients. */
+    /** Older versions gave stores random ids, and allowed remote clients without a password. */
     @Test
     void protectedMode_forAStoreOfAnOlderVersion_isDisabledByDefault() throws Exception {
         makeStore();

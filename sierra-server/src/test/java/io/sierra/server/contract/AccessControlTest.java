@@ -255,7 +255,7 @@ class AccessControlTest extends AbstractServerTest<RealServer> {
         }
     }
 
-    /** The category that libraries need for connecting gives no access to other clients. */
+    /** The ACL category {@code @connection} must not give access to other clients. */
     @Test
     void connectionCategory_excludesClientListAndKill() throws IOException {
         makeAlice("+@connection");

@@ -79,7 +79,7 @@ class AuthDuringStartupTest {
         }
     }
 
-    /** The node cannot yet tell whether a password is required. The test waits out the timeout. */
+    /** Until the users are loaded, the node cannot tell whether a password is required. */
     @Test
     void login_doesNotSucceedBeforeUsersAreLoaded() throws Exception {
         try (RespClient admin = new RespClient(server.localAddress())) {

@@ -106,7 +106,7 @@ class GroupRebalanceTest {
         }
     }
 
-    /** The first member has released half of its partitions for a member that then leaves. */
+    /** A member leaves just after another member has given up half of its partitions for it. */
     @Test
     void memberLeavingDuringRebalance_doesNotStallPartitions() throws IOException {
         append();

@@ -233,7 +233,7 @@ class MonitoringCommandsTest extends AbstractServerTest<TestServer> {
         try {
             assertThat(killed.readToEnd()).isEmpty();
         } catch (EOFException _) {
-            // Also means that the connection is closed.
+            // This exception also means that the connection is closed.
         }
     }
 

@@ -187,7 +187,7 @@ class ScanOptionsTest extends AbstractServerTest<RealServer> {
                 .isEqualTo(next);
     }
 
-    /** One event fills most of a page. */
+    /** Uses events so large that the page size limit ends each page. */
     @Test
     void reverseScan_afterAFullPage_resumesAtThePrecedingEvent() throws IOException {
         String payload = "x".repeat(400_000);

@@ -30,7 +30,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Tests client appends to system streams, and stray events that older releases accepted. */
+/** Tests client appends to system streams, and stray events that older versions accepted. */
 @Timeout(value = 120, threadMode = ThreadMode.SEPARATE_THREAD)
 @IntegrationTest
 class SystemStreamAppendTest {

@@ -248,7 +248,7 @@ class TransactionTest extends AbstractServerTest<RealServer> {
         assertThat(reply.elements().get(1).string()).isEqualTo("OK");
     }
 
-    /** An acknowledgement implies that the result is stored, so it must wait for the commit. */
+    /** An acknowledgement in a transaction takes effect only if the transaction commits. */
     @Test
     void abortedTransaction_doesNotApplyItsAcknowledgement() throws IOException {
         try (RespClient subscriber = server.connect()) {

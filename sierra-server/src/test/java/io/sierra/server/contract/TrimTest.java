@@ -147,7 +147,9 @@ class TrimTest extends AbstractServerTest<RealServer> {
         assertThat(versions("客户-1")).containsExactly(stored.lastVersion() + 1);
     }
 
-    /** Deletes the stream while a concurrent append beats the tombstone, {@code events} times. */
+    /**
+     * Deletes the stream while {@code events} concurrent appends each commit before a tombstone.
+     */
     private StreamOrder.Stored deleteWithConcurrentAppends(int events) throws IOException {
         StreamId stream = StreamId.of("客户-1");
         PartitionKey key = stream.defaultPartitionKey();

@@ -14,7 +14,6 @@ import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import org.junit.jupiter.api.Test;
 
-/** Tests XREAD. */
 @IntegrationTest
 class XreadTest extends AbstractServerTest<RealServer> {
     private static final Pattern ID = Pattern.compile("(?<=\\[)\\d+-\\d+");

@@ -31,7 +31,7 @@ final class CommandPageGenerator {
     private static final Pattern TITLE = Pattern.compile("(?m)(?:\\A|(?<=\n\n))# ");
     private static final Pattern EXAMPLE = Pattern.compile("(?s)```example\n(.*?)```");
 
-    /** A command's name in brackets, or code, which is matched only so that it stays as it is. */
+    /** Matches a bracketed command name, or a code span, which must be left unchanged. */
     private static final Pattern MENTION =
             Pattern.compile("(?s)```.*?```|`[^`]*`|\\[(([A-Z]+)(?: [A-Z]+)?)](?!\\()");
 
@@ -83,7 +83,7 @@ final class CommandPageGenerator {
         });
     }
 
-    /** The sections of subcommands go between the description and the first heading of the text. */
+    /** Builds a command's page, with its subcommands before the first heading of {@code text}. */
     private String page(CommandSpec command, String text, Map<String, String> texts) {
         assertThat(text).as("text of %s", command.name()).contains("```example", "## See also");
         int firstHeading = ("\n" + text).indexOf("\n## ");
@@ -112,7 +112,7 @@ final class CommandPageGenerator {
                                 "```text\n" + examples.apply(example.group(1)) + "```"));
     }
 
-    /** If the last argument is a choice without a keyword, each choice gets a line. */
+    /** Formats a command's syntax, with one line per alternative of a final keyword-less choice. */
     private static String syntax(CommandSpec command) {
         String title = title(command);
         List<ArgumentSpec> arguments = command.arguments();

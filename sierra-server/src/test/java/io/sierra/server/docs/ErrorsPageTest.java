@@ -25,7 +25,7 @@ import org.junit.jupiter.api.Test;
 final class ErrorsPageTest {
     private static final Path SOURCES = Path.of("src/main/java/io/sierra/server");
 
-    /** A string literal that starts with a word in capitals, and that continues no other string. */
+    /** Matches a possible error code: an upper-case word at the start of a message literal. */
     private static final Pattern FIRST_WORD = Pattern.compile("(?<!\\+ |\\+ \\()\"-?([A-Z]{3,}) ");
 
     /** Words in capitals that start a message but are no error codes. */

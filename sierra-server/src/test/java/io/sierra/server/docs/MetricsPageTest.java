@@ -31,7 +31,7 @@ final class MetricsPageTest {
             Pattern.compile("- alert: (\\w+)\\s+([\\s\\S]*?)\\s+labels:");
     private static final Pattern DECLARATION = Pattern.compile("\\bout\\.\\w+\\(\\s*\"(\\w+)\"");
 
-    /** Holds the metrics whose names, without the prefix, start with a match of {@code names}. */
+    /** A page section for the metrics whose unprefixed names start with the regex {@code names}. */
     private record Section(String title, String names, String notes) {}
 
     private static final List<Section> SECTIONS =

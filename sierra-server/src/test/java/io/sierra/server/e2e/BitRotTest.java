@@ -76,7 +76,7 @@ final class BitRotTest {
         assertThat(scan(client, 1 - failed)).isNotNull();
     }
 
-    /** The scrub is too slow to find the corruption first. */
+    /** The background scrub is slowed down, so that it does not find the corruption first. */
     @Test
     void flippedBitDetectedByARead_takesThePartitionOffline() throws IOException {
         while (node.status().buckets().getFirst().segments() < 3) {

@@ -26,7 +26,9 @@ final class EventSourceVerifier {
     /** The lowest position that may be delivered. */
     private final long first;
 
-    /** The last batch whose events may be missing, even at or above {@link #first}. */
+    /**
+     * Events sent in append batches up to this number may precede a LATEST start, so may be absent.
+     */
     private long mayMissUpTo;
 
     EventSourceVerifier(

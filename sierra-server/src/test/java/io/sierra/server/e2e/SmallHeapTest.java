@@ -28,7 +28,7 @@ class SmallHeapTest {
     private static final String HEAP = "128m";
     private static final int MEBIBYTE = 1 << 20;
 
-    /** With this heap, the memory budget for all connections is 48 MiB. */
+    /** The size of a large payload, relative to the test server's memory budget of 48 MiB. */
     private static final int LONG_BYTES = 20 * MEBIBYTE;
 
     private static final String USED_UP =

@@ -182,7 +182,7 @@ class SubscriptionDocsTest {
         return examples;
     }
 
-    /** Removes indentation, which differs because an excerpt begins at the left. */
+    /** Removes indentation, because documentation excerpts are not indented like their source. */
     private static List<String> stripped(String text) {
         return text.lines().map(String::strip).filter(line -> !line.isEmpty()).toList();
     }

@@ -50,7 +50,7 @@ import redis.clients.jedis.commands.ProtocolCommand;
 class TlsTest {
     private static final int PIPELINE = 1000;
 
-    /** Larger than a reply chunk, a TLS record and the socket buffer. */
+    /** A payload size that exceeds a reply chunk, a TLS record and the socket buffer. */
     private static final int LONG = 3 << 20;
 
     @TempDir static Path files;

@@ -273,7 +273,7 @@ final class LocalGroupCoordinatorTest {
         assertThat(group.isIdle()).isTrue();
     }
 
-    /** Otherwise, partitions would be assigned to a member that does not exist. */
+    /** Without a rollback, partitions would be assigned to a member that does not exist. */
     @Test
     void joinThatFailsAfterBeingStored_isRolledBack() throws Exception {
         failure = new Failure.OutcomeUnknown(0);

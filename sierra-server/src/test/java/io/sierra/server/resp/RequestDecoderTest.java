@@ -43,7 +43,7 @@ class RequestDecoderTest {
         assertThat(driver.isInsideRequest()).isFalse();
     }
 
-    /** Otherwise thousands of idle connections would each retain a request, including passwords. */
+    /** Idle connections must not keep their last request in memory, which may hold a password. */
     @Test
     void decode_doesNotRetainTheReturnedRequest() throws Exception {
         RequestDecoder decoder = new RequestDecoder(RespLimits.DEFAULT);

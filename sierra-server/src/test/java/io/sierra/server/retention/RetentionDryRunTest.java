@@ -13,7 +13,6 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/** {@code ERETAIN ... DRYRUN}. */
 @IntegrationTest
 class RetentionDryRunTest extends AbstractSingleNodeTest {
     @BeforeEach

@@ -7,7 +7,7 @@ import io.sierra.testing.IntegrationTest;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
-/** What restricted users may change and see with {@code ERETAIN}. */
+/** Tests what restricted users may change and see with {@code ERETAIN}. */
 @IntegrationTest
 class RetentionPermissionsTest extends AbstractSingleNodeTest {
     private static final List<String> DELETING = List.of("DAYS 1", "EVENTS 1", "ASKED", "REMOVE");

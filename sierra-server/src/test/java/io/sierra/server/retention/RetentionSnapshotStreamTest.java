@@ -12,7 +12,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Retention policies and snapshot streams. A tag gives both streams the same partition key. */
+/** Tests retention of snapshot streams, which share a hash tag with their base streams. */
 @IntegrationTest
 class RetentionSnapshotStreamTest extends AbstractSingleNodeTest {
     /** Appends to {@code a} and, under another key in the same partition, to {@code a~}. */

@@ -71,7 +71,7 @@ record RetentionTestClient(RespClient client) implements AutoCloseable {
         RealCluster.await(stream + " begins at " + version, () -> first(stream) == version);
     }
 
-    /** Disconnects members of group {@code g} on a {@code Poison} event until it is parked. */
+    /** Crashes members of group {@code g} on a {@code Poison} event until the event is parked. */
     void park(Callable<RespClient> connector) throws Exception {
         while (!hasParkedStream()) {
             try (RetentionTestClient member = new RetentionTestClient(connector.call())) {

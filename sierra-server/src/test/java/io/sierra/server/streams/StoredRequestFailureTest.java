@@ -18,7 +18,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
-/** Once a request is stored, no error may promise that nothing was done. */
+/** Tests that an error after a request is stored never claims that the request had no effect. */
 @Timeout(30)
 final class StoredRequestFailureTest {
     private static final StreamId STREAM = StreamId.of("jobs");

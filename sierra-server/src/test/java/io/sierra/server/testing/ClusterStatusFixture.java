@@ -60,7 +60,6 @@ public final class ClusterStatusFixture {
     /** Replication factor. */
     public int copies = NODES;
 
-    /** Number of leader changes per partition. */
     public long leaderChanges = 1;
 
     /** Divergent events that only the reporting node has. */

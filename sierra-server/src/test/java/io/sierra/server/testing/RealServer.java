@@ -35,7 +35,7 @@ public final class RealServer implements ServerUnderTest {
     private final LocalNode node;
     private final SierraServer server;
 
-    /** Uses default settings, but small segments. */
+    /** Starts a server with default settings and small segments. */
     public RealServer() throws IOException {
         this(_ -> {});
     }
@@ -116,7 +116,7 @@ public final class RealServer implements ServerUnderTest {
         return new RealServer(directory, true, store, change);
     }
 
-    /** Appends directly to the store, bypassing validation that earlier releases did not have. */
+    /** Appends directly to the store, bypassing validation as an older server version would. */
     public void appendUnchecked(String stream, PartitionKey key, String name, String payload) {
         NewEvent event =
                 new NewEvent(

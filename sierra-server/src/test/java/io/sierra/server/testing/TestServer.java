@@ -49,19 +49,18 @@ public final class TestServer implements ServerUnderTest {
         public InetSocketAddress address =
                 new InetSocketAddress(InetAddress.getLoopbackAddress(), 0);
 
-        /** Number of network threads. */
         public int eventLoops = 2;
 
         public DefaultProtocol protocol = DefaultProtocol.AUTO;
 
-        /** Whether appends must have an EXPECTED_VERSION. */
+        /** True if appends must have an EXPECTED_VERSION. */
         public boolean strict;
 
         public RespLimits limits = RespLimits.DEFAULT;
 
         public int maxConnections = 100;
 
-        /** Applies retention policies within milliseconds. */
+        /** Retention options with a short interval, so that policies apply within milliseconds. */
         public RetentionOptions retention =
                 new RetentionOptions(/* isEnabled= */ false, Duration.ofMillis(20));
 

@@ -18,7 +18,6 @@ public final class ThreadGate {
         return waiting;
     }
 
-    /** Waits until the gate is open. */
     public synchronized void pass() {
         waiting++;
         try {

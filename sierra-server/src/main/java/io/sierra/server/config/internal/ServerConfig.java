@@ -5,8 +5,8 @@ import java.time.Duration;
 import java.util.List;
 
 /**
- * The complete configuration of a server. {@link Settings} and its groups are released records that
- * cannot get new components, so a new setting becomes a component of this record.
+ * The complete configuration of a server. New settings are added here, because the records in
+ * {@link Settings} are public API and cannot get new components.
  *
  * @param warnings for the user, one line each
  * @param archiveGrace {@code archive.grace_seconds}

@@ -6,7 +6,7 @@ import java.util.Map;
 
 /** The non-secret settings as text for {@code CONFIG GET}, with {@code auto} resolved. */
 public record SettingValues(Map<String, String> byKey) {
-    /** For a server that was started without a configuration. */
+    /** The empty settings of a server that was started without a configuration. */
     public static final SettingValues NONE = new SettingValues(Map.of());
 
     public SettingValues {
