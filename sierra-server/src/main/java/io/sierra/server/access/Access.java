@@ -111,7 +111,6 @@ public final class Access implements AutoCloseable {
         return accounts;
     }
 
-    /** Returns the password verifier. */
     public Logins logins() {
         return logins;
     }

@@ -11,7 +11,7 @@ public final class Account {
     private final String name;
     @Published private volatile Permissions permissions;
 
-    /** A user; {@code limits} is the same user, or null if the user is unrestricted. */
+    /** A user and its restrictions: {@code limits} is null if the user has full access. */
     private record Permissions(User user, @Nullable User limits) {
         Permissions(User user) {
             this(user, user.isUnlimited() ? null : user);

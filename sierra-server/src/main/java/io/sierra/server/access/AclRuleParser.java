@@ -56,7 +56,7 @@ final class AclRuleParser {
         return rule.startsWith(">") || rule.startsWith("<");
     }
 
-    /** Hides passwords, and a non-rule after a password, which may be part of that password. */
+    /** Hides a password, and any unknown word after it, which may be part of the password. */
     private static String redact(String rule, boolean isAfterPassword) {
         if (isPassword(rule)) {
             return rule.substring(0, 1);

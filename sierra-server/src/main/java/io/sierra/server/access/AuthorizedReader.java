@@ -38,7 +38,7 @@ public final class AuthorizedReader implements EventReader {
     /** Minimum page size when listing streams to filter. */
     private static final int MIN_LISTED = 1_000;
 
-    /** Pages of streams after which a listing moves off the shared reader threads. */
+    /** Pages that a stream listing may read before it moves off the shared reader threads. */
     private static final int MAX_INLINE_PAGES = 10;
 
     /** Maximum number of unfiltered pages that are read for one page of results. */
@@ -206,8 +206,8 @@ public final class AuthorizedReader implements EventReader {
     }
 
     /**
-     * If the user may read all ordinary streams, subtracts {@code $users} from the total.
-     * Otherwise, or if a prefix is combined with grouping, counts stream by stream.
+     * Counts the events that the user may read. For a user who may read all ordinary streams, this
+     * is the store's total minus {@code $users}. Other counts visit each stream.
      */
     @Override
     public EventCounts countEvents(byte[] prefix, EventGrouping by, long[] watermarks)

@@ -29,7 +29,7 @@ final class LoginRateLimiter {
 
     private final LongSupplier nanoTime;
 
-    /** For each client key, when all attempts so far will be paid off at one per second. */
+    /** By client key, the time when its past login attempts, at one second each, stop counting. */
     private final Map<String, Long> busyUntil =
             new LinkedHashMap<>(16, 0.75f, /* accessOrder= */ true) {
                 private static final long serialVersionUID = 1;
@@ -56,7 +56,7 @@ final class LoginRateLimiter {
         return waitFor(busyUntil.get(clientKey)) > 0;
     }
 
-    /** Charges an attempt. Returns the nanoseconds to wait, or {@link #REFUSED}. */
+    /** Counts a login attempt. Returns the nanoseconds to delay it, or {@link #REFUSED}. */
     synchronized long begin(String clientKey) {
         Long until = busyUntil.get(clientKey);
         long wait = waitFor(until);

@@ -32,7 +32,7 @@ public final class Logins implements AutoCloseable {
     /** Maximum length of a rejected user name in the log. */
     private static final int MAX_LOGGED_NAME = 64;
 
-    /** Minimum interval between log lines for unverified rejections, which could fill the disk. */
+    /** Minimum interval between log lines about rate-limited logins, which could fill the disk. */
     private static final long LOG_INTERVAL_NANOS = TimeUnit.SECONDS.toNanos(1);
 
     /** Size at which each of the two result caches is cleared. */
@@ -47,12 +47,12 @@ public final class Logins implements AutoCloseable {
     /** Maps a failed attempt to the stored hashes that it did not match. */
     private final Map<String, List<PasswordHash>> rejectedCache = new ConcurrentHashMap<>();
 
-    /** Verifications in flight, by attempt. */
+    /** The password checks in flight, keyed by login attempt. */
     private final Map<String, CompletableFuture<Boolean>> inFlight = new ConcurrentHashMap<>();
 
     private final ScheduledThreadPoolExecutor hashExecutor;
 
-    /** Earliest time at which the next unverified rejection may be logged. */
+    /** Earliest time at which the next rate-limited login may be logged. */
     private final AtomicLong nextLogNanos = new AtomicLong(System.nanoTime());
 
     public sealed interface Outcome {

@@ -22,7 +22,7 @@ record NamePattern(String text, GlobPattern names, boolean isForReading, boolean
         return text.equals(ANY);
     }
 
-    /** Ignores {@code names}, which is compiled from {@code text}. */
+    /** Compares all components except {@code names}, which is compiled from {@code text}. */
     @Override
     public boolean equals(Object other) {
         return other instanceof NamePattern that

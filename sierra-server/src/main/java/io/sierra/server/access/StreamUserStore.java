@@ -60,7 +60,7 @@ final class StreamUserStore implements UserStore {
     private final PeriodicTask poller;
     private final CountDownLatch loaded = new CountDownLatch(1);
 
-    /** True once the stream has been read to its end for the first time. */
+    /** True once the {@code $users} stream has been read to its end for the first time. */
     @Published private volatile boolean hasRead;
 
     /** Users by name, as of {@link #nextVersion} in the stream. */
@@ -145,7 +145,7 @@ final class StreamUserStore implements UserStore {
         }
     }
 
-    /** Asks the leader for the partition's end first, as this node may lag or lack a replica. */
+    /** Reloads the users up to the leader's last event, as this node may lag or lack a replica. */
     private void refreshFromLeader() {
         CompletableFuture<Boolean> found = new CompletableFuture<>();
         node.readIndex(partitionId, (_, failure) -> found.complete(failure == null));
@@ -164,7 +164,7 @@ final class StreamUserStore implements UserStore {
             refresh();
             hasWarned = false;
         } catch (PartitionLoadingException | PartitionUnreachableException _) {
-            // Not logged: every reader of the partition gets this error anyway.
+            // Not logged: every reader of this partition gets the same error anyway.
         } catch (IOException | RuntimeException e) {
             if (!hasWarned && !poller.isStopped()) {
                 LOG.warn("cannot read changes to the user accounts: {}", e.toString());
@@ -218,7 +218,7 @@ final class StreamUserStore implements UserStore {
                     users.remove(text);
                 }
             }
-            default -> {} // from a client's stream that had this name earlier
+            default -> {} // older releases let clients append to $users
         }
         return true;
     }

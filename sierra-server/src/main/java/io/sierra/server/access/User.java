@@ -30,7 +30,7 @@ public record User(
     /** Name of the user that a connection has before it logs in. */
     public static final String DEFAULT = "default";
 
-    /** A user who may run this command can change all permissions, so may also read them. */
+    /** Users who may run this command can change all permissions, so they may read $users too. */
     private static final String ADMIN_COMMAND = "acl|setuser";
 
     public User {

@@ -21,7 +21,7 @@ final class BrowserTabKeyStore {
     /** Request header with the tab's id. Browsers do not let other sites send it. */
     static final String HEADER = "Sierra-Tab";
 
-    /** Time that a reload may take. */
+    /** How long a key outlives its connection, so that the tab has time to reload. */
     static final Duration GRACE = Duration.ofSeconds(30);
 
     /** Limits memory use, because a key is created before the login. */

@@ -33,12 +33,12 @@ final class ConsoleWebSocketUpgrader {
 
     private static final String PATH_WITH_TAB = PATH + "?tab=";
 
-    /** No memory limit counts partial messages, so the console splits longer commands. */
+    /** Kept small because no memory budget covers partial messages. The console splits commands. */
     private static final int MAX_MESSAGE_BYTES = 64 << 10;
 
     private static final String VERSION = "13";
 
-    /** RFC 6455, section 1.3. */
+    /** The GUID that the WebSocket handshake appends to the client's key (RFC 6455, 1.3). */
     private static final String KEY_SUFFIX = "258EAFA5-E914-47DA-95CA-C5AB0DC85B11";
 
     private final ConsoleOriginPolicy originPolicy;

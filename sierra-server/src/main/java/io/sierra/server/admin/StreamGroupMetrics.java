@@ -7,7 +7,6 @@ import java.util.Map;
 import java.util.TreeMap;
 import java.util.function.ToLongFunction;
 
-/** Exports the metrics of the XREADGROUP consumer groups. */
 final class StreamGroupMetrics {
     private StreamGroupMetrics() {}
 

@@ -53,7 +53,7 @@ final class NodeLauncher implements ServerLauncher {
     /** Delays the first scrub pass, whose listing of all segments would slow the first commands. */
     private static final Duration SCRUB_DELAY = Duration.ofSeconds(10);
 
-    /** Wait before confirming corruption, which takes partitions offline until a repair. */
+    /** Delay before the scrubber rereads corrupt data; if confirmed, partitions go offline. */
     private static final Duration SCRUB_RECHECK_DELAY = Duration.ofSeconds(10);
 
     /** The local copy of the ACL users, in the data directory. */

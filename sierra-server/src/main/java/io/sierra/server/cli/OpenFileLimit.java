@@ -19,7 +19,7 @@ record OpenFileLimit(long files) {
     /** Descriptors for libraries, logs and the JVM. */
     private static final int BASE_FILES = 112;
 
-    /** A segment and its preallocator, doubled during a segment rollover. */
+    /** Descriptors per bucket: a segment and its preallocator, doubled during a rollover. */
     private static final int FILES_PER_BUCKET = 4;
 
     /** Descriptors with which an event loop waits for sockets, timers and wake-ups. */

@@ -10,7 +10,6 @@ import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
-/** The command-line flags of the server, with their values. */
 final class ServerArguments {
     private final Map<ServerFlag, String> values;
     private final List<LogControl.LevelDirective> log;

@@ -122,7 +122,6 @@ enum ServerFlag {
         return setting;
     }
 
-    /** Returns the placeholder for the flag's value in the help text. */
     String valueLabel() {
         return valueLabel;
     }

@@ -17,7 +17,7 @@ final class SystemdNotifier {
 
     private static final int FAILURE = 1;
 
-    /** EX_TEMPFAIL. Not 1, which the JVM returns for invalid flags, where a retry is useless. */
+    /** Exit code EX_TEMPFAIL, which systemd retries. The JVM uses 1 for invalid flags. */
     private static final int TEMPORARY_FAILURE = 75;
 
     /** EX_CONFIG. The unit's RestartPreventExitStatus stops systemd from retrying on this code. */

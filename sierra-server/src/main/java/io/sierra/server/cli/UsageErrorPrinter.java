@@ -7,7 +7,6 @@ import picocli.CommandLine;
 import picocli.CommandLine.ParameterException;
 import picocli.CommandLine.UnmatchedArgumentException;
 
-/** Prints the error message for an invalid command line. */
 final class UsageErrorPrinter {
     /** SierraDB's equivalents of flags that users know from other servers. */
     private static final Map<String, String> EQUIVALENTS =

@@ -295,7 +295,7 @@ public final class Client implements RequestHandler {
         return connection.hasAppends() || connection.hasReads();
     }
 
-    /** Returns true if the client supplied an event id, which an earlier EGET could be reading. */
+    /** Returns true if the append has a client-chosen event id, which an earlier EGET may read. */
     private static boolean hasClientEventIds(Command.Write write) {
         for (NewEvent event : write.events()) {
             if (event.id() != null) {
@@ -305,7 +305,7 @@ public final class Client implements RequestHandler {
         return false;
     }
 
-    /** Executes a request, hiding the transaction's {@code stored} events (if any) from reads. */
+    /** Executes a request. Within EXEC, its reads do not see the newly {@code stored} events. */
     void run(CommandEntry command, Request request, @Nullable TransactionEvents stored) {
         KnownCommand outer = current; // EXEC calls this method recursively
         boolean outerAnswersLater = answersLater;

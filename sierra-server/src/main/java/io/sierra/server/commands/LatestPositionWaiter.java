@@ -67,7 +67,7 @@ final class LatestPositionWaiter {
         isCaughtUp = false;
     }
 
-    /** A read index lookup for several partitions. Completes on the event loop once per reply. */
+    /** Asks the leaders for the end of several partitions. Each reply wakes the event loop. */
     private final class ReadIndexLookup implements Completion {
         private int pendingReplies;
 

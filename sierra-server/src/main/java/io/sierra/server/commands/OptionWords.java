@@ -57,7 +57,7 @@ public final class OptionWords {
         }
     }
 
-    /** A cheap filter by length and case that rules out most stream ids within two letters. */
+    /** Returns true if the word has the length of an option and no lower-case letters. */
     private boolean isInCapitals(byte[] word) {
         if (word.length < shortest || word.length > longest) {
             return false;

@@ -170,7 +170,6 @@ public final class Words {
         return isWord ? request.bytes(position) : null;
     }
 
-    /** Consumes the next argument. */
     public void skip() {
         assert !atEnd();
         position++;

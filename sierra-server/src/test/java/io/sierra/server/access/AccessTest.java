@@ -62,7 +62,7 @@ final class AccessTest {
         "true, 10.0.0.2, 10.0.0.1, false",
         "false, 10.0.0.2, 10.0.0.1, true"
     })
-    void trusts_inProtectedMode_onlyLocalClients(
+    void protectedMode_trustsOnlyLocalClients(
             boolean isProtected, String client, String server, boolean isTrusted) throws Exception {
         try (Access access = open(new AccessOptions(null, null, null, isProtected))) {
             assertThat(
@@ -74,7 +74,7 @@ final class AccessTest {
     }
 
     @Test
-    void change_isVisibleOnAllNodesAndAfterRestart() throws Exception {
+    void userChange_isVisibleOnAllNodesAndAfterRestart() throws Exception {
         try (Access one = open(AccessOptions.OPEN);
                 Access other = open(AccessOptions.OPEN)) {
             one.change("alice", rules("on", "~order-*", "+@read"));

@@ -29,7 +29,7 @@ final class LoginRateLimiterTest {
     }
 
     @Test
-    void begin_tooManyWaitingAttempts_rejectsWithoutCharging() {
+    void tooManyWaitingLogins_areRejectedWithoutExtendingTheDelay() {
         for (int i = 0; i < 20; i++) {
             assertThat(limiter.begin("mallory")).isNotNegative();
         }

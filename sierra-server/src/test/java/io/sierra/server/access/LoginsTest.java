@@ -42,7 +42,7 @@ final class LoginsTest {
         return outcome.get(20, TimeUnit.SECONDS);
     }
 
-    /** After the first ten, each attempt that is charged would take a second. */
+    /** The rate limit delays each counted attempt after the first ten by a second. */
     @Test
     @Timeout(60)
     void check_repeatedWrongPassword_countsAsOneAttempt() throws Exception {

@@ -14,7 +14,7 @@ final class BrowserTabKeyStoreTest {
     }
 
     @Test
-    void key_lastsWhileConnected_andForTheGracePeriod() {
+    void key_expiresAGracePeriodAfterTheConnectionCloses() {
         assertThat(keys.create(id(1))).isTrue();
         byte[] key = keys.find(id(1));
         nanos += 100 * BrowserTabKeyStore.GRACE.toNanos();

@@ -112,7 +112,7 @@ final class ConsoleActionsTest {
     }
 
     @Test
-    void streamGroup_isOnTheHealthPage_andIsResetAndDeleted() throws IOException {
+    void streamGroup_isListed_andCanBeResetAndDeleted() throws IOException {
         browser.open(server.page() + "#/health");
         browser.await("[aria-label='Consumer groups']", GROUP + ": 0 events behind");
 
@@ -129,7 +129,7 @@ final class ConsoleActionsTest {
     }
 
     @Test
-    void partitionGroup_isReset_andDeletedOnlyWithoutMembers() throws IOException {
+    void partitionGroup_canBeReset_andDeletedOnceItHasNoMembers() throws IOException {
         try (RespClient member = server.client()) {
             member.call("HELLO", "3");
             member.callWithText("EPSUB", "*", "WITH", "GROUP", GROUP);

@@ -124,7 +124,7 @@ final class ConsoleConnectionTest {
                 UPGRADE);
     }
 
-    /** Otherwise the replies to the client's WebSocket pings would accumulate without limit. */
+    /** Without back-pressure, the replies to the client's WebSocket pings would pile up. */
     @Test
     void clientThatQuitAndStoppedReading_getsBackPressure() throws Exception {
         try (RespClient client = server.client()) {
@@ -159,7 +159,6 @@ final class ConsoleConnectionTest {
         assertThat(sender.isAlive()).as("the server has stopped reading").isTrue();
     }
 
-    /** Matches the behavior of the client port. */
     @Test
     void connection_whoseSetupFails_isClosed() throws IOException {
         AtomicBoolean isBroken = new AtomicBoolean();

@@ -308,7 +308,7 @@ final class ConsoleTest {
     }
 
     @Test
-    void copy_startsSynchronouslyAndReportsFailure() throws IOException {
+    void copyToClipboard_startsSynchronouslyAndReportsFailure() throws IOException {
         try (RespClient client = server.client()) {
             client.call("EAPPEND", "copied", "Grown", "PAYLOAD", "x".repeat(3 << 20));
         }
@@ -355,7 +355,7 @@ final class ConsoleTest {
     }
 
     @Test
-    void diff_comparesWithAnEventOfTheSameName() throws IOException {
+    void diffView_comparesAnEventWithAnEarlierOneOfTheSameName() throws IOException {
         try (RespClient client = server.client()) {
             client.call("EAPPEND", "prices", "Priced", "PAYLOAD", "{\"cents\": 1250}");
             client.call("EAPPEND", "prices", "Sold", "PAYLOAD", "{\"cents\": 1}");

@@ -11,7 +11,7 @@ final class LocaleEncodingTest {
     private static final String GARBLED = "donn\uFFFD\uFFFDes";
 
     @Test
-    void problem_undecodableInput_namesInputAndRemedy() {
+    void undecodableInput_errorNamesTheInputAndTheRemedy() {
         assertThat(problem(ASCII, Map.of(), "/", "export", "--stream", GARBLED))
                 .isEqualTo(
                         "cannot decode argument 3, because this locale uses the encoding"
@@ -23,7 +23,7 @@ final class LocaleEncodingTest {
     }
 
     @Test
-    void problem_decodableOrUnusedInput_returnsNull() {
+    void decodableOrUnusedInput_causesNoError() {
         assertThat(problem(ASCII, Map.of("NAME", GARBLED, "HOME", "/root"), "/", "export"))
                 .isNull();
         assertThat(problem(new LocaleEncoding("UTF-8"), Map.of(), "/", "--stream", GARBLED))

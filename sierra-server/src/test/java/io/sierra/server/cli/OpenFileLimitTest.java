@@ -12,14 +12,14 @@ final class OpenFileLimitTest {
             "Limit                     Soft Limit           Hard Limit           Units";
 
     @Test
-    void of_procLimits_returnsSoftLimit() {
+    void parsingProcLimits_returnsTheSoftLimit() {
         String line = "Max open files            1024                 524288               files";
 
         assertThat(OpenFileLimit.of(List.of(HEADER, line)).files()).isEqualTo(1_024);
     }
 
     @Test
-    void of_unlimitedOrUnknown_returnsMaxValue() {
+    void unlimitedOrUnknownLimit_isMaxValue() {
         String line = "Max open files            unlimited            unlimited            files";
 
         assertThat(OpenFileLimit.of(List.of(line)).files()).isEqualTo(Long.MAX_VALUE);
@@ -27,7 +27,7 @@ final class OpenFileLimitTest {
     }
 
     @Test
-    void problem_limitTooLow_reportsActualAndRequiredLimit() {
+    void limitTooLow_errorStatesActualAndRequiredLimit() {
         assertThat(new OpenFileLimit(40).problem()).contains("40", "112", "ulimit -n");
         assertThat(new OpenFileLimit(112).problem()).isNull();
     }

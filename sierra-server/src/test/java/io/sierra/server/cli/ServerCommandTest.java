@@ -57,7 +57,7 @@ final class ServerCommandTest {
     }
 
     @Test
-    void start_signal_stopsTheServerAndExitsWith0() {
+    void stopSignal_stopsTheServerAndExitsWith0() {
         CommandLineResult run = run("--dir", "d", "--client-address", "127.0.0.1:0");
 
         assertThat(run).isEqualTo(new CommandLineResult(0, "", ""));

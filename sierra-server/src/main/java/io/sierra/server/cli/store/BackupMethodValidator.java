@@ -38,7 +38,7 @@ final class BackupMethodValidator {
         if (found == null || found.storeId().equals(ownId)) {
             return;
         }
-        // Only the files of a cluster node have this feature.
+        // Only a file backup of a cluster node has the REPLICAS feature.
         if (found.storeId().equals(otherMethodsId(ownId))
                 || found.features().contains(Features.REPLICAS)) {
             throw mixedMethodsError(target, "--address", "--dir");
@@ -66,7 +66,7 @@ final class BackupMethodValidator {
         }
     }
 
-    /** Also covers a store restored from a network backup, which keeps that backup's store id. */
+    /** Returns the error for mixed backup methods, which a restored store can also cause. */
     private static CommandFailedException mixedMethodsError(
             Path target, String used, String other) {
         return new CommandFailedException(

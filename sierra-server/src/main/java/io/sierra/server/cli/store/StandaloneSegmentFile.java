@@ -75,7 +75,7 @@ record StandaloneSegmentFile(Path path, SegmentId id) {
         return List.of();
     }
 
-    /** Returns a store's segments from this segment number on, or none for a different store. */
+    /** Returns the store's segments from this one on, or none if it belongs to another store. */
     List<StandaloneSegmentFile> logIn(Path store) throws IOException {
         List<StandaloneSegmentFile> log = new ArrayList<>();
         for (String name : list(store.resolve(SegmentId.segmentsDirectory(id.bucketId())))) {

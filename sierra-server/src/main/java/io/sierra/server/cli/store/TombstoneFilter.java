@@ -104,7 +104,7 @@ final class TombstoneFilter {
         return first;
     }
 
-    /** Loads even applied tombstones, because a file may be a copy from before compaction. */
+    /** Loads all tombstones, even applied ones, because a file may predate compaction. */
     void loadAll(List<StandaloneSegmentFile> log) throws IOException {
         for (StandaloneSegmentFile segment : log) {
             read(segment.scan(segment.path().toString(), progress), _ -> 0);
@@ -123,7 +123,8 @@ final class TombstoneFilter {
                     FrameReader entry = scan.frame();
                     NavigableMap<Long, Erasure> log =
                             inLog.computeIfAbsent(entry.partitionId(), _ -> new TreeMap<>());
-                    // On a replica, an entry replaces uncommitted ones from its log index on.
+                    // On a replica, a new entry replaces the uncommitted entries at or after its
+                    // index.
                     log.tailMap(entry.logIndex()).clear();
                     Erasure tombstone = Erasure.in(entry);
                     if (tombstone != null

@@ -41,13 +41,13 @@ final class CheckpointImporter {
 
     private static final int PREFIX_BYTES = 24;
 
-    /** Beyond this many categories, events are no longer distinguished by stream prefix. */
+    /** Above this number of event categories, new events are not categorized by stream prefix. */
     private static final int MAX_CATEGORIES = 100_000;
 
-    /** The source store's events with one partition, name and leading letters of stream id. */
+    /** Groups the source store's events by partition, event name and stream id prefix. */
     private record EventCategory(int partition, String name, String streamPrefix) {}
 
-    /** By category, the sequence after the last event, or the count if lines have no positions. */
+    /** The end sequence of each event category, or its event count if the file has no sequences. */
     private final Map<EventCategory, Long> ends = new HashMap<>();
 
     /** The newest checkpoint line of each consumer's stream. */

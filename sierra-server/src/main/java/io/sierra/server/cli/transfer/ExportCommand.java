@@ -130,7 +130,7 @@ final class ExportCommand extends RemoteCommand {
                 : List.of(ExportScanSpec.ofPartition(link, partition));
     }
 
-    /** Scans only the stream's current snapshots: later ones could cover unexported events. */
+    /** Scans the stream's existing snapshots only; later ones may cover unexported events. */
     private @Nullable ExportScanSpec snapshotsOf(StreamId base, ReconnectingClient link)
             throws IOException {
         StreamId snapshots = SnapshotStreamNaming.of(base);

@@ -171,7 +171,7 @@ final class ImportBatch {
         Map<StreamRef, StreamBounds> bounds = StreamBounds.of(streams, client);
         for (int i = probed.nextSetBit(0); i >= 0; i = probed.nextSetBit(i + 1)) {
             EventLine line = items.get(i).event();
-            // Clients load the last snapshot, so never append an older one, even if erased.
+            // Clients load the last snapshot, so never append an older snapshot, even if erased.
             probed.set(
                     i,
                     Objects.requireNonNull(bounds.get(StreamRef.of(line))).hasLostEvents()
@@ -242,7 +242,7 @@ final class ImportBatch {
             throws IOException {
         boolean isVersionConflict = isVersionConflict(error);
         if (!isVersionConflict
-                || lastError.isEmpty()) { // version conflicts just follow the real error
+                || lastError.isEmpty()) { // a version conflict must not hide its cause
             lastError = error.message();
         }
         if (isVersionConflict || isTemporary(error)) {

@@ -12,7 +12,7 @@ import java.util.Set;
  * which further checks the import needs. The result stays empty for a pipe that is read only once.
  */
 final class ImportPrescan {
-    /** Longer lines are parsed without a search for markers. */
+    /** Lines longer than this are always parsed, without a text search for snapshots first. */
     private static final int MAX_SEARCHED_BYTES = 1 << 20;
 
     private static final String SNAPSHOT_MARKER = Expiry.SNAPSHOTS_SUFFIX + '"';

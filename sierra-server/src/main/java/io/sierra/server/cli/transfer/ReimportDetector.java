@@ -67,8 +67,8 @@ final class ReimportDetector {
     }
 
     /**
-     * Compares the lines recorded since the last call with the latest trimmed time of their streams
-     * and, because tombstones of 0.2.0 record no time, with the oldest remaining events.
+     * Checks whether the newly recorded lines are old enough to have been trimmed. Compares each
+     * with its stream's last trimmed time and oldest event (tombstones of 0.2.0 record no time).
      */
     void checkAges(ReconnectingClient link) throws IOException {
         List<Candidate> batch = List.copyOf(candidates.values());
@@ -99,7 +99,7 @@ final class ReimportDetector {
         }
     }
 
-    /** Returns Long.MIN_VALUE if unknown, as on older servers or without permission for ESLIFE. */
+    /** Parses the last trimmed time from ESLIFE; Long.MIN_VALUE if unsupported or not permitted. */
     private static long latestTrimmedMillis(RespValue reply) throws IOException {
         if (reply instanceof RespValue.Failed error
                 && List.of("INVALIDARG", "NOPERM").contains(error.code())) {
@@ -109,7 +109,7 @@ final class ReimportDetector {
         return millis instanceof RespValue.Null ? Long.MIN_VALUE : millis.asNumber();
     }
 
-    /** Throws if the lines of a stream may have been imported before and all expired since. */
+    /** Throws if a stream's lines could be ones that were already imported and have expired. */
     void requireNewer() {
         if (!tooOld.isEmpty()) {
             throw new CommandFailedException(

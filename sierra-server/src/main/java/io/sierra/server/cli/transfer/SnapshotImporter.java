@@ -155,7 +155,7 @@ final class SnapshotImporter implements AutoCloseable {
         return adjusted;
     }
 
-    /** Returns the covered version in the target: -1 before all events, null if unmappable. */
+    /** Maps a snapshot's version to the target: -1 if before all events, null if impossible. */
     private @Nullable Long newVersionOf(SnapshotLine snapshot, long newest, StreamBounds bounds) {
         StreamRef stream = snapshot.base();
         long covered = snapshot.coveredVersion();

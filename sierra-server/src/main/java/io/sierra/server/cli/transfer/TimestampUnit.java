@@ -6,7 +6,6 @@ import java.util.stream.Collectors;
 import picocli.CommandLine.ITypeConverter;
 import picocli.CommandLine.TypeConversionException;
 
-/** The unit of a numeric Unix timestamp. */
 enum TimestampUnit {
     SECONDS("s", 3),
     MILLISECONDS("ms", 0),

@@ -53,8 +53,8 @@ final class VersionMapping {
     }
 
     /**
-     * Translates the version that a snapshot covers. Returns null unless the stored lines continue
-     * from that version or end with it.
+     * Maps the last version that a snapshot covers to the target store. Returns null if the
+     * imported events neither include that version nor directly follow it.
      */
     @Nullable Long upTo(StreamRef stream, long old) {
         NavigableMap<Long, ShiftedRun> runs = streams.get(stream);

@@ -12,7 +12,7 @@ import io.sierra.server.resp.RespWriter;
 import io.sierra.storage.read.ReadAhead;
 import java.io.IOException;
 
-/** {@code EGET <event_id>}. */
+/** {@code EGET <event_id>}: returns the event with this id. */
 public final class GetCommand implements ServerCommand {
     @Override
     public Request parse(Words words, Client client) {

@@ -77,7 +77,7 @@ public record StreamOrder(
     /** Returns the append request. {@code reply} receives null if no events were affected. */
     public Request request(
             Client client, Maker factory, BiConsumer<@Nullable Stored, RespWriter> reply) {
-        // Follow waits for the connection's earlier appends. store() finds the latest position.
+        // A Follow request waits for earlier appends; store() catches up with the leader.
         return new Request.Follow(
                 List.of(streamId), IntStream::empty, () -> begin(client, factory, reply));
     }

@@ -129,7 +129,7 @@ final class ChannelOptions {
         return null;
     }
 
-    /** Returns true if the part misspells the option. Not for pk, which many words resemble. */
+    /** Returns true if {@code part} misspells the option; "pk" may differ only in case. */
     private static boolean isTypoOf(String part, String option) {
         String word = part.substring(0, part.indexOf('=') + 1).toLowerCase(Locale.ROOT);
         boolean isSimilar =

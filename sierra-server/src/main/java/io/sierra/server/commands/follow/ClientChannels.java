@@ -41,7 +41,6 @@ public final class ClientChannels implements ClientState {
         this.patterns = new SubscribedChannelSet(client.frontEnd().metrics().patterns());
     }
 
-    /** Returns the channels of a client. */
     public static ClientChannels of(Client client) {
         return client.state(Kind.CHANNELS, ClientChannels.class, ClientChannels::new);
     }

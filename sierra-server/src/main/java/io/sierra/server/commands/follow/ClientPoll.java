@@ -49,7 +49,6 @@ public final class ClientPoll implements ClientState {
         this.maxBlockMillis = client.frontEnd().options().maxBlockMillis();
     }
 
-    /** Returns the blocking read of a client. */
     public static ClientPoll of(Client client) {
         return client.state(Kind.POLL, ClientPoll.class, ClientPoll::new);
     }

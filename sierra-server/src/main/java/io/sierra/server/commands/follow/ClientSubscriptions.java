@@ -50,7 +50,6 @@ public final class ClientSubscriptions implements ClientState {
         this.registry = client.commands().subscriptions();
     }
 
-    /** Returns the subscriptions of a client. */
     public static ClientSubscriptions of(Client client) {
         return client.state(
                 Kind.SUBSCRIPTIONS, ClientSubscriptions.class, ClientSubscriptions::new);

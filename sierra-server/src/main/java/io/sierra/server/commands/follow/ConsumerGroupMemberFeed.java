@@ -70,7 +70,7 @@ final class ConsumerGroupMemberFeed implements Feed, GroupMember {
 
     private final UnreadablePartitionTracker unreadable;
 
-    /** The last instructions, to suppress the group's periodic repeats. Null forces a resend. */
+    /** The last assignment sent, kept to suppress identical ones. Null forces a resend. */
     private GroupInstruction.@Nullable Assign lastAssign;
 
     private GroupInstruction.@Nullable Revoke lastRevoke;
@@ -356,7 +356,7 @@ final class ConsumerGroupMemberFeed implements Feed, GroupMember {
             return !hasRedeliveryFilters || tracker.hasRoom();
         }
 
-        /** A failed partition must not end the member, or it would end each new owner in turn. */
+        /** Survives a failed partition, which would otherwise end every member in turn. */
         @Override
         public boolean outlivesFailedPartitions() {
             return true;

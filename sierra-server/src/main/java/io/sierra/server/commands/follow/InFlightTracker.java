@@ -115,7 +115,7 @@ final class InFlightTracker {
 
         RedeliveryFilter redelivery = RedeliveryFilter.PLAIN;
 
-        /** First cursor of the redelivery round. Earlier cursors do not move the position. */
+        /** First cursor after the partition was rewound; earlier cursors cannot advance it. */
         long firstCursor;
 
         PartitionProgress(int id) {
@@ -155,7 +155,7 @@ final class InFlightTracker {
     private long waitNanos;
     private long acknowledgedNanos = System.nanoTime();
 
-    /** Returns true if a wanted event is due for delivery. Otherwise records it as skipped. */
+    /** Returns true if the event must be sent. Otherwise records the event as skipped. */
     synchronized boolean shouldDeliver(EventView event, boolean isWanted) {
         PartitionProgress partition = Objects.requireNonNull(reading.get(event.partitionId()));
         if (isWanted && partition.redelivery.shouldDeliver(event)) {
@@ -295,7 +295,7 @@ final class InFlightTracker {
         return hasChanged;
     }
 
-    /** Revokes these partitions and reclaims any other revoked ones. Returns true on a change. */
+    /** Revokes exactly these partitions, resuming any others. Returns true if anything changed. */
     private boolean applyRevocation(Set<Integer> partitionIds) {
         boolean hasChanged = false;
         for (PartitionProgress partition : List.copyOf(revoked.keySet())) {
@@ -316,7 +316,7 @@ final class InFlightTracker {
         return hasChanged;
     }
 
-    /** Returns the redelivery round of each partition whose round is not 0. */
+    /** Returns, for each partition with redeliveries, the number of its current redelivery pass. */
     synchronized Map<Integer, Long> rounds() {
         Map<Integer, Long> rounds = new HashMap<>();
         for (PartitionProgress partition : partitions.values()) {
@@ -340,7 +340,7 @@ final class InFlightTracker {
 
     /**
      * Returns the only unacknowledged event, which is the last one sent. Returns null if its
-     * partition has restarted since, because earlier events may then be unacknowledged again.
+     * partition was rewound after that, because earlier events may then be unacknowledged again.
      */
     private Unacknowledged.@Nullable Event lastEvent() {
         long event = unacknowledged.peekLong();

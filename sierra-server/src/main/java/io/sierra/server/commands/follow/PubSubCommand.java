@@ -23,7 +23,6 @@ public final class PubSubCommand extends ImmediateCommand {
         }
     }
 
-    /** {@code CHANNELS [pattern]}. */
     private static void channels(Arguments request, NamesInUse channels, Client client) {
         GlobPattern pattern = GlobPattern.of(request.count() == 2 ? "*" : request.text(2));
         List<ByteBuffer> matching =

@@ -8,8 +8,8 @@ import java.util.HashMap;
 import java.util.Map;
 
 /**
- * Selects the events of a partition to deliver during one redelivery round, which skips or retries
- * parked streams (see {@link io.sierra.server.groups.SetAside}).
+ * Selects the events to deliver when a consumer group rereads a partition to skip or retry parked
+ * streams (see {@link io.sierra.server.groups.SetAside}).
  *
  * @param next the first sequence to deliver for streams that are not parked
  * @param suspectsEnd events before this sequence may be poison, and are delivered one at a time

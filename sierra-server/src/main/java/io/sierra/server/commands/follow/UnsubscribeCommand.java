@@ -6,7 +6,7 @@ import io.sierra.server.commands.Words;
 import io.sierra.server.connection.Request;
 import java.util.UUID;
 
-/** {@code EUNSUB <subscription_id>}. */
+/** {@code EUNSUB <subscription_id>}: ends a subscription. */
 public final class UnsubscribeCommand implements ServerCommand {
     @Override
     public Request parse(Words words, Client client) {

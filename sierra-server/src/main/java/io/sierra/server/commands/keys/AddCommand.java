@@ -71,7 +71,7 @@ public final class AddCommand implements ServerCommand {
             }
         }
 
-        /** Requests a trim as of this version; returns false if no policy allows the trim. */
+        /** Asks for a background trim after this version; returns false if no policy allows it. */
         private boolean tryRequestTrim(TrimArguments trim, PartitionKey key, long version) {
             StreamId streamId = event.streamId();
             Node node = client.node();

@@ -128,7 +128,7 @@ record ResolvedStream(StreamId id, PartitionKey key, long watermark, long lastVe
             PageWriter page =
                     new EntryPageWriter(
                             entries, out.version(), context.pageBytes(), context.longFromBytes());
-            // Erased entries are skipped. Other erased events stay visible, marked as erased.
+            // Skip erased XADD entries. Other erased events stay visible, marked as erased.
             EventVisitor visitor =
                     event ->
                             (event.isErased() && EntryFields.isEntry(event)) || page.onEvent(event);

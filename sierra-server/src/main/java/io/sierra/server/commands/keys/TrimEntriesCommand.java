@@ -17,7 +17,7 @@ import java.io.IOException;
  * oldest entries of a stream, except entries that a consumer group has not acknowledged.
  */
 public final class TrimEntriesCommand extends KeyCommand {
-    /** Minimum size of an approximate trim (one Redis node), unless it empties the stream. */
+    /** An approximate trim removes at least this many entries, as in Redis, or all, or none. */
     private static final long APPROXIMATE_ENTRIES = 100;
 
     @Override
@@ -53,7 +53,7 @@ public final class TrimEntriesCommand extends KeyCommand {
                 (stored, out) -> out.integer(stored == null ? 0 : stored.events()));
     }
 
-    /** Returns the first version to keep; at most {@code needed}, which a group still needs. */
+    /** Returns the first version to keep, never above {@code needed}, which a group still needs. */
     private static long endOf(
             TrimArguments args, long needed, StreamOrder order, EventReader reader, long watermark)
             throws IOException {

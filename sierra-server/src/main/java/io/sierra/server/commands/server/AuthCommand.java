@@ -7,7 +7,7 @@ import io.sierra.server.commands.Words;
 import io.sierra.server.connection.RefusedException;
 import io.sierra.server.resp.Arguments;
 
-/** {@code AUTH [user] password}. */
+/** {@code AUTH [user] password}: logs the client in. */
 public final class AuthCommand extends ImmediateCommand {
     private static final String NO_PASSWORD =
             "ERR AUTH <password> called without any password configured for the default user. Are"

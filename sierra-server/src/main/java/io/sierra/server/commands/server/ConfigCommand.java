@@ -96,7 +96,7 @@ public final class ConfigCommand extends ImmediateCommand {
                         .formatted(asWritten, min, max);
     }
 
-    /** Redacts from the value of the first unknown setting, which may be {@code requirepass}. */
+    /** Hides values from the slow log from the first unknown setting on; it may be a password. */
     @Override
     public int shownElements(Arguments request) {
         if (!request.is(1, "SET")) {

@@ -128,8 +128,8 @@ public final class CutCommand extends ImmediateCommand {
     }
 
     /**
-     * Writes the snapshot. If the backup needs store features, the id field has another name, so
-     * that older tools fail instead of making an incomplete backup.
+     * Writes the reply to ECUT. If the store uses newer format features, the reply names the store
+     * id differently, so that older backup tools fail instead of making an incomplete backup.
      */
     private static void write(ConsistentSnapshot snapshot, Client client) {
         RespWriter out = client.reply();

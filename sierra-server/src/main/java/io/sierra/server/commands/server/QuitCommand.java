@@ -4,7 +4,7 @@ import io.sierra.server.commands.Client;
 import io.sierra.server.commands.ImmediateCommand;
 import io.sierra.server.resp.Arguments;
 
-/** {@code QUIT}. */
+/** {@code QUIT}: closes the connection after the reply. */
 public final class QuitCommand extends ImmediateCommand {
     @Override
     public boolean isNeverQueued() {

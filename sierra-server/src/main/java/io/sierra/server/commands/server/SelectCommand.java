@@ -7,7 +7,7 @@ import io.sierra.server.resp.Arguments;
 
 /** {@code SELECT 0}: accepts only database 0. */
 public final class SelectCommand extends ImmediateCommand {
-    /** Must not stall pipelines: StackExchange.Redis sends SELECT after each unknown command. */
+    /** Lets later requests run first: StackExchange.Redis sends SELECT often within pipelines. */
     @Override
     public boolean mayBeOvertaken() {
         return true;

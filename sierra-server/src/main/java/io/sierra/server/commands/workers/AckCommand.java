@@ -146,8 +146,8 @@ public final class AckCommand extends WorkerCommand {
     }
 
     /**
-     * Replies with the number of entries that a transaction acknowledged. A deduplicated retry
-     * stored nothing, so entries that became pending again since the original need a new request.
+     * Replies with the number of entries that a transaction acknowledged. If the transaction was a
+     * deduplicated retry, also acknowledges the entries that are pending again.
      */
     private static final class StoredAckCall implements GroupCall {
         private final GroupCallReply reply;

@@ -166,8 +166,7 @@ final class ReadGroupExecution {
             reply.finish(null);
             return;
         }
-        // An empty history is included in the reply, but a history deferred to the next call is
-        // not.
+        // Reply with a stream whose pending entries were read, even if there were none.
         int[] shown =
                 IntStream.range(0, sources.size())
                         .filter(index ->

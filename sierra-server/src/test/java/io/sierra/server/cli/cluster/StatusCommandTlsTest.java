@@ -97,7 +97,7 @@ final class StatusCommandTlsTest {
     }
 
     @Test
-    void wait_queriesAllNodesOverSameTransportAsFirstNode() {
+    void statusWait_usesTlsForAllNodesOrForNone() {
         assertEnd(byTls("--wait=60"), 0, "restart: ready");
         assertEnd(status("--address", PLAIN.getFirst(), "--wait=60"), 0, "restart: ready");
     }

@@ -178,7 +178,7 @@ final class DumpCommandTest extends FilledStoreTestBase {
     }
 
     @Test
-    void forImport_printsImportFormat() throws IOException {
+    void forImportOption_printsLinesThatImportAccepts() throws IOException {
         JsonNode line = lines(0, "--stream", "stream-0", "--to", "0", "--for-import").getFirst();
 
         assertThat(line.properties().stream().map(Map.Entry::getKey))

@@ -43,7 +43,7 @@ final class RepairCommandTest {
     }
 
     @Test
-    void withoutYes_printsPlanAndChangesNothing() throws IOException {
+    void withoutYesOption_printsPlanAndChangesNothing() throws IOException {
         small.corrupt();
         byte[] damaged = Files.readAllBytes(small.firstSegment());
         CommandLineResult repair = run("repair", "--from", target);
@@ -61,7 +61,7 @@ final class RepairCommandTest {
     }
 
     @Test
-    void withYes_repairsStoreAndKeepsReplacedFiles() throws IOException {
+    void withYesOption_repairsStoreAndKeepsReplacedFiles() throws IOException {
         small.corrupt();
         byte[] damaged = Files.readAllBytes(small.firstSegment());
         CommandLineResult repair = run("repair", "--from", target, "--yes");

@@ -89,7 +89,7 @@ final class CheckpointImporterTest {
     }
 
     @Test
-    void processorIgnoringAllUnprocessedEvents_countsAsCaughtUp() throws IOException {
+    void processorWhoseFilterExcludesRemainingEvents_countsAsCaughtUp() throws IOException {
         append(PROCESSOR, "ProcessorChanged", "position.9=0\nselections=r\\n* Paid\\:1");
         append(ORDER, "Placed", "");
         exportAndResetServer();

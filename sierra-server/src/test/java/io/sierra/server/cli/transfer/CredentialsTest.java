@@ -41,7 +41,7 @@ final class CredentialsTest {
 
     /** SIERRA_ACCESS_PASSWORD is the password of the default user. */
     @Test
-    void of_serverPasswordVariable_appliesOnlyToDefaultUser() {
+    void serverPasswordVariable_appliesOnlyToDefaultUser() {
         Map<String, String> environment = Map.of("SIERRA_ACCESS_PASSWORD", "secret");
 
         assertThat(Credentials.of(null, environment).hello())

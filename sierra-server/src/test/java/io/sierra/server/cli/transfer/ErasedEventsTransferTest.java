@@ -189,7 +189,7 @@ final class ErasedEventsTransferTest {
     }
 
     @Test
-    void cutAgain_includesEventsAppendedSinceFirstCut() throws IOException {
+    void backupEndFetchedAgain_includesNewlyAppendedEvents() throws IOException {
         HostAndPort address = new HostAndPort("127.0.0.1", server.address().getPort());
         try (RemoteStore source =
                 new RemoteStore(new RemoteServer(address, Credentials.NONE, null))) {

@@ -64,7 +64,7 @@ final class ImportAfterTrimTest {
     }
 
     @Test
-    void fullyExpiredFile_isRejected_butNewerFileIsAccepted() throws IOException {
+    void fileOfExpiredEvents_isRejected_butNewerFileIsAccepted() throws IOException {
         Path old =
                 Files.setLastModifiedTime(write("monday", 0, 3), FileTime.fromMillis(START_MILLIS));
         succeeds(target.importFrom(old));
@@ -81,7 +81,7 @@ final class ImportAfterTrimTest {
 
     @ParameterizedTest
     @ValueSource(booleans = {false, true})
-    void fullyExpiredFile_isRejected_evenIfStreamHasNoNewerEvent(boolean hasOlderEvent)
+    void fileOfExpiredEvents_isRejected_evenIfStreamHasNoNewerEvent(boolean hasOlderEvent)
             throws IOException {
         source.append("s", "expired", START_MILLIS + 1);
         Path file = export();
@@ -132,7 +132,7 @@ final class ImportAfterTrimTest {
         assertThat(target.state("s")).isEqualTo("ab");
     }
 
-    /** The target grows to the versions that the skipped snapshots name in the file. */
+    /** The target stream grows until it has the versions that the skipped snapshots refer to. */
     @ParameterizedTest
     @ValueSource(booleans = {false, true})
     void repeatedImport_addsNoSkippedSnapshots_afterTheStreamHasGrown(boolean erasesInTarget)
@@ -162,7 +162,7 @@ final class ImportAfterTrimTest {
     }
 
     @Test
-    void snapshotThatDoesNotCoverTheGap_isSkippedAndReported() throws IOException {
+    void snapshotThatDoesNotCoverAllTrimmedEvents_isSkippedAndReported() throws IOException {
         appendToSource("a");
         source.snapshot("s", ++clock);
         appendToSource("b", "c");
@@ -174,7 +174,7 @@ final class ImportAfterTrimTest {
     }
 
     @Test
-    void pipe_storesOnlySnapshotsWhoseVersionsMatch() throws IOException {
+    void importFromPipe_storesOnlySnapshotsWhoseVersionsMatch() throws IOException {
         appendToSource("a", "b");
         source.snapshot("s", ++clock);
         appendToSource("c", "d", "e");
@@ -207,7 +207,7 @@ final class ImportAfterTrimTest {
     }
 
     @Test
-    void streamWithOtherEventsInTheTarget_shiftsSnapshotsUpward() throws IOException {
+    void importIntoNonEmptyStream_increasesSnapshotVersions() throws IOException {
         target.append("s", "x", ++clock);
         appendToSource("a", "b");
         source.snapshot("s", ++clock);

@@ -167,7 +167,7 @@ class AppendCommandTest {
     }
 
     @Test
-    void appendMany_streamNamedLikeAnOption_isAcceptedOnlyFirst() {
+    void appendMany_streamNamedLikeAnOption_isAcceptedOnlyForTheFirstEvent() {
         assertThat(command("EMAPPEND " + SOME_UUID + " PAYLOAD E")).isInstanceOf(AppendMany.class);
         assertThat(refusal("EMAPPEND " + SOME_UUID + " s E payload"))
                 .isEqualTo("unexpected end of input: expected data after PAYLOAD");

@@ -52,7 +52,7 @@ final class InFlightTrackerTest {
     }
 
     @Test
-    void unchangedAssignment_isStillCounted() {
+    void repeatedAssignment_changesNothingButCountsAsAnInstruction() {
         assertThat(assign(/* generation= */ 0, Map.of(0, 10L, 1, 20L))).isNull();
         assertThat(tracker.snapshot().instructions()).isEqualTo(2);
     }
@@ -68,7 +68,7 @@ final class InFlightTrackerTest {
     }
 
     @Test
-    void redeliveryRound_rewindsThePartitionAndIgnoresOldAcknowledgements() {
+    void redelivery_rewindsThePartitionAndIgnoresOldAcknowledgements() {
         assertThat(startRedeliveryOfPartition0(4, /* suspectsEnd= */ 0))
                 .isEqualTo(change(Map.of(0, 4L, 1, 21L), 0));
 
@@ -94,7 +94,7 @@ final class InFlightTrackerTest {
     }
 
     @Test
-    void newGeneration_resetsTheWindowAndIgnoresOldAcknowledgements() {
+    void newGroupGeneration_resetsTheWindowAndIgnoresOldAcknowledgements() {
         assertThat(assign(/* generation= */ 1, Map.of(0, 0L))).isEqualTo(change(Map.of(0, 0L), 2));
         tracker.onSent(/* cursor= */ 2, /* partitionId= */ 0, /* sequence= */ 0);
 

@@ -7,7 +7,6 @@ import io.sierra.server.testing.StoredEvent;
 import java.nio.charset.StandardCharsets;
 import java.util.UUID;
 
-/** Creates events for the push tests. */
 final class EventFixture {
     static final String ID = "018bcfe5-687b-7abc-bb95-4123456789ab";
     static final String KEY = "7e124fe8-fe28-5398-bb95-53973100148f";

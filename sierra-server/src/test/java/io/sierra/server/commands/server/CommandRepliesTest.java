@@ -77,7 +77,7 @@ class CommandRepliesTest {
     }
 
     @Test
-    void since_isStatedByEveryCommandAfterTheFirstRelease() {
+    void newCommands_declareTheReleaseThatAddedThem() {
         assertThat(table.all().stream().filter(command -> table.since(command).equals("0.1.0")))
                 .as("commands of 0.1.0; a new command needs \"since\" in commands.json")
                 .hasSize(64);
