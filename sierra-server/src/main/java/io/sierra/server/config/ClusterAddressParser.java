@@ -5,7 +5,6 @@ import java.util.Optional;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
-/** Parses and classifies the cluster addresses of nodes. */
 final class ClusterAddressParser {
     /** The placeholder address in configuration files of the original SierraDB. */
     private static final String ANY = "/ip4/0.0.0.0/tcp/0";

@@ -24,7 +24,6 @@ final class ClusterSettingsBuilder {
     private final Host host;
     private final List<String> warnings;
 
-    /** Creates a builder that adds one line per warning to {@code warnings}. */
     ClusterSettingsBuilder(OptionValues values, Host host, List<String> warnings) {
         this.values = values;
         this.host = host;

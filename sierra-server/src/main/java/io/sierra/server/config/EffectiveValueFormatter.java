@@ -49,10 +49,7 @@ final class EffectiveValueFormatter {
         return values;
     }
 
-    /**
-     * Formats a setting's value. If the value is absent, returns the configured text: an empty
-     * string, "off" or "auto".
-     */
+    /** Formats a value. An absent value is shown as configured: empty, "off" or "auto". */
     private static String format(Object value, String written) {
         return switch (value) {
             case Optional<?> optional ->

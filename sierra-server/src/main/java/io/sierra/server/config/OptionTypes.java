@@ -9,7 +9,6 @@ import java.util.function.Function;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
-/** Factory methods for the {@link OptionType}s of options. */
 final class OptionTypes {
     /** The keyword for a value that the server determines at startup. */
     static final String AUTO = "auto";

@@ -23,7 +23,6 @@ final class SettingsBuilder {
     private final ListenerSettingsBuilder listeners;
     private final Optional<MetaFile> store;
 
-    /** Creates a builder that adds one line per warning to {@code warnings}. */
     SettingsBuilder(OptionValues values, Host host, List<String> warnings) {
         this.values = values;
         this.host = host;

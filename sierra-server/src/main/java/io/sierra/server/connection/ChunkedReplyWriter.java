@@ -33,7 +33,6 @@ final class ChunkedReplyWriter {
         this.onIdle = onIdle;
     }
 
-    /** Returns true while a reply is being streamed. */
     boolean isBusy() {
         return frames != null;
     }

@@ -308,7 +308,6 @@ public final class ClientConnection extends ChannelInboundHandlerAdapter {
         }
     }
 
-    /** Returns true if the client has shut down its side of the connection. */
     public boolean inputEnded() {
         return inputEnded;
     }
@@ -428,10 +427,7 @@ public final class ClientConnection extends ChannelInboundHandlerAdapter {
         }
     }
 
-    /**
-     * Starts closing on shutdown, but only after asynchronous commands have finished, because the
-     * shutdown error tells the client that its command had no effect.
-     */
+    /** Closes on shutdown, after running commands: the shutdown error promises no effect. */
     private void endIfShuttingDown() {
         if (shuttingDown && !handler.isWorking()) {
             closing = true;

@@ -45,7 +45,6 @@ public final class MemoryBudget {
         return held.get();
     }
 
-    /** Returns true if more memory is in use than the limit allows. */
     public boolean isExceeded() {
         return held.get() > limitBytes;
     }

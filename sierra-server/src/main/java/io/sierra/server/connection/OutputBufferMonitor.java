@@ -4,7 +4,6 @@ import io.netty.buffer.Unpooled;
 import io.netty.channel.Channel;
 import io.sierra.storage.concurrent.OwnedBy;
 
-/** Tracks the bytes in a channel's outbound buffer. */
 @OwnedBy(OwnedBy.Role.EVENT_LOOP)
 final class OutputBufferMonitor {
     /**

@@ -3,10 +3,7 @@ package io.sierra.server.connection;
 import io.netty.buffer.ByteBuf;
 import java.nio.charset.StandardCharsets;
 
-/**
- * Recognizes the standard encoding of PING. Health checks and latency probes send it often, so it
- * has a fast path that allocates nothing.
- */
+/** Recognizes PING without allocating: a fast path for health checks and latency probes. */
 final class PingFrame {
     static final byte[] PONG = "+PONG\r\n".getBytes(StandardCharsets.US_ASCII);
 

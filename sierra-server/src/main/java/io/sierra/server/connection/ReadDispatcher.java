@@ -61,10 +61,7 @@ final class ReadDispatcher {
         }
     }
 
-    /**
-     * Completes each ready read inline or adds it to {@link #started}. Returns true if any read
-     * completed inline.
-     */
+    /** Starts the reads that are ready. Returns true if any read completed inline. */
     private boolean start() {
         boolean done = false;
         PendingRead read = next == null ? sequencer.pollReady() : next;

@@ -41,10 +41,7 @@ public interface RequestHandler {
     /** Ends all subscriptions and waiting requests, sending {@code reason} unless it is null. */
     void end(@Nullable Failure reason);
 
-    /**
-     * Closes the connection if its user was deleted, or has work that the old permissions
-     * authorized.
-     */
+    /** Disconnects if the user was deleted, or has work that the old permissions authorized. */
     void onChangedRights(boolean isUserDeleted);
 
     interface Factory {

@@ -6,7 +6,6 @@ import io.sierra.storage.concurrent.OwnedBy;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
-/** Records the slow commands of one connection in the slow log. */
 @OwnedBy(OwnedBy.Role.EVENT_LOOP)
 final class SlowLogRecorder {
     private static final Arguments PING = Arguments.of("PING");

@@ -147,7 +147,6 @@ final class GroupStateStream {
         }
     }
 
-    /** Returns true if the event holds a valid group state. */
     static boolean hasState(EventView event, int partitions) {
         try {
             var _ = stateIn(event, partitions);

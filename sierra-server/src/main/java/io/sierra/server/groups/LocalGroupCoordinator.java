@@ -38,10 +38,7 @@ final class LocalGroupCoordinator {
     /** The poll interval, which bounds how long a replicated change goes unnoticed. */
     private static final long POLL_INTERVAL_MILLIS = 100;
 
-    /**
-     * How often checkpoints are stored. Events acknowledged in between are redelivered after a
-     * crash.
-     */
+    /** How often checkpoints are stored. A crash redelivers events acknowledged after the last. */
     private static final long CHECKPOINT_INTERVAL_NANOS = TimeUnit.SECONDS.toNanos(5);
 
     /** How long a node may be unreachable before its members are removed. */
@@ -261,9 +258,7 @@ final class LocalGroupCoordinator {
         return ofRounds(rounds, group, positions.get());
     }
 
-    /**
-     * Keeps the checkpoints of the partitions where member and group have the same parking epoch.
-     */
+    /** Keeps the checkpoints of partitions whose parking epoch matches the group's. */
     private static Map<Integer, Long> ofRounds(
             Map<Integer, Long> rounds, Group group, Map<Integer, Long> positions) {
         Map<Integer, Long> current = new HashMap<>(positions);

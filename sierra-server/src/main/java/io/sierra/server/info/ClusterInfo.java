@@ -20,10 +20,7 @@ public final class ClusterInfo {
     private static final String THIS_NODE = "cluster_this_node";
     private static final String REPLICATION_FACTOR = "cluster_replication_factor";
 
-    /**
-     * An INFO field. Avoids the prefixes cluster_node_ and cluster_partition_, which old tools
-     * match.
-     */
+    /** An INFO field. Old tools match the prefixes cluster_node_ and cluster_partition_. */
     private static final String SIZE = "cluster_size";
 
     private static final String WAITS_FOR = "cluster_waits_for";

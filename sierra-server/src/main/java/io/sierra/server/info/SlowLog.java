@@ -57,7 +57,6 @@ public final class SlowLog {
         maxLength(maxLength);
     }
 
-    /** Returns true if a command with this duration must be logged. */
     public boolean isSlow(long nanos) {
         long micros = slowerThanMicros;
         return micros >= 0 && TimeUnit.NANOSECONDS.toMicros(nanos) >= micros;

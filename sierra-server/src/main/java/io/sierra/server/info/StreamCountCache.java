@@ -17,10 +17,7 @@ final class StreamCountCache {
     private static final Logger LOG = LoggerFactory.getLogger(StreamCountCache.class);
     private static final byte[] NO_PREFIX = {};
 
-    /**
-     * How long to wait for a new count before using the cached value. Tests raise this timeout so
-     * that they do not depend on machine load.
-     */
+    /** How long to wait for a new count before using the cached count. Tests raise this. */
     private static final long MAX_WAIT_MILLIS = Long.getLong("sierra.countWaitMillis", 100);
 
     private final Partitioning partitioning;

@@ -49,7 +49,6 @@ public enum ArgumentKind {
         return this == NUMBER || this == BIG_NUMBER;
     }
 
-    /** Returns true if an element of this type can be a command name. */
     public boolean canBeName() {
         return isText() || this == BIG_NUMBER;
     }

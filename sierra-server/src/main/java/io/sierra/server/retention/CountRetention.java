@@ -70,9 +70,7 @@ final class CountRetention {
         Arrays.fill(nextSequence, NOT_LED);
     }
 
-    /**
-     * Does one batch of trimming, which is retried after a failure; returns true if more remains.
-     */
+    /** Trims one batch, which is retried after a failure. Returns true if more work remains. */
     boolean step(PolicySet current) throws IOException, RetentionException {
         if (!current.equals(rules)) {
             rules = current;

@@ -18,10 +18,7 @@ import org.jspecify.annotations.Nullable;
  */
 final class PolicySet {
 
-    /**
-     * The limit exists because each event is matched against every policy, and each change stores
-     * all of them.
-     */
+    /** Limited because each event is matched against all policies, and each change stores all. */
     static final int MAX_POLICIES = 256;
 
     /** Match order: longest first, then explicit before inherited, then exact before prefix. */

@@ -64,10 +64,7 @@ public final class Retention implements AutoCloseable {
     /** True once {@link #timeTask} has read the latest policies. Confined to that thread. */
     private boolean hasTimeTaskSynced;
 
-    /**
-     * The policies that the last step applied. Only {@link #mainTask} uses this field and the next
-     * two.
-     */
+    /** The last applied policies. Only {@link #mainTask} uses this field and the next two. */
     private @Nullable PolicySet appliedPolicies;
 
     private long appliedSinceNanos;

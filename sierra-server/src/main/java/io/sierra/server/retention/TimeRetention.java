@@ -100,10 +100,7 @@ final class TimeRetention {
         this.throttle = throttle;
     }
 
-    /**
-     * Checks the clock and writes the tombstones that are due. Returns false: no more work is
-     * ready.
-     */
+    /** Checks the clock and writes the due tombstones. Returns false, meaning no more work. */
     boolean step(PolicySet rules) throws IOException, RetentionException {
         List<Rule> byDays = rules.ofKind(Rule.Keep.DAYS);
         dueMillis.keySet().removeIf(task -> !byDays.contains(task.rule));
@@ -156,9 +153,7 @@ final class TimeRetention {
         return StreamCursor.of(node, task.rule, id -> id == task.partitionId);
     }
 
-    /**
-     * Expires the policy's events before sequence {@code end}; returns false if a retry is needed.
-     */
+    /** Expires the policy's events before sequence {@code end}. Returns false if it must retry. */
     private boolean expirePrefix(PolicySet rules, PolicyPartition task, long end)
             throws IOException, RetentionException {
         if (!hasStreams(task)) {

@@ -46,7 +46,6 @@ final class RequestLogReplayer {
         return position;
     }
 
-    /** Returns the number of snapshots that differed from this node's state. */
     long snapshotMismatches() {
         return snapshotMismatches;
     }

@@ -48,10 +48,7 @@ public final class GlobPattern {
         return literalStart;
     }
 
-    /**
-     * Returns true if this pattern is a literal followed by {@code *}, and so matches every text
-     * that begins with {@code prefix}.
-     */
+    /** Returns true if this is a {@code literal*} pattern matching all texts with this prefix. */
     public boolean matchesAll(byte[] prefix) {
         int literals = (int) new String(literalStart, StandardCharsets.UTF_8).codePoints().count();
         int length = literalStart.length;

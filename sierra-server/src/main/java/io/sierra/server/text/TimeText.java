@@ -11,10 +11,7 @@ import java.time.format.DateTimeFormatterBuilder;
 import java.time.format.ResolverStyle;
 import java.util.regex.Pattern;
 
-/**
- * Parses timestamps: milliseconds since 1970, ISO 8601 with an offset, or a date, which means
- * midnight UTC.
- */
+/** Parses timestamps: Unix milliseconds, ISO 8601 with an offset, or a date (midnight UTC). */
 public final class TimeText {
     public static final String EXAMPLE = "2024-05-06T07:08:09Z";
 

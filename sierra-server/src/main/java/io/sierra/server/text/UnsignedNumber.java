@@ -11,7 +11,6 @@ public final class UnsignedNumber {
 
     private UnsignedNumber() {}
 
-    /** Returns true if the text is an unsigned 64-bit decimal number. */
     public static boolean isValid(byte[] text) {
         int start = start(text);
         if (start == text.length) {

@@ -9,7 +9,6 @@ import java.nio.CharBuffer;
 import java.nio.charset.CharsetDecoder;
 import java.nio.charset.StandardCharsets;
 
-/** Validates UTF-8. */
 public final class Utf8 {
     private static final int PART_BYTES = 16 << 10;
 

@@ -94,9 +94,7 @@ public final class TlsContext implements AutoCloseable {
         poller = thread;
     }
 
-    /**
-     * Reloads the files once they stop changing, as key and certificate are replaced separately.
-     */
+    /** Reloads the files once they are stable, because key and certificate change separately. */
     private void pollFiles() {
         List<ByteBuffer> now = files.contents();
         if (!now.equals(lastContents)) {

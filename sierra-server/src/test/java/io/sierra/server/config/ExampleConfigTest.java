@@ -9,7 +9,6 @@ import java.util.Objects;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Checks that {@code config/sierra.toml} is complete and correct. */
 final class ExampleConfigTest {
     private static final Path EXAMPLE = Path.of("../config/sierra.toml").toAbsolutePath();
 

@@ -2,9 +2,7 @@ package io.sierra.server.config;
 
 import java.util.List;
 
-/**
- * A public view of the package-private {@link ConfigOption}, for the tests of the reference manual.
- */
+/** Exposes the package-private {@link ConfigOption} to the reference manual's tests. */
 public record KnownSetting(String key, String allowed, String variable, boolean isUsed) {
     public static List<KnownSetting> all() {
         return ConfigOptions.ALL.values().stream()

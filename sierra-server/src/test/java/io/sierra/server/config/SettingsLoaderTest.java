@@ -14,7 +14,6 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** Tests the sources of settings, their precedence, and the errors for invalid settings. */
 final class SettingsLoaderTest {
     @TempDir Path root;
     TestHost host;

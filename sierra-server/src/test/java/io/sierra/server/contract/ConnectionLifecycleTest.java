@@ -15,7 +15,6 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.Timeout.ThreadMode;
 
-/** Tests the connection limit, server shutdown, QUIT and per-connection defaults. */
 @Timeout(value = 60, threadMode = ThreadMode.SEPARATE_THREAD)
 class ConnectionLifecycleTest {
 

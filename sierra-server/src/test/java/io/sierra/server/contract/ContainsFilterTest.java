@@ -17,7 +17,6 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.Timeout.ThreadMode;
 
-/** Tests the CONTAINS filter of scans and polls. */
 @Timeout(value = 120, threadMode = ThreadMode.SEPARATE_THREAD)
 @IntegrationTest
 class ContainsFilterTest {

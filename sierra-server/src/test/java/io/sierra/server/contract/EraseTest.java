@@ -16,7 +16,6 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** Tests EERASE and EERASED. */
 @IntegrationTest
 class EraseTest extends AbstractServerTest<RealServer> {
     private static final String ID = "0190a000-0000-7000-8000-000000000001";

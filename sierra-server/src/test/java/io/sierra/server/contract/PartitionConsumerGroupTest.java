@@ -29,7 +29,6 @@ class PartitionConsumerGroupTest extends AbstractServerTest<RealServer> {
         return new RealServer();
     }
 
-    /** A group member with its own connection. */
     private final class Worker implements AutoCloseable {
         final RespClient connection;
         final String id;

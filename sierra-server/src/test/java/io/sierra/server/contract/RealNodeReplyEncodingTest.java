@@ -5,7 +5,6 @@ import io.sierra.server.testing.ServerUnderTest;
 import io.sierra.testing.IntegrationTest;
 import java.io.IOException;
 
-/** Runs {@link ReplyEncodingTest} against a real store. */
 @IntegrationTest
 class RealNodeReplyEncodingTest extends ReplyEncodingTest {
     @Override

@@ -8,7 +8,6 @@ import io.sierra.server.testing.TestServer;
 import java.io.IOException;
 import org.junit.jupiter.api.Test;
 
-/** Compares RESP2 and RESP3 replies with the exact expected bytes. */
 class ReplyEncodingTest extends AbstractServerTest<ServerUnderTest> {
     private static final String KEY = "7e124fe8-fe28-5398-bb95-53973100148f";
     private static final String ID = "0198c5f1-0000-7000-8000-000000000001";

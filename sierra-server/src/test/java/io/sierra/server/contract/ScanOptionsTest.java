@@ -46,10 +46,7 @@ class ScanOptionsTest extends AbstractServerTest<RealServer> {
         return LongStream.rangeClosed(to, from).boxed().toList().reversed();
     }
 
-    /**
-     * Builds an ESCAN and an EPSCAN with the same arguments. The stream is alone in its partition,
-     * so versions equal sequences.
-     */
+    /** Builds equivalent ESCAN and EPSCAN commands for a stream alone in its partition. */
     private List<String> bothOf(String rest) throws IOException {
         long partition = call("EAPPEND other E").get("partition_id").number();
         long own = call("ESCAN s 0 0").events().getFirst().get("partition_id").number();

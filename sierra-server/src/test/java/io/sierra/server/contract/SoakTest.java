@@ -98,7 +98,6 @@ class SoakTest {
         return events;
     }
 
-    /** Results of all clients together. */
     static final class AcknowledgedAppends {
         private final Map<String, Map<Long, String>> streams = new ConcurrentHashMap<>();
         private final Queue<String> conflicts = new ConcurrentLinkedQueue<>();

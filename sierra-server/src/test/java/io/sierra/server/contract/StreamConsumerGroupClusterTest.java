@@ -18,7 +18,6 @@ import java.util.concurrent.Future;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Tests Redis-style consumer groups on a three-node cluster. */
 @SystemTest
 final class StreamConsumerGroupClusterTest {
     private static final int ENTRIES = 300;

@@ -147,9 +147,7 @@ class TrimTest extends AbstractServerTest<RealServer> {
         assertThat(versions("客户-1")).containsExactly(stored.lastVersion() + 1);
     }
 
-    /**
-     * Deletes the stream while {@code events} concurrent appends each commit before a tombstone.
-     */
+    /** Deletes the stream, racing against {@code events} appends that each commit first. */
     private StreamOrder.Stored deleteWithConcurrentAppends(int events) throws IOException {
         StreamId stream = StreamId.of("客户-1");
         PartitionKey key = stream.defaultPartitionKey();

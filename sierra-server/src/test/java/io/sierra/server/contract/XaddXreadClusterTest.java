@@ -15,7 +15,6 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.Timeout.ThreadMode;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Tests XADD and XREAD on every node of a cluster, including followers. */
 @Timeout(value = 180, threadMode = ThreadMode.SEPARATE_THREAD)
 @IntegrationTest
 class XaddXreadClusterTest {

@@ -25,10 +25,7 @@ final class ErrorCatalog {
     private static final String NO = "No";
     private static final String BY_ENUM = "";
 
-    /**
-     * Codes that {@code ErrorCode} has for clients of the Rust SierraDB, and that this server never
-     * sends.
-     */
+    /** The {@code ErrorCode}s that only the Rust SierraDB sends, never this server. */
     static final List<String> NEVER_SENT = List.of("INSUFFICIENTREPLICAS", "QUORUMFAILED");
 
     static final List<Code> CODES =

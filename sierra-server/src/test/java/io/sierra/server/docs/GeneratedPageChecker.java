@@ -17,10 +17,7 @@ public final class GeneratedPageChecker {
 
     private GeneratedPageChecker() {}
 
-    /**
-     * Fails unless the page has exactly this content. With {@code -Dsierra.docs.update=true},
-     * writes the page instead.
-     */
+    /** Asserts the page's content, or rewrites the page if {@code -Dsierra.docs.update=true}. */
     public static void assertCurrent(Path page, String content) {
         try {
             if (Boolean.getBoolean(UPDATE)) {

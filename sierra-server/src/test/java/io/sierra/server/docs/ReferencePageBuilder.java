@@ -6,7 +6,6 @@ import java.util.List;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
-/** Builds a Markdown page of the reference from blocks. */
 final class ReferencePageBuilder {
     /**
      * Code spans, and plain words that are code: flags, variables, paths, settings and commands.
@@ -21,7 +20,6 @@ final class ReferencePageBuilder {
         add("# " + title);
     }
 
-    /** Adds a heading, a paragraph or another block. */
     void add(String block) {
         if (!block.isBlank()) {
             blocks.add(block.strip());

@@ -26,9 +26,7 @@ final class EventSourceVerifier {
     /** The lowest position that may be delivered. */
     private final long first;
 
-    /**
-     * Events sent in append batches up to this number may precede a LATEST start, so may be absent.
-     */
+    /** Events from append batches up to this number may precede LATEST, and so be absent. */
     private long mayMissUpTo;
 
     EventSourceVerifier(

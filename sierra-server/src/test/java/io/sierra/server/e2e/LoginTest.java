@@ -27,7 +27,6 @@ import redis.clients.jedis.RedisProtocol;
 import redis.clients.jedis.commands.ProtocolCommand;
 import redis.clients.jedis.exceptions.JedisAccessControlException;
 
-/** Tests authentication with Jedis and Lettuce. */
 @SuppressWarnings("deprecation") // sendCommand works in every Jedis version
 @IntegrationTest
 class LoginTest {

@@ -11,7 +11,6 @@ import java.util.List;
 final class RedisCli {
     private RedisCli() {}
 
-    /** Skips the test with a message if redis-cli is not installed. */
     static void assumeInstalled() {
         ProgramAssumptions.assumeInstalled("redis-cli", "commands through redis-cli");
     }

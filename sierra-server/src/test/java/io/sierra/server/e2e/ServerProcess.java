@@ -75,7 +75,6 @@ final class ServerProcess implements AutoCloseable {
         return server;
     }
 
-    /** Starts a server that listens on the given address. */
     static ServerProcess startAt(Path directory, String address) throws IOException {
         ServerProcess server = launch("--dir", directory.toString(), "--client-address", address);
         server.awaitReady();

@@ -76,10 +76,7 @@ class SubscriptionFailureTest {
         }
     }
 
-    /**
-     * Appends to one stream across several segments. Sends only a few appends at a time, because
-     * the bucket's queue would overflow on a slow disk.
-     */
+    /** Fills several segments, in small bursts so that a slow disk cannot overflow the queue. */
     private static void fill(RespClient client) throws IOException {
         int atOnce = 20;
         for (int i = 0; i < EVENTS; i += atOnce) {

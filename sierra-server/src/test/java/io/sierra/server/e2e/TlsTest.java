@@ -43,7 +43,6 @@ import redis.clients.jedis.Pipeline;
 import redis.clients.jedis.RedisClient;
 import redis.clients.jedis.commands.ProtocolCommand;
 
-/** Tests client connections over TLS. */
 @SuppressWarnings("deprecation") // sendCommand works in every Jedis version
 @Timeout(value = 60, threadMode = ThreadMode.SEPARATE_THREAD)
 @SystemTest

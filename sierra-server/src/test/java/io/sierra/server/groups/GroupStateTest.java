@@ -20,7 +20,6 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Tests the state transitions of {@link Group}. */
 @IntegrationTest
 final class GroupStateTest {
     private static final Filter FILTER = new Filter(List.of("größe"), "客户-");

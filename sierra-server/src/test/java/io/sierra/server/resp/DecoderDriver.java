@@ -20,7 +20,6 @@ final class DecoderDriver {
         decoder = new RequestDecoder(limits, memory);
     }
 
-    /** Creates a driver and feeds it all of {@code text} in one call. */
     static DecoderDriver of(String text) throws ProtocolException {
         return new DecoderDriver(RespLimits.DEFAULT).feed(text);
     }

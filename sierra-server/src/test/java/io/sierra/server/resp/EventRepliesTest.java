@@ -16,7 +16,6 @@ import java.util.UUID;
 import java.util.function.Consumer;
 import org.junit.jupiter.api.Test;
 
-/** Compares complete replies with the bytes that clients expect. */
 class EventRepliesTest {
     private static final String ID = "018bcfe5-687b-7abc-bb95-4123456789ab";
     private static final String KEY = "7e124fe8-fe28-5398-bb95-53973100148f";

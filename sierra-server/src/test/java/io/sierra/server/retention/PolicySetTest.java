@@ -8,7 +8,6 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Tests which retention policy applies to a snapshot stream. */
 final class PolicySetTest {
     private static final Rule ORDERS = new Rule("order-*", Rule.Keep.DAYS, 30);
     private static final Rule EXCEPTION = new Rule("order-1", Rule.Keep.FOREVER, 0);

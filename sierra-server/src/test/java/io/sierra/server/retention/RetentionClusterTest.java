@@ -17,7 +17,6 @@ import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Tests retention policies on a three-node cluster. */
 @SystemTest
 class RetentionClusterTest {
     private static final int NODES = 3;

@@ -79,7 +79,6 @@ public final class FakeNode implements Node {
                         .toList();
     }
 
-    /** Makes the node report the given cluster status. */
     public void join(ClusterStatus status) {
         clusterStatus = status;
     }

@@ -125,7 +125,6 @@ public final class HeadlessBrowser implements AutoCloseable {
         }
     }
 
-    /** Sets the window size and the colour scheme. */
     public void look(int width, int height, boolean isDark) {
         call(
                 session,

@@ -138,7 +138,6 @@ public final class RealCluster implements AutoCloseable {
         running[index] = null;
     }
 
-    /** Waits until a condition holds, and fails on timeout. */
     public static void await(String what, BooleanSupplier condition) throws InterruptedException {
         long end = System.nanoTime() + TimeUnit.SECONDS.toNanos(LIMIT_SECONDS);
         while (!condition.getAsBoolean()) {

@@ -40,7 +40,6 @@ public final class RealServer implements ServerUnderTest {
         this(_ -> {});
     }
 
-    /** Uses default settings, changed by {@code change}. */
     public RealServer(Consumer<TestServer.Settings> change) throws IOException {
         this(Files.createTempDirectory("sierra-real-server"), false, SEGMENT_BYTES, change);
     }
@@ -109,7 +108,6 @@ public final class RealServer implements ServerUnderTest {
         return new RealServer(directory, true, store, _ -> {});
     }
 
-    /** Uses the given store options and directory, and settings modified by {@code change}. */
     public static RealServer with(
             StoreOptions store, Path directory, Consumer<TestServer.Settings> change)
             throws IOException {

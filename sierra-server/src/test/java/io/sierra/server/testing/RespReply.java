@@ -25,7 +25,6 @@ public record RespReply(char type, String text, List<RespReply> elements) {
         return new Parser(frame).next();
     }
 
-    /** Returns true for a RESP2 or RESP3 null. */
     public boolean isNull() {
         return type == '_' || (type == '$' && text.equals("-1"));
     }
@@ -46,7 +45,6 @@ public record RespReply(char type, String text, List<RespReply> elements) {
         return text.equals("t") || text.equals("1");
     }
 
-    /** Returns the value of a simple or bulk string. */
     public String string() {
         check((type == '+' || type == '$') && !isNull(), "a string");
         return text;

@@ -22,7 +22,6 @@ public final class TestServer implements ServerUnderTest {
         this(_ -> {});
     }
 
-    /** Uses default settings, changed by {@code change}. */
     public TestServer(Consumer<Settings> change) throws IOException {
         Settings settings = new Settings();
         change.accept(settings);
@@ -67,7 +66,6 @@ public final class TestServer implements ServerUnderTest {
         /** Clock of a real node's store. */
         public ShiftedClock clock = new ShiftedClock();
 
-        /** Maximum number of in-flight commands per connection. */
         public int maxInFlight = 4096;
 
         public int readerQueueLength = 8192;

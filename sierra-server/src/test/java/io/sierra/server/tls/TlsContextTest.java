@@ -25,7 +25,6 @@ import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Tests loading, rejecting and reloading of TLS files. */
 @IntegrationTest
 final class TlsContextTest {
     @TempDir static Path directory;
