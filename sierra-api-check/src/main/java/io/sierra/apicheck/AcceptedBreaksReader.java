@@ -6,7 +6,7 @@ import java.nio.file.Path;
 import java.util.Set;
 import java.util.TreeSet;
 
-/** Reads the accepted breaks: paragraphs of a reason, a replacement and the ids of breaks. */
+/** Reads the ids of accepted API breaks, each listed after a reason and a replacement. */
 final class AcceptedBreaksReader {
     static final String FILE_NAME = "accepted-breaks.txt";
 

@@ -35,12 +35,12 @@ final class ClassFileLocator {
         return added;
     }
 
-    /** Returns empty for a class of an optional dependency that is not on the class path. */
+    /** Finds a class file; empty if it belongs to an optional dependency that is absent. */
     Optional<ClassModel> find(String name) {
         return classes.computeIfAbsent(name, ClassFileLocator::load);
     }
 
-    /** Whether applications can name the type, and it is outside the internal packages. */
+    /** Returns true if the type is accessible to applications and not in an internal package. */
     boolean isApi(ClassModel type) {
         int flags = flagsOf(type);
         if (mentionsInternalPackage(nameOf(type.thisClass()))
@@ -53,7 +53,7 @@ final class ClassFileLocator {
                 .orElse(true);
     }
 
-    /** Whether a class is, or extends, the class {@code ancestor}. */
+    /** Returns true if the named class is, or extends, the class {@code ancestor}. */
     boolean isSubclass(String name, String ancestor) {
         return name.equals(ancestor)
                 || find(name)

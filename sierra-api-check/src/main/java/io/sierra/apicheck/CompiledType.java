@@ -67,7 +67,7 @@ final class CompiledType {
         return lines;
     }
 
-    /** Whether a line about the type itself, rather than about a member, is true. */
+    /** Returns true if the type still matches a type-level line of its signature file. */
     boolean satisfies(String line) {
         return lines.contains(line) || impliedLines.contains(line);
     }
@@ -171,7 +171,7 @@ final class CompiledType {
         }
     }
 
-    /** Whether an application can extend or implement the type. */
+    /** Returns true if an application can extend or implement the type. */
     private boolean isExtensible() {
         if (model.flags().has(AccessFlag.FINAL)
                 || model.findAttribute(Attributes.permittedSubclasses()).isPresent()) {

@@ -24,7 +24,7 @@ import java.util.stream.Stream;
 record TypePrinter(Map<String, String> variables) {
     static final TypePrinter EMPTY = new TypePrinter(Map.of());
 
-    /** Returns a printer that also knows {@code parameters}, as prefix1, prefix2 and so on. */
+    /** Returns a copy that prints these type parameters as prefix1, prefix2 and so on. */
     TypePrinter declare(List<TypeParam> parameters, String prefix) {
         Map<String, String> all = new HashMap<>(variables);
         for (int i = 0; i < parameters.size(); i++) {

@@ -76,7 +76,7 @@ final class ApiCheckTest {
     }
 
     @Test
-    void acceptedBreak_hidesOnlyThatBreak() throws IOException {
+    void acceptedBreakingChange_doesNotHideOtherBreakingChanges() throws IOException {
         release("void m(); void n();");
         project.accept(ACCEPTED);
 

@@ -130,7 +130,7 @@ public final class Boundary<E> {
      * caught up with {@code version}. Returns the stream's last version, or -1.
      */
     private long read(String stream, long version, List<Recorded<E>> all) {
-        // The state is the list's size, so that a restarted read drops the events added since.
+        // The replayed state is the size of the list, so a restarted read drops its earlier events.
         Integer before = all.size();
         BiFunction<Integer, Recorded<E>, Integer> add =
                 (count, event) -> {

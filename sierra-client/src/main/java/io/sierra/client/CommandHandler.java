@@ -198,7 +198,7 @@ public final class CommandHandler<C, S, E> {
         try {
             Appended appended = store(stream, known, decided, id, metadata);
             long version = appended.lastVersion();
-            // A stream that was read as empty may have been written and deleted since.
+            // A stream that was read as empty may have been written and deleted after that read.
             if (version == known.version() + decided.size()
                     || (known.version() < 0 && id == null)) {
                 S state = known.state();
@@ -365,8 +365,8 @@ public final class CommandHandler<C, S, E> {
     }
 
     /**
-     * Rebuilds the state for a snapshot from the store. The cached state may contain data of events
-     * that were erased since, which a snapshot must not bring back.
+     * Rebuilds the state for a snapshot from the store. The cached state may still contain data of
+     * erased events, which a snapshot must not bring back.
      */
     private VersionedState<S> rebuildFromStore(String stream, long version) {
         return replay(stream).catchUp(start(stream), /* version= */ -1, /* lastVersion= */ version);

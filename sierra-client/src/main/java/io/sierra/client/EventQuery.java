@@ -153,7 +153,7 @@ public final class EventQuery<E> implements Iterable<Recorded<E>> {
         }
     }
 
-    /** Fetches the next page, or returns null at the end. Asks for a full page after filtering. */
+    /** Fetches the next page (a full one if this page had gaps), or returns null at the end. */
     private @Nullable CompletableFuture<Page> fetchAfter(Page page, long remaining) {
         String next = page.next();
         return next == null || remaining <= 0

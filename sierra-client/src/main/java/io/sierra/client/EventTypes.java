@@ -78,7 +78,7 @@ public abstract sealed class EventTypes<E> permits SealedEventTypes, RawEventTyp
     /** Serializes an event; throws {@link IllegalArgumentException} if a round trip loses data. */
     abstract byte[] payloadOf(E event);
 
-    /** Returns {@code given} plus the event's schema version, where that is needed. */
+    /** Returns the {@code given} metadata, adding the event's schema version where needed. */
     abstract Metadata metadataOf(E event, Metadata given);
 
     /** Returns the current and former event names of a class and its subclasses. */
@@ -87,7 +87,6 @@ public abstract sealed class EventTypes<E> permits SealedEventTypes, RawEventTyp
     /** Returns all event names, or an empty list if every name is accepted. */
     abstract List<String> names();
 
-    /** Returns the current schema version for each event name. */
     abstract Map<String, Integer> versionsByName();
 
     /** Returns true if only a newer release of the application knows the event's version. */
@@ -95,7 +94,7 @@ public abstract sealed class EventTypes<E> permits SealedEventTypes, RawEventTyp
 
     abstract E eventOf(StoredEvent stored, Metadata metadata);
 
-    /** Returns false for an erased event, unless these are raw types. */
+    /** Returns true if reads deliver the event. Only raw types deliver erased events. */
     boolean isVisible(StoredEvent stored) {
         return !stored.isErased() || names().isEmpty();
     }

@@ -33,10 +33,10 @@ public final class Jackson3Codec implements Codec {
     private final ObjectWriter writer;
     private final ObjectReader reader;
 
-    /** Ignores unknown fields. */
+    /** A reader that ignores unknown fields. */
     private final ObjectReader lenientReader;
 
-    /** Ignores unknown fields, but fails on missing fields. */
+    /** A reader that ignores unknown fields, but fails on missing fields. */
     private final ObjectReader completeReader;
 
     /** Creates a codec with the {@link #defaultMapper}. */

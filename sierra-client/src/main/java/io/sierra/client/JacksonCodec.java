@@ -28,10 +28,10 @@ public final class JacksonCodec implements Codec {
     private final ObjectWriter writer;
     private final ObjectReader reader;
 
-    /** Ignores unknown fields. */
+    /** A reader that ignores unknown fields. */
     private final ObjectReader lenientReader;
 
-    /** Ignores unknown fields, but fails on missing fields. */
+    /** A reader that ignores unknown fields, but fails on missing fields. */
     private final ObjectReader completeReader;
 
     /**

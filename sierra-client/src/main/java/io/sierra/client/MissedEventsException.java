@@ -1,6 +1,6 @@
 package io.sierra.client;
 
-/** Thrown if a processor stops because of {@link MissedEvents}. The message names the first. */
+/** Thrown if a processor stops because it has {@linkplain MissedEvents missed events}. */
 public final class MissedEventsException extends SierraException {
     private static final long serialVersionUID = 1L;
 

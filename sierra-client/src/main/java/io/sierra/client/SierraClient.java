@@ -132,7 +132,7 @@ public final class SierraClient implements AutoCloseable {
      * Permanently erases the payload and metadata of all current events of a stream, and of its
      * snapshots. The events keep their positions, and typed reads skip them.
      *
-     * @param id makes the call idempotent, so that a retry does not erase events appended since
+     * @param id makes the call idempotent, so that a retry does not erase newer events
      * @throws RefusedException if the user lacks permission
      */
     public Erased erase(String stream, CommandId id) {
@@ -197,7 +197,7 @@ public final class SierraClient implements AutoCloseable {
      * Deletes a stream: permanently removes all its events and snapshots. The stream id can be
      * reused. Command handlers then start from the initial state, and version numbers continue.
      *
-     * @param id makes the call idempotent, so that a retry does not remove events appended since
+     * @param id makes the call idempotent, so that a retry does not remove newer events
      * @throws RefusedException if the user lacks permission
      */
     public Trimmed trimAll(String stream, CommandId id) {

@@ -135,7 +135,7 @@ public final class Transaction<E> {
         return this;
     }
 
-    /** Returns the request. The first call fixes the partition key that all streams must share. */
+    /** Returns the append request. The first call sets the partition key for all streams. */
     AppendRequest appendTo(String stream) {
         StreamId id = StreamId.of(stream);
         PartitionKey ofStream = KeyRule.TAG.keyOf(id);
@@ -219,7 +219,7 @@ public final class Transaction<E> {
         return append;
     }
 
-    /** Returns true if an event that another release stored re-encodes to {@code write}. */
+    /** Returns true if a stored event equals {@code write} once it is upcast and re-encoded. */
     private boolean isSameAfterUpcast(StoredEvent stored, AppendRequest.Write write) {
         try {
             E event = types.read(stored).event();

@@ -32,7 +32,7 @@ class DebianPackageTest {
     private static final Map<String, Entry> CONTROL = new TreeMap<>();
     private static final Map<String, Entry> DATA = new TreeMap<>();
 
-    /** Programs that change the system. */
+    /** System commands that the maintainer scripts call, which the test replaces with fakes. */
     private static final List<String> PROGRAMS =
             List.of(
                     "chown",
@@ -66,7 +66,7 @@ class DebianPackageTest {
     }
 
     @Test
-    void control_declaresVersionAndConfigurationFiles() {
+    void controlFiles_declareVersionAndConfigurationFiles() {
         assertThat(entry(CONTROL, "control").text())
                 .contains(
                         "Package: sierradb\n",
@@ -79,7 +79,7 @@ class DebianPackageTest {
     }
 
     @Test
-    void data_containsTheSameProgramAsTheTarball() throws IOException {
+    void packageContents_includeSameProgramAsTarball() throws IOException {
         assertThat(entry(DATA, "usr/bin/sierradb").link())
                 .isEqualTo("/usr/share/sierradb/bin/sierradb");
         assertThat(isExecutable(entry(DATA, "usr/share/sierradb/bin/sierradb"))).isTrue();
@@ -95,7 +95,7 @@ class DebianPackageTest {
     }
 
     @Test
-    void data_containsTheManualsSubdirectories() {
+    void packageContents_includeDocumentationSubdirectories() {
         assertThat(DATA)
                 .containsKeys(
                         "./usr/share/doc/sierradb/docs/operate/security.md",
@@ -103,7 +103,7 @@ class DebianPackageTest {
     }
 
     @Test
-    void data_containsNothingInTheStoreDirectory() {
+    void packageContents_includeNothingInDataDirectory() {
         assertThat(DATA.keySet()).noneMatch(name -> name.startsWith("./var"));
         assertThat(entry(DATA, "etc/sierradb/sierra.toml").text())
                 .contains("dir = \"/var/lib/sierradb\"");

@@ -98,7 +98,7 @@ class JdkInstallerTest {
     }
 
     @Test
-    void firstStart_announcesAndInstalls_andLaterStartsAreSilent() throws Exception {
+    void firstStart_installsJdkWithNotice_andLaterStartsAreSilent() throws Exception {
         Result first = sierradb();
 
         assertStarted(first);
@@ -136,14 +136,14 @@ class JdkInstallerTest {
     }
 
     @Test
-    void noDownload_printsTheHint() throws Exception {
+    void downloadDisabled_printsInstallationHint() throws Exception {
         environment.put("SIERRA_NO_DOWNLOAD", "1");
 
         assertOnlyHint(sierradb());
     }
 
     @Test
-    void packagedLauncher_printsTheHint() throws Exception {
+    void packagedLauncher_withoutJdk_printsInstallationHint() throws Exception {
         Path home = UnpackedTarball.in(folder).home();
         ScriptRunner.write(
                 home.resolve("bin/find-jdk.sh"),
@@ -244,7 +244,7 @@ class JdkInstallerTest {
     }
 
     @Test
-    void musl_getsTheBuildForAlpineInsteadOfConda() throws Exception {
+    void muslLibc_downloadsAlpineBuildInsteadOfUsingConda() throws Exception {
         script(path.resolve("ldd"), "echo 'musl libc' >&2; exit 1");
         conda("conda", "");
 
@@ -253,7 +253,7 @@ class JdkInstallerTest {
     }
 
     @Test
-    void macOs_hasItsOwnLayout() throws Exception {
+    void macOs_findsJdkUnderContentsHome() throws Exception {
         platform("Darwin", "arm64");
         publish("jdk-99+1/Contents/Home");
         if (find("shasum").isPresent()) {
@@ -359,7 +359,7 @@ class JdkInstallerTest {
         return home;
     }
 
-    /** Has the mock serve an archive with a JDK at this path. */
+    /** Makes the mock download server offer an archive with a JDK at this path. */
     private void publish(String home) throws Exception {
         Path content = Files.createTempDirectory(folder, "content");
         jdk(content.resolve(home));

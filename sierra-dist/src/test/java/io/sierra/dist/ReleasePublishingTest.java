@@ -24,8 +24,8 @@ import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /**
- * Tests the order of {@code bin/release --publish}. Maven, Docker, GnuPG and curl are fake commands
- * that record their steps, and the remote Git repository is a local directory.
+ * Tests the sequence of steps in {@code bin/release --publish}. Maven, Docker, GnuPG and curl are
+ * fake commands that record their steps, and the remote Git repository is a local directory.
  */
 @EnabledOnOs(OS.LINUX)
 @SystemTest
@@ -133,7 +133,7 @@ class ReleasePublishingTest {
     }
 
     @Test
-    void validatesFirst_andPublishesOnCentralLast() throws Exception {
+    void publish_validatesFirst_andReleasesToMavenCentralLast() throws Exception {
         Result result = publish("");
 
         assertThat(result.exitCode()).as(result.err()).isZero();
@@ -186,7 +186,7 @@ class ReleasePublishingTest {
     }
 
     @Test
-    void remoteTagOfAnotherCommit_isRejected() throws Exception {
+    void publish_remoteTagPointsToAnotherCommit_isRejected() throws Exception {
         git("-C checkout push -q ../remote/sierradb.git HEAD:refs/tags/v1.0.0");
         git("-C checkout commit -q --allow-empty -m Later");
 
@@ -195,7 +195,7 @@ class ReleasePublishingTest {
     }
 
     @Test
-    void versionOnCentralWithoutTag_isRejected() throws Exception {
+    void publish_versionAlreadyOnMavenCentralButUntagged_isRejected() throws Exception {
         write(folder.resolve("published"), "");
 
         assertThat(publish("").err()).contains("Maven Central already has version 1.0.0");

@@ -161,7 +161,7 @@ final class HandlerMethod {
                         + " interface");
     }
 
-    /** Matches by simple name, because several libraries define such annotations. */
+    /** Returns true if the handler has an annotation with this simple name, from any library. */
     private boolean isAnnotated(String name) {
         return Stream.of(method, beanClass)
                 .flatMap(place ->

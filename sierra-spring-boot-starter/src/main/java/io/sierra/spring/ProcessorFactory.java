@@ -22,7 +22,7 @@ final class ProcessorFactory {
 
     record StartedProcessor(Subscription subscription, ParkedEvents parked) {}
 
-    /** Is notified of each started processor. */
+    /** Receives the subscription of each processor that is started. */
     interface Listener extends Consumer<Subscription> {}
 
     /** The Micrometer observation context of one handler call. */

@@ -20,7 +20,7 @@ import org.springframework.context.SmartLifecycle;
  * and gives access to them by name. An unknown name causes an {@link IllegalArgumentException}.
  */
 public final class Processors implements SmartInitializingSingleton, SmartLifecycle {
-    /** Starts before the web server accepts requests, and stops after its last response. */
+    /** The lifecycle phase: start before the web server, and stop after its last response. */
     private static final int PHASE = DEFAULT_PHASE - 4096;
 
     private final ConfigurableListableBeanFactory beans;
@@ -43,7 +43,7 @@ public final class Processors implements SmartInitializingSingleton, SmartLifecy
 
     @Override
     public void start() {
-        // Set first, so that Spring stops the started ones if a later one fails.
+        // Set first, so that Spring stops the started processors if a later one fails.
         isRunning = isEnabled;
         if (isEnabled) {
             handlers.forEach((name, handler) -> started.put(name, factory.start(handler)));

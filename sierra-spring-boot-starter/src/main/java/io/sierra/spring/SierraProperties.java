@@ -86,7 +86,7 @@ public record SierraProperties(
             @DefaultValue("30s") @DurationUnit(ChronoUnit.SECONDS) Duration timeLimit,
             @DefaultValue("false") boolean reactionsWithoutDatabase) {}
 
-    /** Omits the password. */
+    /** Returns the settings as text, without the password. */
     @Override
     public String toString() {
         return "sierra.nodes=" + nodes;

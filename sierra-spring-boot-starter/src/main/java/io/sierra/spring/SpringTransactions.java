@@ -14,7 +14,7 @@ import org.springframework.transaction.support.TransactionTemplate;
 
 /** Runs a processor in Spring transactions, in which JPA, {@code JdbcClient} and jOOQ take part. */
 public final class SpringTransactions implements Transactions {
-    /** Makes up for rounding down to whole seconds twice: here and in Hibernate. */
+    /** Added to the transaction timeout, which both this class and Hibernate round down. */
     private static final int MARGIN_SECONDS = 2;
 
     private final DataSource database;

@@ -33,7 +33,7 @@ final class TypedBeanFactory {
         this.beans = beans;
     }
 
-    /** Creates the events for a type, using the application's {@link EventTypes} bean if any. */
+    /** Creates the {@link TypedEvents} for a type, with its {@link EventTypes} bean if any. */
     TypedEvents<Object> open(Class<?> type) {
         SierraClient client = beans.getBean(SierraClient.class);
         EventTypes<Object> types = applicationBean(EventTypes.class, type);
@@ -56,7 +56,7 @@ final class TypedBeanFactory {
         }
     }
 
-    /** Returns the events for a type, preferring an application bean for it or a sealed parent. */
+    /** Returns the {@link TypedEvents} for a type, preferring a bean for it or a sealed parent. */
     TypedEvents<Object> including(Class<?> type) {
         for (Class<?> candidate : withSealedParents(type).toList()) {
             TypedEvents<Object> events = applicationBean(TypedEvents.class, candidate);

@@ -138,7 +138,7 @@ class ActuatorTest {
     }
 
     @Test
-    void health_isDownWhileProcessorsHaveEnded() throws Exception {
+    void health_isDownWhileProcessorsAreStopped() throws Exception {
         processors.stop();
         assertThat(get("/actuator/health/sierra")).contains("\"status\":\"DOWN\"", "ENDED");
         processors.start();

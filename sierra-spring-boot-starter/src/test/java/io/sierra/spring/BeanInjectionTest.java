@@ -210,7 +210,7 @@ class BeanInjectionTest extends AbstractStarterTest {
     }
 
     @Test
-    void handlerOfOneEvent_usesTheTypesOfItsSealedInterface() {
+    void handlerForOneEventClass_usesEventTypesBeanOfSealedParent() {
         application
                 .withPropertyValues(NO_DATABASE)
                 .withUserConfiguration(Mailer.class, CustomEventTypes.class)
@@ -222,7 +222,7 @@ class BeanInjectionTest extends AbstractStarterTest {
     }
 
     @Test
-    void processorsDisabled_startsNone() {
+    void processorsDisabled_startsNoProcessor() {
         application
                 .withPropertyValues("sierra.processors.enabled=false")
                 .withUserConfiguration(Mailer.class)

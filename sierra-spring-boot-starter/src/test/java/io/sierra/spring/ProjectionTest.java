@@ -233,7 +233,7 @@ class ProjectionTest extends AbstractStarterTest {
     }
 
     @Test
-    void springDefaultTransactionTimeout_parksNothing() {
+    void slowHandler_isNotAbortedBySpringDefaultTransactionTimeout() {
         withJdbc.withPropertyValues("spring.transaction.default-timeout=1s")
                 .withConfiguration(
                         AutoConfigurations.of(

@@ -177,7 +177,7 @@ class StartupValidationTest extends AbstractStarterTest {
     }
 
     @Test
-    void wrongAddress_namesTheProperty() {
+    void wrongNodeAddress_errorNamesTheProperty() {
         assertExplained(
                 application.withPropertyValues("sierra.nodes=db1:port"),
                 "'db1:port' is not a valid address",
@@ -199,7 +199,7 @@ class StartupValidationTest extends AbstractStarterTest {
 
     @Test
     @ExtendWith(OutputCaptureExtension.class)
-    void springBoot_printsTheExplanation(CapturedOutput output) {
+    void startupFailure_isExplainedInSpringBootReport(CapturedOutput output) {
         var wrong =
                 new SpringApplicationBuilder(SierraAutoConfiguration.class, ReturnsFuture.class)
                         .web(WebApplicationType.NONE);

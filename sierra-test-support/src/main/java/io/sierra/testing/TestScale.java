@@ -6,7 +6,7 @@ import java.util.stream.IntStream;
 public final class TestScale {
     private TestScale() {}
 
-    /** Whether the tests run at full size. */
+    /** Returns true if the tests run at full size. */
     public static boolean isFull() {
         return Boolean.getBoolean("sierra.fullScale");
     }

@@ -7,7 +7,7 @@ import org.junit.jupiter.api.Test;
 @ScaledTest
 final class TestScaleTest {
     @Test
-    void sample_hasEveryCaseAtFullScale_andAlwaysBothEnds() {
+    void sample_keepsAllCasesAtFullScale_andAlwaysFirstAndLast() {
         int[] cases = {10, 11, 12, 13, 14};
 
         assertThat(TestScale.sample(cases, 3))

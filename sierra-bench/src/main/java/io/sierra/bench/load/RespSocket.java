@@ -32,7 +32,6 @@ final class RespSocket implements AutoCloseable {
         channel.setOption(StandardSocketOptions.TCP_NODELAY, true);
     }
 
-    /** Buffers a command, which {@link #flush} sends. */
     void put(byte[]... arguments) {
         int needed = 16;
         for (byte[] argument : arguments) {
@@ -137,7 +136,7 @@ final class RespSocket implements AutoCloseable {
         return length;
     }
 
-    /** Decimal number at the beginning of the last bulk string. */
+    /** Parses the decimal number at the beginning of the last bulk string. */
     long lastBulkNumber() {
         long number = 0;
         for (byte digit : bulkHead) {
@@ -146,12 +145,12 @@ final class RespSocket implements AutoCloseable {
         return number;
     }
 
-    /** Whether bytes are buffered, so that the socket need not be read. */
+    /** Returns true if bytes are buffered, so that the socket need not be read. */
     boolean hasInput() {
         return input.hasRemaining();
     }
 
-    /** Registers the connection for reading; it no longer blocks. */
+    /** Makes the connection non-blocking, and registers it with a selector for reading. */
     void register(Selector selector, Object attachment) throws IOException {
         channel.configureBlocking(false);
         channel.register(selector, SelectionKey.OP_READ, attachment);

@@ -35,8 +35,8 @@ final class StoreSizeFillCommand implements Callable<Integer> {
     private static final long POLL_NANOS = 1_000_000;
 
     /**
-     * Longer than the delay before optional index merges, for which a store checks for new segments
-     * every ten seconds.
+     * How long the indexes must stay unchanged to count as idle. Longer than the delay before
+     * optional index merges, for which a store checks for new segments every ten seconds.
      */
     private static final long QUIET_NANOS = TimeUnit.SECONDS.toNanos(25);
 

@@ -102,14 +102,13 @@ final class ArgumentParser {
         return next == words.size() - 1 && isNext(option);
     }
 
-    /** Consumes the next argument and returns true if it is this option. */
+    /** Consumes the next argument only if it is this option; returns true if it did. */
     boolean skipIf(String option) {
         boolean isOption = isNext(option);
         next += isOption ? 1 : 0;
         return isOption;
     }
 
-    /** Reads an unsigned 64-bit number. */
     long unsigned(String expected) throws CommandException {
         String word = next(expected);
         if (isNumber(word)) {

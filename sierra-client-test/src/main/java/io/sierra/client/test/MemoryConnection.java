@@ -43,7 +43,6 @@ final class MemoryConnection {
         this.out = client.getOutputStream();
     }
 
-    /** Serves the client until it disconnects. */
     void serve() throws IOException {
         try {
             while (in.read() instanceof RespValue.Array command) {

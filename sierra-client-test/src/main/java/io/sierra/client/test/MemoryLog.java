@@ -42,7 +42,6 @@ final class MemoryLog {
         latestRemovedMillis = latestMillis;
     }
 
-    /** Adds or replaces an event. */
     void put(long number, MemoryEvent event) {
         events.put(number, event);
         end = Math.max(end, number + 1);
@@ -65,7 +64,7 @@ final class MemoryLog {
         return events.get(number);
     }
 
-    /** Returns the first unexpired position from {@code number} on; it may have no event yet. */
+    /** Returns the first position at or after {@code number} whose event exists or is to come. */
     long firstFrom(long number) {
         Long found = events.ceilingKey(number);
         return found == null ? Math.max(number, end) : found;

@@ -97,7 +97,6 @@ class MemoryStore {
         return thread;
     }
 
-    /** Queues a task for the owner thread. */
     void submit(Runnable message) {
         owner.execute(message);
     }

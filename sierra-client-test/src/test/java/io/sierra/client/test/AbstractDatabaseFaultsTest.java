@@ -173,7 +173,7 @@ abstract class AbstractDatabaseFaultsTest {
     }
 
     @Test
-    void parallelTransactions_deadlock_eventuallyComplete() throws SQLException {
+    void deadlockedParallelTransactions_eventuallyComplete() throws SQLException {
         for (int i = 0; i < CUSTOMERS; i++) {
             TestDatabases.run(database, "INSERT INTO customers VALUES ('c-%d', 0)".formatted(i));
         }
@@ -413,7 +413,7 @@ abstract class AbstractDatabaseFaultsTest {
     }
 
     @Test
-    void handlerNumberingRows_repeatableRead_producesNoDuplicates() throws SQLException {
+    void serialNumbersAssignedByHandler_areUniqueUnderRepeatableRead() throws SQLException {
         TestDatabases.run(database, "CREATE TABLE invoices (serial INT)");
         DataSource pool = FaultyDatabase.isolated(database, Connection.TRANSACTION_REPEATABLE_READ);
         SqlHandler<OrderFixture.Event> handler =
@@ -469,7 +469,7 @@ abstract class AbstractDatabaseFaultsTest {
     }
 
     @Test
-    void onlyFailingEvent_sqlErrorWithoutState_isNotParked() throws SQLException {
+    void errorWithoutSqlState_inSingleStream_isRetriedInsteadOfParked() throws SQLException {
         AtomicBoolean isFixed = new AtomicBoolean();
         try (Subscription running =
                 intoSql(
@@ -565,7 +565,7 @@ abstract class AbstractDatabaseFaultsTest {
     }
 
     @Test
-    void unsupportedDatabase_isRejectedByName() {
+    void unsupportedDatabase_isRejectedWithItsProductName() {
         DataSource oracle = FaultyDatabase.called("Oracle", database);
         assertThatThrownBy(() -> intoSql(customers, oracle, this::count))
                 .hasMessageContaining("Oracle is not supported");

@@ -15,7 +15,7 @@ final class ArgumentParserTest {
 
     @ParameterizedTest
     @ValueSource(strings = {KEY, "{" + KEY + "}", "{order-1}"})
-    void key_uuidOrTag_parsesToSameKey(String word) throws Exception {
+    void partitionKey_givenAsUuidOrTag_parsesToSameKey(String word) throws Exception {
         ArgumentParser words =
                 new ArgumentParser(
                         new RespValue.Array(List.of(new RespValue.Text(word.getBytes(UTF_8)))));

@@ -171,7 +171,7 @@ class ClientErasureTest {
     }
 
     @Test
-    void handler_ignoresErasedEvents() {
+    void commandHandler_ignoresErasedEvents() {
         CommandId add = CommandId.of("add" + stream);
         append(3);
         orders.handler(OrderFixture.RULES)
@@ -193,7 +193,7 @@ class ClientErasureTest {
     }
 
     @Test
-    void boundary_ignoresErasedEvents() {
+    void consistencyBoundary_ignoresErasedEvents() {
         String customer = "{" + stream + "}";
         String order = customer + ":order";
         orders.append(customer, ExpectedVersion.empty(), List.of(PLACED, PLACED));
@@ -280,7 +280,7 @@ class ClientErasureTest {
         }
     }
 
-    /** A failed mail leaves no address in the checkpoint stream, and erasing resends no mail. */
+    /** A failed email leaves no address in the checkpoint stream, and erasure resends no email. */
     @Test
     void checkpointStream_containsNoExceptionMessages_andCanBeErased() {
         String name = "mails" + UUID.randomUUID();

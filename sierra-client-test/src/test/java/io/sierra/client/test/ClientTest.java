@@ -370,7 +370,7 @@ class ClientTest {
     }
 
     @Test
-    void boundary_checksStreamsThatItOnlyReads() {
+    void consistencyBoundary_includesReadOnlyStreamsInDecision() {
         String customer = "{" + stream + "}:客户";
         String order = "{" + stream + "}:order";
         List<String> both = List.of(customer, order);
@@ -482,7 +482,7 @@ class ClientTest {
     }
 
     @Test
-    void handler_withASlowSnapshot_storesTheNewestLast() throws InterruptedException {
+    void snapshots_areStoredInVersionOrder_evenIfFirstIsSlow() throws InterruptedException {
         String tagged = "{" + stream + "}";
         Thread caller = Thread.currentThread();
         AtomicBoolean isFirst = new AtomicBoolean(true);

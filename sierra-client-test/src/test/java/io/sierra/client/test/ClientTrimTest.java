@@ -56,7 +56,7 @@ class ClientTrimTest {
     private static final OrderFixture.Command ADD = new OrderFixture.Add(BigDecimal.ONE);
     private static final Duration TIMEOUT = Duration.ofSeconds(20);
 
-    /** Has a tag, which puts the snapshots in the same partition. */
+    /** The stream id. Its tag puts the snapshots in the same partition as the stream. */
     private static final String STREAM = "{größe}";
 
     private static final String SNAPSHOTS = STREAM + "~";
@@ -228,8 +228,7 @@ class ClientTrimTest {
     }
 
     @Test
-    void handler_thatSawEmptyStream_noticesEventsAppendedAndTrimmedSince()
-            throws InterruptedException {
+    void handler_cachedEmptyState_detectsLaterAppendsEvenIfTrimmed() throws InterruptedException {
         var early = withSnapshots(100);
         var deleting = handler();
         assertThat(early.state(STREAM)).isEqualTo(state(0, 0));
@@ -260,7 +259,7 @@ class ClientTrimTest {
     }
 
     @Test
-    void boundary_usesCurrentStreamGenerations() {
+    void consistencyBoundary_usesCurrentStreamGenerations() {
         String order = STREAM + ":order";
         append(2);
         orders.append(order, ExpectedVersion.empty(), List.of(PLACED, PLACED));
@@ -359,7 +358,7 @@ class ClientTrimTest {
     }
 
     @Test
-    void tombstoneOfAnEmptiedStream_keepsTheLatestTime_andNamesItsPredecessor()
+    void deleteEmptiedStream_tombstoneRecordsLatestEventTimeAndPreviousTrim()
             throws InterruptedException {
         append(3);
         long latest = newestMillis();

@@ -180,7 +180,7 @@ class ConsumerGroupTest {
     }
 
     @Test
-    void twoWorkersWithOneEvent_storeOneResult() throws InterruptedException {
+    void eventHandledByTwoWorkers_storesOnlyOneResult() throws InterruptedException {
         Appended only = append(orders, 1);
         CountDownLatch isTaken = new CountDownLatch(1);
         CountDownLatch isOvertaken = new CountDownLatch(1);
@@ -235,7 +235,7 @@ class ConsumerGroupTest {
     }
 
     @Test
-    void eventParkedAfterScan_isNotClaimed() {
+    void eventParkedAfterPendingListScan_isNotClaimed() {
         RespValue second = abandon(2).get(1);
         Appended last = append(orders, 1);
         long before = ((RespValue.Int) client.command("XLEN", "$pending-" + IN).join()).value();
@@ -255,7 +255,7 @@ class ConsumerGroupTest {
 
     /** A read with an unknown outcome may take effect later, so a worker can hold two events. */
     @Test
-    void workerWithTwoEvents_doesNotRequeueEventClaimedByAnother() {
+    void worker_doesNotRequeueEventClaimedByAnotherWorker() {
         List<RespValue> ids = abandon(2);
         claim("dead", ids.get(1), "IDLE", 0);
         Appended last = append(orders, 1);
@@ -319,7 +319,7 @@ class ConsumerGroupTest {
     }
 
     @Test
-    void close_waitsForTheHandler_whoseEventIsAcknowledged() throws InterruptedException {
+    void close_waitsForRunningHandler_andAcknowledgesItsEvent() throws InterruptedException {
         append(orders, 2);
         CountDownLatch isTaken = new CountDownLatch(1);
         CountDownLatch isClosed = new CountDownLatch(1);

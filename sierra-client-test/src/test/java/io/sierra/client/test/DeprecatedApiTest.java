@@ -21,7 +21,7 @@ import org.junit.jupiter.api.Timeout;
 class DeprecatedApiTest {
     @Test
     @Timeout(10) // shorter than the default timeout
-    void timeoutAndPatience_bothLimitConnect() throws IOException {
+    void timeoutAndItsDeprecatedAlias_bothLimitConnectTime() throws IOException {
         try (ServerSocket listener = new ServerSocket(0, 50, InetAddress.getLoopbackAddress());
                 FaultyProxy proxy =
                         new FaultyProxy((InetSocketAddress) listener.getLocalSocketAddress())) {

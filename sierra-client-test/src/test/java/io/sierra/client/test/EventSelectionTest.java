@@ -201,7 +201,7 @@ class EventSelectionTest {
     }
 
     @Test
-    void shorterPrefix_hasMissedEvents_whichCanBeSkipped() throws SQLException {
+    void widenedStreamPrefix_failsOnMissedEvents_unlessPolicyIsSkip() throws SQLException {
         append("{客户}-us", new NewEvent.Placed());
         runUntil(newRelease.streamsWithPrefix("{客户}-eu"), append("{客户}-eu", new NewEvent.Placed()));
         Processor<NewEvent> wider = newRelease.streamsWithPrefix("{客户}");
@@ -223,7 +223,7 @@ class EventSelectionTest {
     }
 
     @Test
-    void afterRollback_oldReleaseWaitsAtEventOfNewRelease() throws SQLException {
+    void afterRollback_oldReleasePausesAtUnknownEventType() throws SQLException {
         runUntil(oldRelease, append("a", new NewEvent.Placed()));
         runUntil(newRelease, append("a", new NewEvent.Changed()));
         Subscription old = start(oldRelease);
@@ -264,7 +264,7 @@ class EventSelectionTest {
     }
 
     @Test
-    void oldInstance_standsBy_whileANewOneRuns() throws SQLException {
+    void oldReleaseInstance_isStandbyWhileNewReleaseRuns() throws SQLException {
         Subscription old = start(oldRelease.shareBy(database()));
         awaitPast(old, append("a", new NewEvent.Placed()));
         Subscription next = start(newRelease.shareBy(database()));
@@ -288,7 +288,7 @@ class EventSelectionTest {
     }
 
     @Test
-    void checkpointsWithoutSelection_adoptSelectionOfNextStart() throws SQLException {
+    void noStoredEventSelection_resumesWithoutReportingMissedEvents() throws SQLException {
         DataSource tables = database();
         runUntil(oldRelease, append("a", new NewEvent.Changed(), new NewEvent.Placed()));
         TestDatabases.run(tables, "DROP TABLE sierra_selections");

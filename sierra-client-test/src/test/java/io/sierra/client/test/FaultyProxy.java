@@ -20,7 +20,6 @@ final class FaultyProxy implements AutoCloseable {
 
     private final Set<Socket> silent = ConcurrentHashMap.newKeySet();
 
-    /** The number of connections accepted so far. */
     final AtomicInteger connections = new AtomicInteger();
 
     /** Blocks all traffic while closed, so that the node appears frozen. */

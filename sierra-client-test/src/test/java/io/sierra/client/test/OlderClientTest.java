@@ -32,7 +32,7 @@ class OlderClientTest {
     private @TempDir Path folder;
 
     @Test
-    void olderClient_readsAndFollows_butDecidesOnWrongStates() throws Exception {
+    void olderClient_readsTrimmedStreams_butRebuildsWrongState() throws Exception {
         try (URLClassLoader older = compile();
                 RealServer server = new RealServer()) {
             @SuppressWarnings("unchecked") // the type that OlderClientProgram implements

@@ -263,7 +263,7 @@ class ProcessorTest {
     }
 
     @Test
-    void eventsAreParked_onlyWhileOthersSucceed() throws SQLException {
+    void failingEvents_areParkedOnlyIfOtherEventsSucceed() throws SQLException {
         Map<String, Integer> attempts = new ConcurrentHashMap<>();
         List<Appended> stored = append(1);
         try (Subscription subscription =

@@ -77,7 +77,7 @@ class SchemaEvolutionTest {
     }
 
     @Test
-    void newerEventVersion_waitsForNewerRelease() throws Exception {
+    void eventWithNewerSchemaVersion_isLeftForNewerRelease() throws Exception {
         TypedEvents<InEuros> oldProgram = program(InEuros.class);
         TypedEvents<InCents> newProgram = client.store(InCents.TYPES);
         InEuros euros = new InEuros.Placed(new BigDecimal("12.50"));

@@ -150,7 +150,7 @@ class TaggedStreamsTest {
     }
 
     @Test
-    void eventWithItsOwnIdAndTime_keepsThem_andIsStoredOnce() {
+    void append_explicitIdAndTimestamp_arePreservedAndDeduplicated() {
         UUID id = UUID.randomUUID();
         Instant time = Instant.parse("1999-12-31T23:59:59.123Z");
         TypedEvents<OrderFixture.Event> traced =

@@ -192,7 +192,7 @@ public final class RespReader {
         return value;
     }
 
-    /** Skips the next value and returns true if it is this simple string. */
+    /** Consumes the next value only if it is this simple string; returns true if it did. */
     public boolean skipIf(byte[] text) throws IOException {
         int last = position + 1 + text.length;
         if (last + 1 >= end) {

@@ -18,13 +18,13 @@ public sealed interface RespValue {
         }
     }
 
-    /** An integer. */
+    /** A RESP integer. */
     record Int(long value) implements RespValue {}
 
-    /** A boolean. */
+    /** A RESP boolean. */
     record Bool(boolean value) implements RespValue {}
 
-    /** A null. */
+    /** The RESP null value. */
     record Null() implements RespValue {}
 
     /** An array or a set. */
@@ -33,7 +33,7 @@ public sealed interface RespValue {
     /** An out-of-band message, such as a subscription event. The first element is its kind. */
     record Push(List<RespValue> elements) implements RespValue {}
 
-    /** A map. */
+    /** A RESP map with string keys. */
     record Dictionary(Map<String, RespValue> entries) implements RespValue {
         /** Returns the value of a key, or throws if the key is missing. */
         public RespValue get(String key) throws IOException {

@@ -118,7 +118,10 @@ public final class SnapshotStore<S> {
         return null;
     }
 
-    /** Decodes a snapshot; null if incompatible. Older clients stored no {@code storedFields}. */
+    /**
+     * Decodes a snapshot, or returns null if it is incompatible. {@code storedFields} is null for a
+     * snapshot that an older client wrote.
+     */
     private @Nullable VersionedState<S> read(
             byte[] payload, @Nullable String storedFields, long position) {
         if (storedFields != null && !storedFields.equals(fields)) {

@@ -94,7 +94,7 @@ public record StreamReplayer<S, E>(
                 boolean hasNext = pages.hasNext();
                 long missing = pages.missingFrom(firstVersion);
                 if (missing > explained && hasExpired()) {
-                    return null; // before the decider sees an event after the gap
+                    return null; // stop before the decider sees an event after the gap
                 }
                 explained = missing;
                 Recorded<E> event = hasNext ? pages.next() : null;

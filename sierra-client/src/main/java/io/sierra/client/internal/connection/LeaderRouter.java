@@ -115,7 +115,6 @@ final class LeaderRouter {
         }
     }
 
-    /** Records the index of the node at an address. */
     void onNode(NodeAddress address, int index) {
         if (index != UNKNOWN) {
             addresses.values().remove(address); // the address may have belonged to another node
@@ -123,7 +122,6 @@ final class LeaderRouter {
         }
     }
 
-    /** Records the partition leader that the reply to an append named. */
     void onLeader(int keyHash, int leader) {
         int partition = keyHash % leaders.length();
         if (leader != UNKNOWN && leaders.get(partition) != leader) {

@@ -37,7 +37,7 @@ public record NodeConnector(
         Map<String, InetAddress> lastUsed) {
     private static final int TIMEOUT_MILLIS = 3_000;
 
-    /** Shorter than the idle timeout of load balancers, which is usually minutes. */
+    /** The TCP keepalive time. Shorter than load balancers' idle timeouts (usually minutes). */
     private static final int KEEP_ALIVE_SECONDS = 30;
 
     /** Codes of handshake errors that a retry cannot fix. */

@@ -130,7 +130,7 @@ final class NodeSession {
         }
     }
 
-    /** Abandons the session and returns true if a connection appears to have been dropped. */
+    /** If a connection appears to have been dropped, abandons the session and returns true. */
     boolean abandonIfSilent() {
         boolean isSilent = pipelines.stream().anyMatch(PipelinedConnection::isSilent);
         if (isSilent) {
@@ -139,7 +139,6 @@ final class NodeSession {
         return isSilent;
     }
 
-    /** Returns the calls to resend on new connections. */
     List<RemoteCall<?>> takeResendable() {
         return pipelines.stream().flatMap(pipeline -> pipeline.takeResendable().stream()).toList();
     }

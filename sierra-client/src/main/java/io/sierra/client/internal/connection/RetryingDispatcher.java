@@ -284,7 +284,6 @@ public final class RetryingDispatcher implements AutoCloseable {
         return opened.connection();
     }
 
-    /** Runs a task that may block on a background thread. */
     void runInBackground(Runnable task) {
         try {
             backgroundExecutor.execute(task);

@@ -20,7 +20,7 @@ public final class UnreachableNodeTracker {
 
     private final int nodes;
 
-    /** Copied on write by {@link #update}. */
+    /** The last connection error of each unreachable node. Replaced by {@link #update}. */
     @Published private volatile Map<NodeAddress, IOException> reasons = Map.of();
 
     UnreachableNodeTracker(List<NodeAddress> nodes) {

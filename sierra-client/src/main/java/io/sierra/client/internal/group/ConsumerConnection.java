@@ -233,12 +233,11 @@ final class ConsumerConnection {
         call("XNACK", stream, group, "FATAL", "IDS", 1, entry.id());
     }
 
-    /** Releases an unhandled entry without counting the delivery. */
+    /** Hands an unhandled entry back to the group, without counting the delivery. */
     void release(PendingEntry entry) throws IOException {
         call("XNACK", stream, group, "SILENT", "IDS", 1, entry.id());
     }
 
-    /** Removes this consumer from the group. */
     void leave() throws IOException {
         call("XGROUP", "DELCONSUMER", stream, group, consumer);
     }

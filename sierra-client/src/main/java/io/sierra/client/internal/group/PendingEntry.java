@@ -28,7 +28,7 @@ record PendingEntry(String id, long deliveries) {
         return Long.parseLong(id.substring(id.indexOf('-') + 1));
     }
 
-    /** Returns true if the entry was nacked as {@code FATAL}, which sets the maximum count. */
+    /** Returns true if the entry is parked: XNACK FATAL set its delivery count to the maximum. */
     boolean isParked() {
         return deliveries == Long.MAX_VALUE;
     }

@@ -55,7 +55,7 @@ final class PendingEntryClaimer {
         }
     }
 
-    /** Returns at least 1, because {@code BLOCK 0} waits forever. */
+    /** Returns the time until the next scan; at least 1, as {@code BLOCK 0} waits forever. */
     long millisUntilScan() {
         return Math.max(1, TimeUnit.NANOSECONDS.toMillis(nextScanNanos - System.nanoTime()));
     }

@@ -38,7 +38,6 @@ public record EventSelection(String prefix, Map<String, Integer> versions) {
         return versions.getOrDefault(event.getKey(), Integer.MIN_VALUE) >= event.getValue();
     }
 
-    /** Parses the format of {@link #toString}. */
     static EventSelection parse(String line) {
         String[] words = line.split(" ", -1);
         Map<String, Integer> versions = new HashMap<>();

@@ -55,7 +55,6 @@ public final class LeasePartitionAssignor implements PartitionAssignor {
         this.partitions = partitions;
     }
 
-    /** Creates the lease table if it is missing. */
     public LeasePartitionAssignor withTables() {
         database.prepare();
         return this;

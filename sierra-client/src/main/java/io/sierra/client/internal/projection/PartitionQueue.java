@@ -46,10 +46,10 @@ final class PartitionQueue {
 
     private final PositionWaitList waits = new PositionWaitList();
 
-    /** Written by the receiver. */
+    /** The events received so far. Written by the thread that receives them. */
     @Published private volatile ReceivedEvents received;
 
-    /** Written by the partition's task. */
+    /** The last known stored checkpoint. Written by the partition's task. */
     @Published private volatile StoredCheckpoint stored;
 
     /** The number of tasks working on the partition, combined with {@link #CLOSED}. */
@@ -124,7 +124,7 @@ final class PartitionQueue {
         return now.epoch() != received.epoch() || event.sequence() < now.position();
     }
 
-    /** Stops receiving at an event that another release must handle; false if already stopped. */
+    /** Pauses at an event that needs another application version; returns true if newly paused. */
     boolean stopBefore(StoredEvent event) {
         if (!isAwaited(event)) {
             return false;
@@ -232,7 +232,6 @@ final class PartitionQueue {
         return (running.get() & ~CLOSED) == 0;
     }
 
-    /** Prevents new work from starting. */
     void close() {
         running.updateAndGet(count -> count | CLOSED);
     }
@@ -255,7 +254,7 @@ final class PartitionQueue {
         }
     }
 
-    /** Returns the event that waits for another release, or null. */
+    /** Returns the event that only another version of the application can handle, or null. */
     @Nullable StoredEvent unsupported() {
         return received.unsupported();
     }

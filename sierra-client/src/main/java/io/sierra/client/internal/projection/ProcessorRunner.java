@@ -45,7 +45,7 @@ public final class ProcessorRunner extends SubscriptionTask {
     /** The interval for polling the checkpoint of another instance. */
     private static final long POLL_MILLIS = 50;
 
-    /** How long startup waits for this release's selection to be registered. */
+    /** How long startup waits for this application's event selection to be registered. */
     private static final long REGISTER_MILLIS = 5_000;
 
     private final ClientContext context;
@@ -211,7 +211,7 @@ public final class ProcessorRunner extends SubscriptionTask {
         }
     }
 
-    /** Returns true once this release may handle events, or false if the processor is closed. */
+    /** Returns true once the event selection is registered and checked; false if closed first. */
     private boolean renewSelections() throws Exception {
         while (closing.getCount() > 0) {
             SelectionRegistry present;
@@ -275,7 +275,7 @@ public final class ProcessorRunner extends SubscriptionTask {
         return true;
     }
 
-    /** Releases partitions, waiting up to the timeout for their running handlers. */
+    /** Gives up partitions, waiting up to the timeout for their running handlers. */
     private void release(Set<Integer> lost, long timeoutMillis) {
         List<PartitionQueue> queues = lost.stream().map(partitions::get).toList();
         queues.forEach(PartitionQueue::close);

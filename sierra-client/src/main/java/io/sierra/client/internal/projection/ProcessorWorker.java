@@ -44,7 +44,7 @@ public abstract class ProcessorWorker<E> {
     private final AtomicReference<FailureSummary> failing =
             new AtomicReference<>(FailureSummary.NONE);
 
-    /** Names of events for another release that have already been logged. */
+    /** Event names already logged as needing another version of the application. */
     private final Set<String> loggedNames = ConcurrentHashMap.newKeySet();
 
     /** Why the retry of parked events is blocked; empty if it is not. */
@@ -104,7 +104,10 @@ public abstract class ProcessorWorker<E> {
         return decoder.read().apply(event);
     }
 
-    /** Returns true if this release handles the event. If only another release can, stops there. */
+    /**
+     * Returns true if this application version handles the event. If only another version can,
+     * pauses the partition at the event.
+     */
     boolean accepts(PartitionQueue queue, StoredEvent event) {
         if (knows(event)) {
             return true;
@@ -243,7 +246,6 @@ public abstract class ProcessorWorker<E> {
 
         private long startNanos = System.nanoTime();
 
-        /** Records the start of an attempt. */
         void begin() {
             if (failed == null) {
                 startNanos = System.nanoTime();
@@ -404,7 +406,7 @@ public abstract class ProcessorWorker<E> {
                     reopen(queue);
                 }
             } else if (queue.unsupported() != null && position(queue.partition) != done) {
-                reopen(queue); // the other release has moved the checkpoint
+                reopen(queue); // another application version has moved the checkpoint
             }
         } catch (Exception e) {
             LOG.log(
@@ -428,7 +430,7 @@ public abstract class ProcessorWorker<E> {
         if (!changes.move(queue.partition, from, to)) {
             return false;
         }
-        // Checked after the update, whose lock makes a new release wait to read the checkpoints.
+        // Checked after the update, whose lock blocks a new application version's checkpoint read.
         if (!changes.latestSelections().equals(queue.selections)) {
             queue.close(); // the next tick reopens the partition
             throw new ConcurrentUpdateException();

@@ -16,7 +16,7 @@ import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 
-/** Registers this release's event selection in the checkpoint store, and finds missed events. */
+/** Registers a processor's event selection in the checkpoint store, and finds missed events. */
 public final class SelectionRegistrar {
     private static final System.Logger LOG = System.getLogger("io.sierra.client");
 
@@ -44,7 +44,7 @@ public final class SelectionRegistrar {
         this.policy = policy;
     }
 
-    /** Registers this release's selection as unchecked if needed, and returns all selections. */
+    /** Registers this processor's selection as unchecked if needed, and returns all selections. */
     SelectionRegistry renew() throws Exception {
         while (true) {
             SelectionRegistry present = store.transact(CheckpointStore.Operations::selections);
@@ -86,7 +86,7 @@ public final class SelectionRegistrar {
                 "%s selects events that an earlier release of the application skipped, starting with event %d of stream %s (%s)"
                         .formatted(processor, first.version(), first.stream(), first.name());
         if (policy == MissedEvents.FAIL || missed.size() > MAX_MISSED) {
-            // Withdraw the selection, so that older releases can continue.
+            // Withdraw the selection, so that older application versions can continue.
             if (replace(present, present.withoutUnchecked(own), List.of())) {
                 throw context.exceptions().missedEvents(what + ". " + advice());
             }
@@ -99,7 +99,7 @@ public final class SelectionRegistrar {
         }
     }
 
-    /** Withdraws the selection if it is still unchecked, so that older releases can continue. */
+    /** Withdraws a still unchecked selection, so that older application versions can continue. */
     void end(SelectionRegistry present) throws Exception {
         if (present.unchecked().contains(own)) {
             var unused = replace(present, present.withoutUnchecked(own), List.of());

@@ -18,7 +18,7 @@ import java.util.stream.Stream;
  */
 public record SelectionRegistry(
         String revision, List<EventSelection> checked, List<EventSelection> unchecked) {
-    /** The state before the first start, or if the client that ran so far stored no selection. */
+    /** The empty registry: before the first start, or after a client that stored no selection. */
     static final SelectionRegistry NONE = new SelectionRegistry("", List.of(), List.of());
 
     /** The line prefix that marks an unchecked selection. */
@@ -61,7 +61,7 @@ public record SelectionRegistry(
         return Stream.concat(checked.stream(), unchecked.stream());
     }
 
-    /** Returns true if any release selects the event. */
+    /** Returns true if any registered selection includes the event. */
     boolean select(StoredEvent event) {
         return all().anyMatch(selection -> selection.selects(event));
     }
@@ -99,7 +99,6 @@ public record SelectionRegistry(
                         .toList();
     }
 
-    /** Parses the format of {@link #toString}. */
     static SelectionRegistry parse(String text) {
         List<String> lines = text.lines().toList();
         if (lines.isEmpty()) {

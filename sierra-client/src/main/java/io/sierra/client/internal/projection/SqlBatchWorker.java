@@ -25,7 +25,6 @@ public final class SqlBatchWorker<E> extends ProcessorWorker<E> {
     /** The maximum number of events per handler call. */
     private static final int MAX_BATCH_EVENTS = 500;
 
-    /** The maximum number of events per transaction. */
     private static final int MAX_TRANSACTION_EVENTS = 4 * MAX_BATCH_EVENTS;
 
     /** A transaction adds batches for this long, because commits often cost more than batches. */
@@ -253,7 +252,8 @@ public final class SqlBatchWorker<E> extends ProcessorWorker<E> {
                     if (changes.firstOf(queue.partition, entry.stream())
                             .equals(Optional.of(entry))) {
                         changes.call(handler, List.of(event));
-                        // Removed last, for the same reason as in moveAfter.
+                        // Unpark last, because a statement of the handler may have ended the
+                        // transaction.
                         if (!changes.remove(entry)) {
                             throw new ConcurrentUpdateException();
                         }

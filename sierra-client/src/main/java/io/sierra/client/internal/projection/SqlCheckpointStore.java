@@ -42,7 +42,6 @@ public final class SqlCheckpointStore implements CheckpointStore {
         this.processor = processor;
     }
 
-    /** Creates the tables if they are missing. */
     public SqlCheckpointStore withTables() {
         database.prepare();
         return this;

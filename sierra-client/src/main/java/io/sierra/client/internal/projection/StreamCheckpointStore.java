@@ -166,7 +166,7 @@ public final class StreamCheckpointStore implements CheckpointStore {
             properties = new Properties();
             properties.load(new StringReader(new String(state.payload(), UTF_8)));
             if (!new CheckpointProperties(properties).selections().equals(before)) {
-                unsaved.clear(); // they may have skipped events that the new release selects
+                unsaved.clear(); // buffered checkpoints may be past newly selected events
             }
             version = last.get(0).version();
             storedPositions = new CheckpointProperties(properties).positions();
@@ -214,7 +214,7 @@ public final class StreamCheckpointStore implements CheckpointStore {
                 : Long.MAX_VALUE;
     }
 
-    /** Stores the state again and returns its version. Only for a store that is not shared. */
+    /** Rewrites the state and returns its stream version. The caller must own this instance. */
     private long renew() {
         isUrgent = true;
         try {

@@ -202,7 +202,7 @@ public final class EventLookup {
                         || isEquivalent.test(stored, write));
     }
 
-    /** Waits briefly for an event, since the node may lag or the user may lack read permission. */
+    /** Waits for an event, but only briefly, because the user may lack permission to read it. */
     private void awaitBriefly(UUID id) {
         try {
             var unused = whenVisible(id, System.nanoTime(), LAG_NANOS, 1).join();

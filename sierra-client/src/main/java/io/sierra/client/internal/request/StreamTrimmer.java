@@ -32,7 +32,7 @@ public final class StreamTrimmer {
         this.key = key;
     }
 
-    /** Returns a random id, which keeps a resent trim from removing events appended since. */
+    /** Returns a random command id, so that a resent trim does not remove newer events. */
     public static CommandId newId() {
         return new CommandId(UUID.randomUUID());
     }

@@ -93,7 +93,7 @@ final class JdbcTransactions implements Transactions {
         } catch (Throwable e) {
             try {
                 connection.rollback();
-                settings.close(); // skipped if the rollback failed: auto-commit would commit
+                settings.close(); // not reached if the rollback failed: auto-commit would commit
             } catch (SQLException suppressed) {
                 e.addSuppressed(suppressed);
             }

@@ -60,12 +60,12 @@ public final class SqlDatabase {
     @Published private volatile boolean isPrepared;
     @Published private volatile @Nullable SqlDialect dialect;
 
-    /** Uses plain JDBC transactions. */
+    /** Creates an instance that runs plain JDBC transactions. */
     public SqlDatabase(DataSource source, Duration timeLimit, Table... tables) {
         this(new JdbcTransactions(source), /* abortsOnTimeout= */ false, timeLimit, tables);
     }
 
-    /** Uses transactions managed by a framework. */
+    /** Creates an instance whose transactions are managed by a framework. */
     public SqlDatabase(Transactions transactions, Duration timeLimit, Table... tables) {
         this(transactions, /* abortsOnTimeout= */ true, timeLimit, tables);
     }
@@ -275,7 +275,7 @@ public final class SqlDatabase {
         return known;
     }
 
-    /** Returns the number of changed rows. */
+    /** Executes an update statement and returns the number of changed rows. */
     public static int update(Connection connection, String sql, @Nullable Object... values)
             throws SQLException {
         try (PreparedStatement statement = prepare(connection, sql, values)) {

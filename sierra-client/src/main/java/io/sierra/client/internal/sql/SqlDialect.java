@@ -29,7 +29,7 @@ public enum SqlDialect {
             return true;
         }
     },
-    /** Also MariaDB. The binary collation compares names exactly, including case. */
+    /** MySQL and MariaDB. The binary collation compares names exactly, including case. */
     MYSQL(" ENGINE = InnoDB CHARACTER SET utf8mb4 COLLATE utf8mb4_bin") {
         @Override
         void setIdleTimeout(Connection connection, int millis) throws SQLException {

@@ -5,12 +5,12 @@ import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Streams and partitions that are followed.
+ * Selects the streams and partitions of a subscription.
  *
- * @param stream null: all streams
- * @param fromVersion of {@code stream}
- * @param prefix of stream names; empty: all
- * @param partitions empty: all
+ * @param stream the only stream to read; null for all streams
+ * @param fromVersion the first version of {@code stream} to read
+ * @param prefix the prefix of the stream ids; empty for all streams
+ * @param partitions the partitions to read; empty for all partitions
  */
 public record SubscriptionFilter(
         @Nullable String stream, long fromVersion, String prefix, Set<Integer> partitions) {

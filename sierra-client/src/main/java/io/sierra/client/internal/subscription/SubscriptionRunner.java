@@ -43,7 +43,7 @@ public final class SubscriptionRunner extends SubscriptionTask {
     /** The read timeout, after which the node is considered dead or frozen. */
     private static final int READ_TIMEOUT_MILLIS = 3 * HEARTBEAT_MILLIS;
 
-    /** Idle time before querying a leader, since partitioned older nodes still send heartbeats. */
+    /** Idle time before probing a leader: an older node sends heartbeats even if it is cut off. */
     private static final long PROBE_AFTER_NANOS = 10_000_000_000L;
 
     private static final long CAUGHT_UP_NANOS = 1_000_000_000;

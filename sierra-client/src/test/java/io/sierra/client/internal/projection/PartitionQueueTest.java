@@ -49,7 +49,7 @@ class PartitionQueueTest {
     }
 
     @Test
-    void rewoundCheckpoint_requiresResubscribeFromThere() {
+    void rewoundCheckpoint_requiresResubscribingAtCheckpoint() {
         queue.add(event(12));
         queue.moveTo(4);
         assertThat(queue.needsResubscribe()).isTrue();

@@ -39,7 +39,7 @@ class ProcessorWorkerTest {
                 }
             };
 
-    /** Otherwise the task's older checkpoint would win, and later events would be redelivered. */
+    /** An older checkpoint that overwrote the final one would cause events to be redelivered. */
     @Test
     void finalCheckpoint_isStoredAfterInFlightCheckpoint() throws Exception {
         KeyedExecutor executor = new KeyedExecutor(1, "größe");
