@@ -1,6 +1,6 @@
 package io.sierra.cluster;
 
-import io.sierra.cluster.internal.LegacyAppends;
+import io.sierra.cluster.internal.LegacyAppendAdapter;
 import io.sierra.cluster.subscription.Subscriptions;
 import io.sierra.protocol.id.KeyRule;
 import io.sierra.protocol.id.Partitioning;
@@ -41,7 +41,7 @@ public interface Node extends AutoCloseable {
      *     otherwise the rejection, and the sink is not called
      */
     default @Nullable Failure offer(AppendRequest request) {
-        return offer(LegacyAppends.toLegacy(request));
+        return offer(LegacyAppendAdapter.toLegacy(request));
     }
 
     /**
@@ -49,7 +49,7 @@ public interface Node extends AutoCloseable {
      */
     @Deprecated
     default @Nullable Failure offer(io.sierra.cluster.AppendRequest request) {
-        return offer(LegacyAppends.toCurrent(request));
+        return offer(LegacyAppendAdapter.toCurrent(request));
     }
 
     /** Returns why a partition is unreadable (offline, loading, nonexistent), or null. */

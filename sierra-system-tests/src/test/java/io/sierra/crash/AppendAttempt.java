@@ -106,7 +106,7 @@ final class AppendAttempt {
 
     private static void addTo(List<Object> words, SentEvent event) {
         words.add(event.stream());
-        words.add(EventContent.nameOf(event.id()));
+        words.add(EventContentGenerator.nameOf(event.id()));
         words.add("EVENT_ID");
         words.add(event.id());
         if (!event.expected().equals("any")) {
@@ -114,9 +114,9 @@ final class AppendAttempt {
             words.add(event.expected());
         }
         words.add("METADATA");
-        words.add(EventContent.metadataOf(event.id()));
+        words.add(EventContentGenerator.metadataOf(event.id()));
         words.add("PAYLOAD");
-        words.add(EventContent.payloadOf(event.id()));
+        words.add(EventContentGenerator.payloadOf(event.id()));
     }
 
     @Override

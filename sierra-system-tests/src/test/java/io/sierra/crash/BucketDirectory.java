@@ -46,7 +46,7 @@ final class BucketDirectory {
     }
 
     List<Path> indexes() throws IOException {
-        return DirectoryTrees.list(bucket).stream()
+        return DirectoryTreeUtils.list(bucket).stream()
                 .filter(path -> path.toString().endsWith("idx"))
                 .toList();
     }

@@ -97,14 +97,15 @@ final class ClusterNetwork implements AutoCloseable {
         for (int node = 0; node < size; node++) {
             ip("-n %s%d neigh flush nud permanent dev eth0", NAME, node);
             if (slowNodes.remove(node)) {
-                ShellCommands.run("tc", "-n", NAME + node, "qdisc", "del", "dev", "eth0", "root");
+                ShellCommandRunner.run(
+                        "tc", "-n", NAME + node, "qdisc", "del", "dev", "eth0", "root");
             }
         }
     }
 
     /** Limits a node's outgoing bandwidth, so that its packets queue up. */
     void slowDown(int node, int kilobitsPerSecond) throws IOException, InterruptedException {
-        ShellCommands.run(
+        ShellCommandRunner.run(
                 "tc -n %s%d qdisc replace dev eth0 root tbf rate %dkbit burst 8kb latency 500ms"
                         .formatted(NAME, node, kilobitsPerSecond)
                         .split(" "));
@@ -114,7 +115,7 @@ final class ClusterNetwork implements AutoCloseable {
     @SuppressWarnings("AnnotateFormatMethod") // the annotation is not on the class path
     private static void ip(String format, Object... arguments)
             throws IOException, InterruptedException {
-        ShellCommands.run(("ip " + format.formatted(arguments)).split(" "));
+        ShellCommandRunner.run(("ip " + format.formatted(arguments)).split(" "));
     }
 
     /** Removes the namespaces, links and bridge, where they exist. */

@@ -136,7 +136,7 @@ final class ClusterNode implements AutoCloseable {
     void tool(String... arguments) throws IOException, InterruptedException {
         List<String> command = new ArrayList<>(ServerProcess.program(program));
         command.addAll(List.of(arguments));
-        ShellCommands.run(command.toArray(String[]::new));
+        ShellCommandRunner.run(command.toArray(String[]::new));
     }
 
     @Override

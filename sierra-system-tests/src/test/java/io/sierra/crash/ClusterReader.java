@@ -26,7 +26,7 @@ final class ClusterReader {
     private static final int READS_OF_CONNECTION = 50;
 
     private final FailoverClient client;
-    private final ReplyHistory replyHistory;
+    private final ClientReplyHistory replyHistory;
     private final int partitionCount;
     private final SplittableRandom random;
 
@@ -37,7 +37,7 @@ final class ClusterReader {
 
     ClusterReader(
             FailoverClient client,
-            ReplyHistory replyHistory,
+            ClientReplyHistory replyHistory,
             int partitionCount,
             SplittableRandom random) {
         this.client = client;

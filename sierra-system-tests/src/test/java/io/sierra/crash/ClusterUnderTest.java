@@ -39,7 +39,7 @@ final class ClusterUnderTest implements AutoCloseable {
     private final SplittableRandom random;
     private final List<ClusterNode> nodes = new ArrayList<>();
     private final AppendLedger ledger = new AppendLedger();
-    private final ReplyHistory replyHistory;
+    private final ClientReplyHistory replyHistory;
     private final ErasureTracker erased = new ErasureTracker(ledger, new SplittableRandom());
     private final List<StoreChecker> checkers = new ArrayList<>();
     private final List<ClusterWriter> writers = new ArrayList<>();
@@ -54,7 +54,7 @@ final class ClusterUnderTest implements AutoCloseable {
     ClusterUnderTest(ScenarioContext run, StoreLayout shape, List<NodeLocation> places) {
         this.run = run;
         this.random = run.random();
-        this.replyHistory = new ReplyHistory(shape.partitions());
+        this.replyHistory = new ClientReplyHistory(shape.partitions());
         List<InetSocketAddress> addresses = places.stream().map(NodeLocation::clients).toList();
         Map<String, String> settings = new HashMap<>(shape.settings());
         settings.putAll(settingsOf(places));
@@ -109,7 +109,7 @@ final class ClusterUnderTest implements AutoCloseable {
         return nodes;
     }
 
-    ReplyHistory replyHistory() {
+    ClientReplyHistory replyHistory() {
         return replyHistory;
     }
 

@@ -49,11 +49,11 @@ final class ClusterWriter {
     private final UUID key;
     private final FailoverClient client;
     private final AppendLedger ledger;
-    private final ReplyHistory replyHistory;
+    private final ClientReplyHistory replyHistory;
     private final SplittableRandom random;
 
     /** Exact lengths of this writer's private streams, and last seen lengths of shared streams. */
-    private final StreamModel model = new StreamModel();
+    private final StreamLengthModel model = new StreamLengthModel();
 
     /** True if an earlier append in the current pipeline has an unknown outcome. */
     private boolean mayMissPrevious;
@@ -70,7 +70,7 @@ final class ClusterWriter {
             int partition,
             FailoverClient client,
             AppendLedger ledger,
-            ReplyHistory replyHistory,
+            ClientReplyHistory replyHistory,
             SplittableRandom random) {
         this.name = name;
         this.partition = partition;
@@ -114,7 +114,7 @@ final class ClusterWriter {
         if (dice < 2) {
             return List.of(sharedAttempt());
         }
-        StreamModel planned = new StreamModel();
+        StreamLengthModel planned = new StreamLengthModel();
         List<AppendAttempt> attempts = new ArrayList<>();
         int size = dice < 7 ? 1 : 2 + random.nextInt(MAX_PIPELINE - 1);
         for (int i = 0; i < size; i++) {
@@ -124,13 +124,13 @@ final class ClusterWriter {
     }
 
     /** Creates an append to private streams that succeeds if all earlier planned appends do. */
-    private AppendAttempt ownAttempt(StreamModel planned) {
+    private AppendAttempt ownAttempt(StreamLengthModel planned) {
         int size = random.nextInt(4) > 0 ? 1 : 2 + random.nextInt(MAX_TRANSACTION - 1);
         List<SentEvent> events = new ArrayList<>();
         for (int i = 0; i < size; i++) {
             String stream = name + "-" + random.nextInt(OWN_STREAMS);
             long length = model.lengthOf(stream) + planned.lengthOf(stream);
-            events.add(new SentEvent(newId(), stream, StreamModel.expectation(length)));
+            events.add(new SentEvent(newId(), stream, StreamLengthModel.expectation(length)));
             planned.setLength(stream, planned.lengthOf(stream) + 1);
         }
         return new AppendAttempt(key, events);
@@ -139,12 +139,14 @@ final class ClusterWriter {
     private AppendAttempt sharedAttempt() {
         String stream = sharedStream(partition);
         String expected =
-                random.nextInt(3) == 0 ? "any" : StreamModel.expectation(model.lengthOf(stream));
+                random.nextInt(3) == 0
+                        ? "any"
+                        : StreamLengthModel.expectation(model.lengthOf(stream));
         return new AppendAttempt(key, List.of(new SentEvent(newId(), stream, expected)));
     }
 
     private UUID newId() {
-        return EventContent.newId(random, random.nextInt(100) < 3);
+        return EventContentGenerator.newId(random, random.nextInt(100) < 3);
     }
 
     /** Sends attempts, and retries each until its outcome is known. */
@@ -190,7 +192,7 @@ final class ClusterWriter {
             long version = positions.get(i).streamVersion();
             require(
                     event.expected().equals("any")
-                            || event.expected().equals(StreamModel.expectation(version)),
+                            || event.expected().equals(StreamLengthModel.expectation(version)),
                     "the expected version of event %d is not before its own: %s",
                     i,
                     attempt);

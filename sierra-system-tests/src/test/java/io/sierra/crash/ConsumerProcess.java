@@ -53,7 +53,7 @@ final class ConsumerProcess implements AutoCloseable {
 
     void signal(String name) throws IOException, InterruptedException {
         requireAlive();
-        ShellCommands.run("/bin/sh", "-c", "kill -" + name + " " + process.pid());
+        ShellCommandRunner.run("/bin/sh", "-c", "kill -" + name + " " + process.pid());
     }
 
     void requireAlive() throws IOException {

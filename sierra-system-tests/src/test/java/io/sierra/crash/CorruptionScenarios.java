@@ -223,7 +223,7 @@ final class CorruptionScenarios {
             throws IOException, InterruptedException {
         corruptCopy(corruption);
         try (ServerProcess server = store.launch()) {
-            StopScenarios.requireStartupFailure(server, reason);
+            ServerShutdownScenarios.requireStartupFailure(server, reason);
         }
         end(description);
     }
@@ -241,7 +241,7 @@ final class CorruptionScenarios {
 
     private void corruptCopy(Corruption corruption) throws IOException {
         Path copy = run.newDirectory("copy");
-        for (Path path : DirectoryTrees.list(intact)) {
+        for (Path path : DirectoryTreeUtils.list(intact)) {
             Path target = copy.resolve(intact.relativize(path).toString());
             if (!Files.isDirectory(target)) {
                 Files.copy(path, target);
@@ -263,6 +263,6 @@ final class CorruptionScenarios {
         }
         run.count("corruptions", 1);
         run.log("passed: %s", description);
-        DirectoryTrees.delete(store.data());
+        DirectoryTreeUtils.delete(store.data());
     }
 }

@@ -2,7 +2,7 @@ package io.sierra.crash;
 
 import static io.sierra.crash.InvariantViolation.require;
 
-import io.sierra.crash.WorkerJournal.LineType;
+import io.sierra.crash.WorkerDeliveryJournal.LineType;
 import java.io.IOException;
 import java.io.RandomAccessFile;
 import java.io.UncheckedIOException;
@@ -12,7 +12,9 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 
-/** Checks a growing {@link WorkerJournal} against the delivery guarantees. Not thread-safe. */
+/**
+ * Checks a growing {@link WorkerDeliveryJournal} against the delivery guarantees. Not thread-safe.
+ */
 final class DeliveryChecker {
     private record StreamGroup(String stream, String group) {}
 
@@ -50,14 +52,14 @@ final class DeliveryChecker {
             throw new UncheckedIOException(e);
         }
         int end = more.length;
-        while (end > 0 && more[end - 1] != WorkerJournal.END.charAt(0)) {
+        while (end > 0 && more[end - 1] != WorkerDeliveryJournal.END.charAt(0)) {
             end--;
         }
         checkedBytes += end;
         for (String text :
                 new String(more, 0, end, StandardCharsets.UTF_8).lines().skip(1).toList()) {
             line++;
-            if (text.endsWith(WorkerJournal.END)) {
+            if (text.endsWith(WorkerDeliveryJournal.END)) {
                 check(text.substring(0, text.length() - 1).split(" ", -1));
             }
         }

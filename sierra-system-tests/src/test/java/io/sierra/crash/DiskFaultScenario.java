@@ -137,7 +137,7 @@ final class DiskFaultScenario {
                         DiskFaultScenario.class.getResourceAsStream("disk-faults.c"))) {
             Files.copy(in, source);
         }
-        ShellCommands.run(
+        ShellCommandRunner.run(
                 "gcc", "-O2", "-shared", "-fPIC", "-o", library + "", source + "", "-ldl");
         return library;
     }

@@ -123,7 +123,7 @@ final class ErasureTracker {
             for (int i = 0; i < attempt.events().size(); i++) {
                 SentEvent event = attempt.events().get(i);
                 Position position = attempt.positions().get(i);
-                ByteBuffer payload = longsOf(EventContent.payloadOf(event.id()));
+                ByteBuffer payload = longsOf(EventContentGenerator.payloadOf(event.id()));
                 if (position.streamVersion() <= erased.getOrDefault(event.stream(), -1L)
                         && payload.remaining() >= 2 * Long.BYTES) {
                     payloads.put(payload.getLong(0), payload.getLong(Long.BYTES));

@@ -17,7 +17,7 @@ final class FileChangeWatcher implements AutoCloseable {
 
     FileChangeWatcher(Path data) throws IOException {
         this.watching = data.getFileSystem().newWatchService();
-        for (Path path : DirectoryTrees.list(data)) {
+        for (Path path : DirectoryTreeUtils.list(data)) {
             if (Files.isDirectory(path)) {
                 watch(path);
             }

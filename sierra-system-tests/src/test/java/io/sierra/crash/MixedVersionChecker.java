@@ -18,21 +18,22 @@ import java.util.TreeSet;
  * violation. Thread-safe.
  */
 final class MixedVersionChecker {
-    private final Set<NewRecordType> unknown;
+    private final Set<VersionGatedRecordType> unknown;
     private final Set<Integer> oldNodes = new TreeSet<>();
-    private final Map<NewRecordType, Long> acknowledged = new EnumMap<>(NewRecordType.class);
+    private final Map<VersionGatedRecordType, Long> acknowledged =
+            new EnumMap<>(VersionGatedRecordType.class);
     private int inFlight;
     private boolean mayHaveUnknown;
 
     /** Starts with all nodes on a release that cannot read the {@code unknown} record types. */
-    MixedVersionChecker(int nodes, Set<NewRecordType> unknown) {
+    MixedVersionChecker(int nodes, Set<VersionGatedRecordType> unknown) {
         this.unknown = unknown;
         for (int node = 0; node < nodes; node++) {
             oldNodes.add(node);
         }
     }
 
-    boolean oldReleaseKnows(NewRecordType kind) {
+    boolean oldReleaseKnows(VersionGatedRecordType kind) {
         return !unknown.contains(kind);
     }
 
@@ -40,12 +41,12 @@ final class MixedVersionChecker {
         return oldNodes.contains(node);
     }
 
-    synchronized long acknowledged(NewRecordType kind) {
+    synchronized long acknowledged(VersionGatedRecordType kind) {
         return acknowledged.getOrDefault(kind, 0L);
     }
 
     /** Records a write before it is sent. */
-    synchronized void onSent(NewRecordType kind) {
+    synchronized void onSent(VersionGatedRecordType kind) {
         if (unknown.contains(kind)) {
             inFlight++;
             mayHaveUnknown |= oldNodes.isEmpty();
@@ -53,7 +54,7 @@ final class MixedVersionChecker {
     }
 
     /** Records the completion of a write that was sent to {@code node}. */
-    synchronized void onEnd(NewRecordType kind, boolean isAcknowledged, int node) {
+    synchronized void onEnd(VersionGatedRecordType kind, boolean isAcknowledged, int node) {
         if (unknown.contains(kind)) {
             inFlight--;
             require(
@@ -76,7 +77,7 @@ final class MixedVersionChecker {
 
     /** Records that the old release has started on a node. */
     synchronized void onOldStart(int node) {
-        for (NewRecordType kind : unknown) {
+        for (VersionGatedRecordType kind : unknown) {
             require(
                     acknowledged(kind) == 0,
                     "the old release starts on node %d, though the cluster has %s",

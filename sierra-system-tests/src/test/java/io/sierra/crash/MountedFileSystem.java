@@ -19,7 +19,7 @@ final class MountedFileSystem implements AutoCloseable {
     static MountedFileSystem tmpfs(Path point, int megabytes)
             throws IOException, InterruptedException {
         Files.createDirectories(point);
-        ShellCommands.run(
+        ShellCommandRunner.run(
                 "mount", "-t", "tmpfs", "-o", "size=" + megabytes + "m", "tmpfs", point + "");
         return new MountedFileSystem(point, null);
     }
@@ -32,7 +32,7 @@ final class MountedFileSystem implements AutoCloseable {
         try (RandomAccessFile file = new RandomAccessFile(image.toFile(), "rw")) {
             file.setLength((long) megabytes << 20);
         }
-        ShellCommands.run("mkfs.ext4", "-q", "-m", "0", image.toString());
+        ShellCommandRunner.run("mkfs.ext4", "-q", "-m", "0", image.toString());
         MountedFileSystem mounts = new MountedFileSystem(point, image);
         mounts.mount();
         return mounts;
@@ -43,16 +43,16 @@ final class MountedFileSystem implements AutoCloseable {
     }
 
     void mount() throws IOException, InterruptedException {
-        ShellCommands.run("mount", "-o", "loop", String.valueOf(image), point.toString());
+        ShellCommandRunner.run("mount", "-o", "loop", String.valueOf(image), point.toString());
     }
 
     void unmount() throws IOException, InterruptedException {
-        ShellCommands.run("umount", point.toString());
+        ShellCommandRunner.run("umount", point.toString());
     }
 
     /** Changes the options of the mount, for example to {@code ro}. */
     void remount(String options) throws IOException, InterruptedException {
-        ShellCommands.run("mount", "-o", "remount," + options, point.toString());
+        ShellCommandRunner.run("mount", "-o", "remount," + options, point.toString());
     }
 
     static boolean canMount() {
@@ -74,7 +74,7 @@ final class MountedFileSystem implements AutoCloseable {
             try (MountedFileSystem _ = mounter.at(directory.resolve("point"))) {
                 return true;
             } finally {
-                DirectoryTrees.delete(directory);
+                DirectoryTreeUtils.delete(directory);
             }
         } catch (IOException _) {
             return false;

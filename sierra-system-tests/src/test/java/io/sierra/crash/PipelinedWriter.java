@@ -33,10 +33,10 @@ final class PipelinedWriter {
     private final AppendLedger ledger;
     private final Workload profile;
     private final SplittableRandom random;
-    private final StreamModel model = new StreamModel();
+    private final StreamLengthModel model = new StreamLengthModel();
     private final List<UUID> keys = new ArrayList<>();
     private final List<AppendAttempt> recent = new ArrayList<>();
-    private StreamModel planned = new StreamModel();
+    private StreamLengthModel planned = new StreamLengthModel();
     private volatile @Nullable String lastRejection;
 
     /**
@@ -55,7 +55,7 @@ final class PipelinedWriter {
         this.profile = profile;
         this.random = random;
         for (int i = 0; i < KEYS; i++) {
-            keys.add(EventContent.newId(random, false));
+            keys.add(EventContentGenerator.newId(random, false));
         }
     }
 
@@ -70,7 +70,7 @@ final class PipelinedWriter {
     }
 
     /** Adopts the stream lengths found by a check. The writer must not be running. */
-    void resume(StreamModel found) {
+    void resume(StreamLengthModel found) {
         for (int key = 0; key < KEYS; key++) {
             for (int i = 0; i < STREAMS_PER_KEY; i++) {
                 model.setLength(stream(key, i), found.lengthOf(stream(key, i)));
@@ -105,7 +105,7 @@ final class PipelinedWriter {
     }
 
     private int sendBatch(RespConnection server) throws IOException {
-        planned = new StreamModel();
+        planned = new StreamLengthModel();
         int size = 1 + random.nextInt(MAX_PIPELINE);
         for (int i = 0; i < size; i++) {
             int dice = random.nextInt(1000);
@@ -148,7 +148,7 @@ final class PipelinedWriter {
         return switch (random.nextInt(8)) {
             case 0 -> "any";
             case 1 -> length > 0 ? "exists" : "empty";
-            default -> StreamModel.expectation(length);
+            default -> StreamLengthModel.expectation(length);
         };
     }
 
@@ -161,7 +161,7 @@ final class PipelinedWriter {
     }
 
     private UUID newId() {
-        return EventContent.newId(random, random.nextInt(100) < profile.largeShare());
+        return EventContentGenerator.newId(random, random.nextInt(100) < profile.largeShare());
     }
 
     private void send(RespConnection server, AppendAttempt attempt) throws IOException {

@@ -27,7 +27,7 @@ final class PostgresServer implements AutoCloseable {
         }
         script = home.resolve("bin/test-postgres").toString();
         folder = Files.createTempDirectory("sierra-postgres").toString();
-        url = ShellCommands.run(script, "start", folder, Integer.toString(address.getPort()));
+        url = ShellCommandRunner.run(script, "start", folder, Integer.toString(address.getPort()));
     }
 
     InetSocketAddress address() {
@@ -57,13 +57,13 @@ final class PostgresServer implements AutoCloseable {
 
     /** Stops the server without a checkpoint, and restarts it. */
     void crash() throws IOException, InterruptedException {
-        ShellCommands.run(script, "crash", folder);
+        ShellCommandRunner.run(script, "crash", folder);
     }
 
     @Override
     public void close() {
         try {
-            ShellCommands.run(script, "stop", folder);
+            ShellCommandRunner.run(script, "stop", folder);
         } catch (IOException e) {
             throw new IllegalStateException(e);
         } catch (InterruptedException e) {

@@ -29,11 +29,11 @@ final class ProjectionMain {
             TypedEvents<RawEvent> events = client.store(EventTypes.raw());
             Processor<RawEvent> copies =
                     events.processor("copies", 1)
-                            .streamsWithPrefix(ClientScenario.ORDERS)
+                            .streamsWithPrefix(ClientFailoverScenario.ORDERS)
                             .shareBy(database);
             Processor<RawEvent> payments =
                     events.processor("payments", 1)
-                            .streamsWithPrefix(ClientScenario.ORDERS)
+                            .streamsWithPrefix(ClientFailoverScenario.ORDERS)
                             .shareBy(database);
             var _ = copies.intoSql(database, ProjectionMain::insert);
             payments.forEach(database, order -> charge(events, order)).join();

@@ -3,7 +3,7 @@ package io.sierra.crash;
 import static io.sierra.crash.InvariantViolation.require;
 
 import io.sierra.client.resp.RespValue;
-import io.sierra.crash.WorkerJournal.LineType;
+import io.sierra.crash.WorkerDeliveryJournal.LineType;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
@@ -28,14 +28,14 @@ final class RawCommandWorker {
     private final String name;
     private final String group;
     private final FailoverClient client;
-    private final WorkerJournal journal;
+    private final WorkerDeliveryJournal journal;
     private final SplittableRandom random;
 
     RawCommandWorker(
             String name,
             String group,
             FailoverClient client,
-            WorkerJournal journal,
+            WorkerDeliveryJournal journal,
             SplittableRandom random) {
         this.name = name;
         this.group = group;
@@ -53,7 +53,9 @@ final class RawCommandWorker {
                 connection = client.connections();
                 read(LineType.GETS, "0");
             } else if (random.nextInt(4) == 0) {
-                claim(WorkersScenario.STREAMS.get(random.nextInt(WorkersScenario.STREAMS.size())));
+                claim(
+                        ConsumerGroupScenario.STREAMS.get(
+                                random.nextInt(ConsumerGroupScenario.STREAMS.size())));
             } else {
                 read(LineType.GETS_NEW, ">");
             }
@@ -64,8 +66,8 @@ final class RawCommandWorker {
         List<Object> words = new ArrayList<>(List.of("XREADGROUP", "GROUP", group, name));
         words.addAll(
                 List.of("COUNT", 1 + random.nextInt(MAX_COUNT), "BLOCK", BLOCK_MILLIS, "STREAMS"));
-        words.addAll(WorkersScenario.STREAMS);
-        words.addAll(Collections.nCopies(WorkersScenario.STREAMS.size(), id));
+        words.addAll(ConsumerGroupScenario.STREAMS);
+        words.addAll(Collections.nCopies(ConsumerGroupScenario.STREAMS.size(), id));
         if (call(words.toArray()) instanceof RespValue.Dictionary streams) {
             for (Map.Entry<String, RespValue> stream : streams.entries().entrySet()) {
                 handle(step, stream.getKey(), stream.getValue());
@@ -74,7 +76,7 @@ final class RawCommandWorker {
     }
 
     private void claim(String stream) throws InterruptedException {
-        int idleMillis = random.nextInt(4) == 0 ? 0 : WorkersScenario.CLAIM_MILLIS;
+        int idleMillis = random.nextInt(4) == 0 ? 0 : ConsumerGroupScenario.CLAIM_MILLIS;
         if (call("XAUTOCLAIM", stream, group, name, idleMillis, "0", "COUNT", MAX_COUNT)
                 instanceof RespValue.Array reply) {
             handle(LineType.GETS, stream, reply.elements().get(1));
@@ -84,13 +86,15 @@ final class RawCommandWorker {
     private void handle(LineType step, String stream, RespValue entries)
             throws InterruptedException {
         List<String> ids =
-                WorkersScenario.elementsOf(entries).stream().map(RawCommandWorker::idOf).toList();
+                ConsumerGroupScenario.elementsOf(entries).stream()
+                        .map(RawCommandWorker::idOf)
+                        .toList();
         ids.forEach(id -> journalStep(step, stream, id));
         for (String id : ids) {
             int dice = random.nextInt(FAULT_ODDS);
             if (dice == 0) {
                 var _ = call("XNACK", stream, group, "FAIL", "IDS", 1, id);
-            } else if (dice > 1 && group.equals(WorkersScenario.PLAIN)) {
+            } else if (dice > 1 && group.equals(ConsumerGroupScenario.PLAIN)) {
                 acknowledge(stream, id);
             } else if (dice > 1) {
                 commit(stream, id);
@@ -99,9 +103,9 @@ final class RawCommandWorker {
     }
 
     private static String idOf(RespValue entry) {
-        String id = WorkersScenario.elementsOf(entry).getFirst().toString();
+        String id = ConsumerGroupScenario.elementsOf(entry).getFirst().toString();
         require(
-                WorkersScenario.numberIn(entry) == versionOf(id),
+                ConsumerGroupScenario.numberIn(entry) == versionOf(id),
                 "another entry's fields: %s",
                 entry);
         return id;
@@ -124,9 +128,9 @@ final class RawCommandWorker {
     private void commit(String stream, String id) throws InterruptedException {
         long version = versionOf(id);
         List<Object> add =
-                new ArrayList<>(List.of("XADD", WorkersScenario.resultsOf(stream, group)));
+                new ArrayList<>(List.of("XADD", ConsumerGroupScenario.resultsOf(stream, group)));
         add.addAll(version % 2 == 0 ? List.of("IDMP", group, id) : List.of());
-        add.addAll(List.of("*", WorkersScenario.FIELD, version));
+        add.addAll(List.of("*", ConsumerGroupScenario.FIELD, version));
         List<RespValue> replies = new ArrayList<>();
         client.callAll(
                 List.of(
@@ -156,7 +160,7 @@ final class RawCommandWorker {
     }
 
     private void backOff(RespValue.Failed rejection) throws InterruptedException {
-        WorkersScenario.requireTransient(rejection);
+        ConsumerGroupScenario.requireTransient(rejection);
         TimeUnit.MILLISECONDS.sleep(RETRY_DELAY_MILLIS);
     }
 

@@ -49,7 +49,7 @@ final class ReleaseBuilder {
         String id;
         try {
             id =
-                    ShellCommands.run(
+                    ShellCommandRunner.run(
                             "git",
                             "-C",
                             home.toString(),
@@ -63,7 +63,7 @@ final class ReleaseBuilder {
         if (!Files.exists(directory.resolve(JAR))) {
             Path building = Files.createTempDirectory(Files.createDirectories(cache()), id + "-");
             try {
-                ShellCommands.run(
+                ShellCommandRunner.run(
                         "/bin/sh",
                         "-c",
                         BUILD,
@@ -73,11 +73,11 @@ final class ReleaseBuilder {
                         System.getProperty("java.home"));
                 // Another clone may have built the same commit in the meantime.
                 if (!Files.exists(directory.resolve(JAR))) {
-                    DirectoryTrees.delete(directory);
+                    DirectoryTreeUtils.delete(directory);
                     Files.move(building, directory, StandardCopyOption.ATOMIC_MOVE);
                 }
             } finally {
-                DirectoryTrees.delete(building);
+                DirectoryTreeUtils.delete(building);
             }
         }
         return directory;

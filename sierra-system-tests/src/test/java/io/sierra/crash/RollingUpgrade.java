@@ -41,7 +41,7 @@ final class RollingUpgrade {
     private final ClusterUnderTest cluster;
     private final SplittableRandom random;
     private final MixedVersionChecker mix;
-    private final NewRecordWriter newRecords;
+    private final VersionGatedRecordWriter newRecords;
     private final TransactionWriter transactions;
     private final List<String> history = new ArrayList<>();
 
@@ -52,7 +52,7 @@ final class RollingUpgrade {
         this.cluster = cluster;
         this.random = run.random();
         this.mix = mix;
-        this.newRecords = new NewRecordWriter(cluster, mix, random.split());
+        this.newRecords = new VersionGatedRecordWriter(cluster, mix, random.split());
         this.transactions =
                 new TransactionWriter(cluster, StoreLayout.SMALL.partitions(), random.split());
     }
@@ -74,11 +74,12 @@ final class RollingUpgrade {
         cluster.awaitMembers();
         MixedVersionChecker mix;
         try (RespConnection server = new RespConnection(cluster.nodes().getFirst().address())) {
-            mix = new MixedVersionChecker(run.nodes(), NewRecordType.unknownTo(server));
+            mix = new MixedVersionChecker(run.nodes(), VersionGatedRecordType.unknownTo(server));
         }
         RollingUpgrade upgrade = new RollingUpgrade(run, release, cluster, mix);
-        try (WorkerGroup group =
-                new WorkerGroup(cluster.nodes().stream().map(ClusterNode::address).toList())) {
+        try (ConsumerGroupWorkload group =
+                new ConsumerGroupWorkload(
+                        cluster.nodes().stream().map(ClusterNode::address).toList())) {
             upgrade.upgrade();
             upgrade.finish(group);
         } catch (InvariantViolation | IOException e) {
@@ -183,7 +184,9 @@ final class RollingUpgrade {
         history.add(node.index() + " old");
         node.use(
                 release,
-                mix.oldReleaseKnows(NewRecordType.ERASURE) ? settingsWithErasing() : QUICK_START);
+                mix.oldReleaseKnows(VersionGatedRecordType.ERASURE)
+                        ? settingsWithErasing()
+                        : QUICK_START);
         node.launch();
         if (!node.server().awaitReady()) {
             var _ = node.server().awaitExit(WAIT_TIMEOUT_SECONDS);
@@ -223,7 +226,7 @@ final class RollingUpgrade {
 
     /** Waits until the cluster has accepted one more write of each feature that is new. */
     private void awaitAllKinds() throws InterruptedException {
-        for (NewRecordType kind : NewRecordType.values()) {
+        for (VersionGatedRecordType kind : VersionGatedRecordType.values()) {
             long before = mix.acknowledged(kind);
             requireWithin(
                     WAIT_TIMEOUT_SECONDS,
@@ -239,7 +242,7 @@ final class RollingUpgrade {
                 () -> "upgraded nodes take no ECHECK");
     }
 
-    private void finish(WorkerGroup group) throws IOException, InterruptedException {
+    private void finish(ConsumerGroupWorkload group) throws IOException, InterruptedException {
         cluster.stopLoad();
         group.finish(cluster.ledger());
         try (RespConnection server = new RespConnection(shuffledNodes().getFirst().address())) {
@@ -251,7 +254,7 @@ final class RollingUpgrade {
             cluster.erased().requireRemovedFromDisk(node.data());
         }
         cluster.report();
-        for (NewRecordType kind : NewRecordType.values()) {
+        for (VersionGatedRecordType kind : VersionGatedRecordType.values()) {
             run.count(kind.toString(), mix.acknowledged(kind));
         }
         run.count("transactions", transactions.stored());

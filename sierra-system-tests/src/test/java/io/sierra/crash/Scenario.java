@@ -25,8 +25,8 @@ record Scenario(String name, String description, List<Requirement> needs, Scenar
         ROOT_AND_MOUNT("root and mount") {
             @Override
             boolean isMet() {
-                return ShellCommands.isRoot()
-                        && ShellCommands.has("mount")
+                return ShellCommandRunner.isRoot()
+                        && ShellCommandRunner.has("mount")
                         && MountedFileSystem.canMount();
             }
         },
@@ -34,15 +34,15 @@ record Scenario(String name, String description, List<Requirement> needs, Scenar
             @Override
             boolean isMet() {
                 return ROOT_AND_MOUNT.isMet()
-                        && ShellCommands.has("mkfs.ext4")
+                        && ShellCommandRunner.has("mkfs.ext4")
                         && MountedFileSystem.canLoop();
             }
         },
         NETWORK_NAMESPACES("root and ip netns") {
             @Override
             boolean isMet() {
-                return ShellCommands.isRoot()
-                        && ShellCommands.has("ip")
+                return ShellCommandRunner.isRoot()
+                        && ShellCommandRunner.has("ip")
                         && ClusterNetwork.isPossible();
             }
         },
@@ -55,7 +55,7 @@ record Scenario(String name, String description, List<Requirement> needs, Scenar
         GCC("gcc") {
             @Override
             boolean isMet() {
-                return ShellCommands.has("gcc");
+                return ShellCommandRunner.has("gcc");
             }
         };
 

@@ -10,22 +10,22 @@ final class ScenarioCatalog {
                     Scenario.of(
                             "kill",
                             "SIGKILL under load, during recovery and during the first start",
-                            KillScenario::run),
-                    Scenario.of("stop", "SIGTERM under load", StopScenarios::terminate),
+                            ServerKillScenario::run),
+                    Scenario.of("stop", "SIGTERM under load", ServerShutdownScenarios::terminate),
                     Scenario.of(
                             "pause",
                             "SIGSTOP and SIGCONT under load",
-                            StopScenarios::pause,
+                            ServerShutdownScenarios::pause,
                             Requirement.LINUX),
                     Scenario.of(
                             "second-server",
                             "a second server on the same directory",
-                            StopScenarios::second),
+                            ServerShutdownScenarios::second),
                     Scenario.of(
                             "embedded",
                             "an embedded store that is interrupted, copied, out of memory"
                                     + " and killed",
-                            EmbeddedScenario::run),
+                            EmbeddedStoreScenario::run),
                     Scenario.of(
                             "damage", "truncated files and flipped bits", CorruptionScenarios::run),
                     Scenario.of(
@@ -48,75 +48,78 @@ final class ScenarioCatalog {
                     Scenario.of(
                             "full-tmpfs",
                             "a full disk, in memory",
-                            DiskScenarios::fullTmpfs,
+                            UnwritableDiskScenarios::fullTmpfs,
                             Requirement.ROOT_AND_MOUNT),
                     Scenario.of(
                             "full-ext4",
                             "a full disk, ext4",
-                            DiskScenarios::fullExt4,
+                            UnwritableDiskScenarios::fullExt4,
                             Requirement.LOOP_DEVICE),
                     Scenario.of(
                             "read-only",
                             "the file system turns read-only under load",
-                            DiskScenarios::readOnly,
+                            UnwritableDiskScenarios::readOnly,
                             Requirement.LOOP_DEVICE),
                     Scenario.of(
                             "cluster-kill",
                             "SIGKILL of one, two or all nodes of a cluster under load",
-                            ClusterScenarios::kill),
+                            ClusterFaultScenarios::kill),
                     Scenario.of(
                             "cluster-leader",
                             "SIGKILL of the busiest leader; measures failover time",
-                            ClusterScenarios::killLeader),
+                            ClusterFaultScenarios::killLeader),
                     Scenario.of(
                             "cluster-restart",
                             "rolling restart with SIGTERM; measures failover time",
-                            ClusterScenarios::restart),
+                            ClusterFaultScenarios::restart),
                     Scenario.of(
                             "cluster-pause",
                             "SIGSTOP of a node for up to 20 seconds",
-                            ClusterScenarios::pause,
+                            ClusterFaultScenarios::pause,
                             Requirement.LINUX),
                     Scenario.of(
                             "cluster-lost-disk",
                             "a node of a cluster starts again with an empty disk",
-                            ClusterScenarios::wipe),
+                            ClusterFaultScenarios::wipe),
                     Scenario.of(
                             "cluster-full-disk",
                             "one node of a cluster has a full disk for a while",
-                            ClusterScenarios::fillDisk,
+                            ClusterFaultScenarios::fillDisk,
                             Requirement.ROOT_AND_MOUNT),
                     Scenario.of(
                             "cluster-network",
                             "full and one-way network partitions between nodes",
-                            ClusterScenarios::cutNetwork,
+                            ClusterFaultScenarios::cutNetwork,
                             Requirement.NETWORK_NAMESPACES),
                     Scenario.of(
                             "trim",
                             "streams are trimmed under load, among kills, backups and restores",
-                            TrimScenario::standalone),
-                    Scenario.of("cluster-trim", "like trim, in a cluster", TrimScenario::inCluster),
+                            StreamTrimScenario::standalone),
+                    Scenario.of(
+                            "cluster-trim",
+                            "like trim, in a cluster",
+                            StreamTrimScenario::inCluster),
                     Scenario.of(
                             "client",
                             "SIGKILL of nodes and of a consumer under the Java client",
-                            ClientScenario::run),
+                            ClientFailoverScenario::run),
                     Scenario.of(
                             "projection",
                             "like client, with a projection, a reaction and a database that"
                                     + " drops connections",
-                            ClientScenario::runWithProjections,
+                            ClientFailoverScenario::runWithProjections,
                             Requirement.POSTGRESQL),
                     Scenario.of(
                             "application",
                             "two releases of an application, upgraded and downgraded amid kills,"
                                     + " locks and silent connections",
-                            ApplicationScenario::run,
+                            ApplicationUpgradeScenario::run,
                             Requirement.LINUX,
                             Requirement.POSTGRESQL),
                     Scenario.of(
                             "workers",
                             "SIGKILL of nodes and of workers that share streams",
-                            WorkersScenario::run),
+                            ConsumerGroupScenario::run),
                     Scenario.of(
                             "first-record",
                             "the first erasure and long stream id in a mixed-version cluster",

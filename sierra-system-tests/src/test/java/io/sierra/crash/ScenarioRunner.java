@@ -50,7 +50,7 @@ final class ScenarioRunner {
                         .formatted(seed, rounds, clusters.asFlags(), scenario.name());
         out.println("=== " + scenario.name() + ": " + replay);
         Path directory = work.resolve(scenario.name());
-        DirectoryTrees.delete(directory);
+        DirectoryTreeUtils.delete(directory);
         Files.createDirectories(directory);
         ScenarioContext run =
                 new ScenarioContext(
@@ -77,7 +77,7 @@ final class ScenarioRunner {
             out.println("FAILED: " + details + "\n    data and logs: " + directory);
             out.println("    again: " + replay);
         } else if (!keep) {
-            DirectoryTrees.delete(directory);
+            DirectoryTreeUtils.delete(directory);
         }
         long millis = (System.nanoTime() - start) / 1_000_000;
         return new Result(scenario.name(), outcome, millis, details);

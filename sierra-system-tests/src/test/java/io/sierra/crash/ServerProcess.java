@@ -91,7 +91,7 @@ final class ServerProcess implements AutoCloseable {
         Path jar = buildOf(home).resolve("sierra-server.jar");
         Path archive = buildOf(home).resolve("sierra-server.jsa");
         if (Files.exists(script) && jar.toFile().lastModified() > archive.toFile().lastModified()) {
-            ShellCommands.run(
+            ShellCommandRunner.run(
                     "/bin/sh",
                     "-c",
                     ". \"$0\"; make_class_archive \"$@\"",
@@ -182,7 +182,7 @@ final class ServerProcess implements AutoCloseable {
     }
 
     void signal(String name) throws IOException, InterruptedException {
-        ShellCommands.run("kill", "-" + name, Long.toString(pid()));
+        ShellCommandRunner.run("kill", "-" + name, Long.toString(pid()));
     }
 
     /** Sends SIGTERM; returns the exit code. */

@@ -97,8 +97,8 @@ final class StoreChecker {
     }
 
     /** Returns the stream lengths as of the last check. */
-    StreamModel streamLengths() {
-        StreamModel model = new StreamModel();
+    StreamLengthModel streamLengths() {
+        StreamLengthModel model = new StreamLengthModel();
         byId.values()
                 .forEach(e ->
                         model.setLength(

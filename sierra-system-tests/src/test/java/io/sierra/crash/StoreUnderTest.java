@@ -152,7 +152,7 @@ final class StoreUnderTest implements AutoCloseable {
     void startLoad() throws IOException {
         stopping = false;
         List<AppendAttempt> absent = List.copyOf(ledger.with(Outcome.ABSENT));
-        StreamModel lengths = checker.streamLengths();
+        StreamLengthModel lengths = checker.streamLengths();
         InetSocketAddress address = server().address();
         for (PipelinedWriter writer : writers) {
             if (checked) {

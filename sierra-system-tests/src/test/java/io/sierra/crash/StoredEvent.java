@@ -33,7 +33,7 @@ record StoredEvent(
         require(
                 isErased(value)
                         || stored.isSystemEvent()
-                        || EventContent.matches(
+                        || EventContentGenerator.matches(
                                 id,
                                 event.text("event_name"),
                                 event.bytes("metadata"),

@@ -30,10 +30,10 @@ final class TransactionWriter implements ClusterUnderTest.LoadClient {
 
     private final FailoverClient client;
     private final AppendLedger ledger;
-    private final ReplyHistory replyHistory;
+    private final ClientReplyHistory replyHistory;
     private final int partitionCount;
     private final SplittableRandom random;
-    private final StreamModel model = new StreamModel();
+    private final StreamLengthModel model = new StreamLengthModel();
     private String lastRejection = "nothing";
     private final AtomicLong stored = new AtomicLong();
     private final AtomicLong storedWithCheck = new AtomicLong();
@@ -82,8 +82,10 @@ final class TransactionWriter implements ClusterUnderTest.LoadClient {
         List<SentEvent> events = new ArrayList<>();
         for (int i = random.nextInt(MAX_EVENTS); i >= 0; i--) {
             String stream = "größe-" + partition + "-" + i;
-            UUID id = EventContent.newId(random, /* large= */ false);
-            events.add(new SentEvent(id, stream, StreamModel.expectation(model.lengthOf(stream))));
+            UUID id = EventContentGenerator.newId(random, /* large= */ false);
+            events.add(
+                    new SentEvent(
+                            id, stream, StreamLengthModel.expectation(model.lengthOf(stream))));
         }
         return new AppendAttempt(ClusterWriter.keyOf(partition), events);
     }

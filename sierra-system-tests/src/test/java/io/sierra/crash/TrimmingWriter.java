@@ -73,12 +73,12 @@ final class TrimmingWriter {
         List<Object> command = new ArrayList<>(List.of("EMAPPEND", key));
         for (int i = random.nextInt(3) == 0 ? random.nextInt(2, 5) : 1; i > 0; i--) {
             ExpectedStream stream = streams.get(random.nextInt(STREAMS));
-            UUID id = EventContent.newId(random, /* large= */ random.nextInt(10) == 0);
+            UUID id = EventContentGenerator.newId(random, /* large= */ random.nextInt(10) == 0);
             Object expected = stream.ids.isEmpty() ? "empty" : stream.ids.size() - 1;
             command.addAll(
                     List.of(
                             stream.name,
-                            EventContent.nameOf(id),
+                            EventContentGenerator.nameOf(id),
                             "EVENT_ID",
                             id,
                             "EXPECTED_VERSION",
@@ -86,9 +86,9 @@ final class TrimmingWriter {
             command.addAll(
                     List.of(
                             "PAYLOAD",
-                            EventContent.payloadOf(id),
+                            EventContentGenerator.payloadOf(id),
                             "METADATA",
-                            EventContent.metadataOf(id)));
+                            EventContentGenerator.metadataOf(id)));
             stream.ids.add(id);
         }
         var _ = callWithRetry(command);
@@ -113,7 +113,7 @@ final class TrimmingWriter {
                         "PARTITION_KEY",
                         key,
                         "EVENT_ID",
-                        EventContent.newId(random, /* large= */ false)));
+                        EventContentGenerator.newId(random, /* large= */ false)));
         long events = callWithRetry(command).asDictionary().number("events");
         require(
                 events == Math.max(0, before - stream.first),

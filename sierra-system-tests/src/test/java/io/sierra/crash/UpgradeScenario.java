@@ -42,7 +42,7 @@ final class UpgradeScenario {
             long seconds = TimeUnit.NANOSECONDS.toSeconds(System.nanoTime() - begin);
             run.log("round %d, from %s, %d s: %s", round, commits.get(turn), seconds, history);
             run.count("upgrades", 1);
-            DirectoryTrees.delete(directory);
+            DirectoryTreeUtils.delete(directory);
         }
     }
 

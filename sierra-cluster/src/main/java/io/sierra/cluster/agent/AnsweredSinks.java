@@ -1,7 +1,7 @@
 package io.sierra.cluster.agent;
 
 import io.sierra.cluster.AppendRequest;
-import io.sierra.cluster.internal.LegacyAppends;
+import io.sierra.cluster.internal.LegacyAppendAdapter;
 import io.sierra.protocol.reply.AppendResult;
 
 /**
@@ -13,7 +13,7 @@ public final class AnsweredSinks {
             new io.sierra.storage.agent.AnsweredSinks();
 
     public void answer(AppendRequest request, AppendResult result) {
-        sinks.answer(LegacyAppends.toCurrent(request), result);
+        sinks.answer(LegacyAppendAdapter.toCurrent(request), result);
     }
 
     public void flush() {

@@ -1,7 +1,7 @@
 package io.sierra.cluster.agent;
 
 import io.sierra.cluster.AppendRequest;
-import io.sierra.cluster.internal.LegacyAppends;
+import io.sierra.cluster.internal.LegacyAppendAdapter;
 import io.sierra.protocol.id.Partitioning;
 import io.sierra.protocol.reply.Failure;
 import io.sierra.storage.SyncPolicy;
@@ -38,7 +38,7 @@ public final class BucketAgent implements Runnable {
     }
 
     public @Nullable Failure offer(AppendRequest request) {
-        return agent.offer(LegacyAppends.toCurrent(request));
+        return agent.offer(LegacyAppendAdapter.toCurrent(request));
     }
 
     public int queued() {

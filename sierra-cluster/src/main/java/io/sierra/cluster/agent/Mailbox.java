@@ -1,7 +1,7 @@
 package io.sierra.cluster.agent;
 
 import io.sierra.cluster.AppendRequest;
-import io.sierra.cluster.internal.LegacyAppends;
+import io.sierra.cluster.internal.LegacyAppendAdapter;
 import java.util.function.Consumer;
 
 /**
@@ -16,7 +16,7 @@ public final class Mailbox {
     }
 
     public boolean offer(AppendRequest request) {
-        return mailbox.offer(LegacyAppends.toCurrent(request));
+        return mailbox.offer(LegacyAppendAdapter.toCurrent(request));
     }
 
     public void execute(Runnable task) {
@@ -32,7 +32,8 @@ public final class Mailbox {
     }
 
     public int drain(Consumer<AppendRequest> consumer, int limit) {
-        return mailbox.drain(request -> consumer.accept(LegacyAppends.toLegacy(request)), limit);
+        return mailbox.drain(
+                request -> consumer.accept(LegacyAppendAdapter.toLegacy(request)), limit);
     }
 
     public int runTasks(int limit) {

@@ -99,7 +99,7 @@ public final class FeatureAgreement {
         this.timeoutNanos = timeout.toNanos();
         this.nanoClock = nanoClock;
         this.proposed = ProposedFeaturesFile.read(device);
-        DiskReserve.keep(device);
+        DiskSpaceReserveFile.keep(device);
     }
 
     /**
@@ -134,7 +134,7 @@ public final class FeatureAgreement {
         try {
             writeFiles(feature, isProposed);
         } catch (IOException e) {
-            if (!DiskReserve.release(device)) {
+            if (!DiskSpaceReserveFile.release(device)) {
                 throw e;
             }
             writeFiles(feature, isProposed);

@@ -1,6 +1,6 @@
 package io.sierra.cluster.replica;
 
-import io.sierra.cluster.internal.LegacyAppends;
+import io.sierra.cluster.internal.LegacyAppendAdapter;
 import io.sierra.cluster.partition.Member;
 import io.sierra.cluster.transport.SendRound;
 import io.sierra.protocol.id.Partitioning;
@@ -659,7 +659,7 @@ public final class ReplicaAgent implements Runnable {
      */
     @Deprecated
     public @Nullable Failure offer(io.sierra.cluster.AppendRequest request) {
-        return offer(LegacyAppends.toCurrent(request));
+        return offer(LegacyAppendAdapter.toCurrent(request));
     }
 
     /**

@@ -1,7 +1,7 @@
 package io.sierra.cluster.replica;
 
 import io.sierra.cluster.MessageKinds;
-import io.sierra.cluster.internal.LegacyAppends;
+import io.sierra.cluster.internal.LegacyAppendAdapter;
 import io.sierra.cluster.partition.Member;
 import io.sierra.cluster.partition.PartitionReplica;
 import io.sierra.protocol.id.Partitioning;
@@ -164,7 +164,7 @@ public final class Replicas {
      */
     @Deprecated
     public @Nullable Failure offer(io.sierra.cluster.AppendRequest request) {
-        return offer(LegacyAppends.toCurrent(request));
+        return offer(LegacyAppendAdapter.toCurrent(request));
     }
 
     /**

@@ -4,14 +4,14 @@ import io.sierra.storage.agent.AppendRequest;
 
 /** One attempt to submit a client's append to the presumed leader. */
 final class AppendAttempt extends AppendRequest {
-    private final ClientAppend append;
+    private final PendingClientAppend append;
     private final int node;
     private final long series;
     private final long step;
     private final long startNanos;
 
     /** Creates an attempt; see {@link AppendOrderGuard} for {@code series} and {@code step}. */
-    AppendAttempt(ClientAppend append, int node, long series, long step, long startNanos) {
+    AppendAttempt(PendingClientAppend append, int node, long series, long step, long startNanos) {
         super(
                 append.command().partitionKey(),
                 append.command().events(),

@@ -70,7 +70,7 @@ final class AppendQueue {
         this.series = firstSeries;
     }
 
-    synchronized @Nullable Failure add(ClientAppend append) {
+    synchronized @Nullable Failure add(PendingClientAppend append) {
         if (closed) {
             return new Failure.ShuttingDown();
         }
@@ -110,7 +110,7 @@ final class AppendQueue {
             beginSeries();
         }
         boolean maySend = isLeaderProven || appends.first() >= nextNumber;
-        ClientAppend append =
+        PendingClientAppend append =
                 leader == Leaders.NONE || isBackingOff || !maySend
                         ? null
                         : appends.from(nextNumber);
@@ -118,7 +118,7 @@ final class AppendQueue {
         return append == null ? null : attempt(append);
     }
 
-    private AppendAttempt attempt(ClientAppend append) {
+    private AppendAttempt attempt(PendingClientAppend append) {
         AppendAttempt attempt =
                 new AppendAttempt(append, leader, series, nextStep, nanoClock.getAsLong());
         nextStep++;
@@ -146,9 +146,9 @@ final class AppendQueue {
     }
 
     /** Records an attempt's result. Returns the append if its reply is now due; otherwise null. */
-    synchronized @Nullable ClientAppend onResult(
+    synchronized @Nullable PendingClientAppend onResult(
             long seriesOfAttempt, long number, RetryDecision decision) {
-        ClientAppend append = appends.get(number);
+        PendingClientAppend append = appends.get(number);
         AppendAttempt last = append == null ? null : append.lastAttempt();
         if (append == null || last == null || last.series() != seriesOfAttempt) {
             return null; // stale or duplicate response
@@ -179,9 +179,9 @@ final class AppendQueue {
     }
 
     /** Schedules retries, and removes and returns the appends that have timed out. */
-    synchronized List<ClientAppend> onTick(long nowNanos) {
+    synchronized List<PendingClientAppend> onTick(long nowNanos) {
         isBackingOff = false;
-        ClientAppend oldest = appends.oldest();
+        PendingClientAppend oldest = appends.oldest();
         if (oldest == null) {
             needsTicks = false;
             return List.of();
@@ -193,7 +193,7 @@ final class AppendQueue {
     }
 
     /** Returns true if a remote leader's response is overdue. Local attempts are never lost. */
-    private boolean isOverdue(ClientAppend append, long nowNanos) {
+    private boolean isOverdue(PendingClientAppend append, long nowNanos) {
         AppendAttempt last = append.lastAttempt();
         return leader != ownNode
                 && last != null
@@ -202,14 +202,14 @@ final class AppendQueue {
     }
 
     /** Rejects further appends, and returns the appends that are still unanswered. */
-    synchronized List<ClientAppend> close() {
+    synchronized List<PendingClientAppend> close() {
         closed = true;
         return removeWhile(_ -> true);
     }
 
-    private List<ClientAppend> removeWhile(Predicate<ClientAppend> condition) {
-        List<ClientAppend> removed = new ArrayList<>();
-        ClientAppend oldest = appends.oldest();
+    private List<PendingClientAppend> removeWhile(Predicate<PendingClientAppend> condition) {
+        List<PendingClientAppend> removed = new ArrayList<>();
+        PendingClientAppend oldest = appends.oldest();
         while (oldest != null && condition.test(oldest)) {
             appends.remove(oldest);
             removed.add(oldest);

@@ -10,7 +10,7 @@ final class AppendRingBuffer {
     private static final int FIRST_LENGTH = 8;
 
     /** The length is a power of two, so the low bits of a sequence number select its slot. */
-    private @Nullable ClientAppend[] slots = new @Nullable ClientAppend[FIRST_LENGTH];
+    private @Nullable PendingClientAppend[] slots = new @Nullable PendingClientAppend[FIRST_LENGTH];
 
     /** Sequence number of the oldest append, or {@link #end} if the buffer is empty. */
     private long first;
@@ -27,7 +27,7 @@ final class AppendRingBuffer {
         return first;
     }
 
-    void add(ClientAppend append) {
+    void add(PendingClientAppend append) {
         if (span() == slots.length) {
             grow();
         }
@@ -36,19 +36,19 @@ final class AppendRingBuffer {
         end++;
     }
 
-    @Nullable ClientAppend oldest() {
+    @Nullable PendingClientAppend oldest() {
         return get(first);
     }
 
     /** Returns the append with this sequence number; null if it has been removed. */
-    @Nullable ClientAppend get(long number) {
+    @Nullable PendingClientAppend get(long number) {
         return number >= first && number < end ? slots[slotOf(number)] : null;
     }
 
     /** Returns the first append at or after this sequence number, or null. */
-    @Nullable ClientAppend from(long number) {
+    @Nullable PendingClientAppend from(long number) {
         for (long candidate = Math.max(number, first); candidate < end; candidate++) {
-            ClientAppend append = slots[slotOf(candidate)];
+            PendingClientAppend append = slots[slotOf(candidate)];
             if (append != null) {
                 return append;
             }
@@ -56,7 +56,7 @@ final class AppendRingBuffer {
         return null;
     }
 
-    void remove(ClientAppend append) {
+    void remove(PendingClientAppend append) {
         slots[slotOf(append.number())] = null;
         while (first < end && slots[slotOf(first)] == null) {
             first++;
@@ -68,8 +68,8 @@ final class AppendRingBuffer {
     }
 
     private void grow() {
-        @Nullable ClientAppend[] old = slots;
-        slots = new @Nullable ClientAppend[2 * old.length];
+        @Nullable PendingClientAppend[] old = slots;
+        slots = new @Nullable PendingClientAppend[2 * old.length];
         for (long number = first; number < end; number++) {
             slots[slotOf(number)] = old[(int) number & (old.length - 1)];
         }

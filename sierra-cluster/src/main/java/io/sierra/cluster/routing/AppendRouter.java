@@ -1,6 +1,6 @@
 package io.sierra.cluster.routing;
 
-import io.sierra.cluster.internal.LegacyAppends;
+import io.sierra.cluster.internal.LegacyAppendAdapter;
 import io.sierra.protocol.command.Command;
 import io.sierra.protocol.id.Partitioning;
 import io.sierra.protocol.reply.AppendResult;
@@ -50,7 +50,8 @@ public final class AppendRouter implements AutoCloseable {
     private final Map<Integer, ForwardedAppendHandler> forwardingNodes = new ConcurrentHashMap<>();
 
     /** Results from remote leaders, held until local readers can see their events. */
-    private final Map<ClientAppend, AppendResult> awaitingVisibility = new ConcurrentHashMap<>();
+    private final Map<PendingClientAppend, AppendResult> awaitingVisibility =
+            new ConcurrentHashMap<>();
 
     /** Whether any queue may need {@link #onTick}. */
     @Published private volatile boolean needsTicks;
@@ -120,7 +121,7 @@ public final class AppendRouter implements AutoCloseable {
         long deadlineNanos = nanoClock.getAsLong() + timeoutNanos;
         Failure rejection =
                 queue.add(
-                        new ClientAppend(
+                        new PendingClientAppend(
                                 request, command, partitionId, attemptSink, deadlineNanos));
         if (rejection == null) {
             needTicks();
@@ -179,7 +180,7 @@ public final class AppendRouter implements AutoCloseable {
 
     private void onLocalResult(AppendAttempt attempt, AppendResult result, RetryDecision decision) {
         AppendQueue queue = queues.get(attempt.partitionId());
-        ClientAppend append = queue.onResult(attempt.series(), attempt.number(), decision);
+        PendingClientAppend append = queue.onResult(attempt.series(), attempt.number(), decision);
         if (append != null) {
             append.answer(result);
             sendAttempts(queue); // later appends may have waited for this result
@@ -221,7 +222,7 @@ public final class AppendRouter implements AutoCloseable {
     private void onAnswer(RouterMessage.Response answer) {
         int partitionId = answer.partitionId();
         AppendResult result = answer.result();
-        ClientAppend append =
+        PendingClientAppend append =
                 queues.get(partitionId)
                         .onResult(answer.series(), answer.number(), RetryDecision.of(result));
         if (append == null) {
@@ -238,7 +239,7 @@ public final class AppendRouter implements AutoCloseable {
         }
     }
 
-    private void onVisible(ClientAppend append) {
+    private void onVisible(PendingClientAppend append) {
         AppendResult result = awaitingVisibility.remove(append);
         if (result != null) {
             append.answerNow(result);
@@ -267,7 +268,7 @@ public final class AppendRouter implements AutoCloseable {
         for (AppendQueue queue : queues) {
             if (queue.needsTicks()) {
                 needsTicks = true;
-                for (ClientAppend append : queue.onTick(nowNanos)) {
+                for (PendingClientAppend append : queue.onTick(nowNanos)) {
                     Failure reason = new Failure.NoLeader(append.partitionId());
                     append.answerNow(new Refused(append.failureOr(reason)));
                 }
@@ -281,7 +282,7 @@ public final class AppendRouter implements AutoCloseable {
     public void close() {
         closed = true;
         for (AppendQueue queue : queues) {
-            for (ClientAppend append : queue.close()) {
+            for (PendingClientAppend append : queue.close()) {
                 append.answerNow(new Refused(append.failureOr(new Failure.ShuttingDown())));
             }
         }
@@ -293,7 +294,7 @@ public final class AppendRouter implements AutoCloseable {
      */
     @Deprecated
     public @Nullable Failure offer(io.sierra.cluster.AppendRequest request) {
-        return offer(LegacyAppends.toCurrent(request));
+        return offer(LegacyAppendAdapter.toCurrent(request));
     }
 
     /**

@@ -1,6 +1,6 @@
 package io.sierra.cluster.routing;
 
-import io.sierra.cluster.internal.LegacyAppends;
+import io.sierra.cluster.internal.LegacyAppendAdapter;
 import io.sierra.protocol.reply.Failure;
 import io.sierra.storage.agent.AppendRequest;
 import org.jspecify.annotations.Nullable;
@@ -21,6 +21,6 @@ public interface LocalAppends {
      */
     @Deprecated
     default @Nullable Failure offer(io.sierra.cluster.AppendRequest request) {
-        return offer(LegacyAppends.toCurrent(request));
+        return offer(LegacyAppendAdapter.toCurrent(request));
     }
 }

@@ -1,7 +1,7 @@
 package io.sierra.cluster.subscription;
 
 import io.sierra.cluster.remote.OlderReleaseException;
-import io.sierra.cluster.subscription.WatchedSources.Entry;
+import io.sierra.cluster.subscription.ReadySourceQueue.Entry;
 import io.sierra.protocol.event.EventSelection;
 import io.sierra.protocol.reply.Failure;
 import io.sierra.storage.concurrent.Published;
@@ -40,7 +40,7 @@ public final class LongPoll {
     private static final int SLICE_EVENTS = 10_000;
 
     private final SubscriptionContext owner;
-    private final WatchedSources sources;
+    private final ReadySourceQueue sources;
     private final Worker worker;
     private final AtomicReference<@Nullable Failure> failure = new AtomicReference<>();
 
@@ -61,7 +61,7 @@ public final class LongPoll {
             Function<int[], Executor> threads) {
         this.owner = owner;
         this.mayWait = mayWait;
-        this.sources = new WatchedSources(sources, owner.tails(), new ArrivalListener());
+        this.sources = new ReadySourceQueue(sources, owner.tails(), new ArrivalListener());
         int[] partitionIds = this.sources.partitionIds();
         Executor executor = task -> threads.apply(partitionIds).execute(task);
         this.worker = new Worker(executor, filter, search, count, reportsPositions, listener);
@@ -95,7 +95,7 @@ public final class LongPoll {
     }
 
     /** Signals the worker when a source has new events or fails. */
-    private final class ArrivalListener implements WatchedSources.Listener {
+    private final class ArrivalListener implements ReadySourceQueue.Listener {
         @Override
         public void onQueued() {
             worker.signal();
@@ -110,7 +110,7 @@ public final class LongPoll {
     }
 
     /** Does the reading, on one thread at a time. */
-    private final class Worker extends SerialTask {
+    private final class Worker extends CoalescingTask {
         private final EventReader reader = owner.reader();
         private final EventFilter filter;
 

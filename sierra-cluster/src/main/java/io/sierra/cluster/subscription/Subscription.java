@@ -1,6 +1,6 @@
 package io.sierra.cluster.subscription;
 
-import io.sierra.cluster.subscription.WatchedSources.Entry;
+import io.sierra.cluster.subscription.ReadySourceQueue.Entry;
 import io.sierra.protocol.reply.Failure;
 import io.sierra.storage.concurrent.Published;
 import io.sierra.storage.read.EventReader;
@@ -77,7 +77,7 @@ public final class Subscription implements Feed {
     private final Queue<Runnable> tasks = new ConcurrentLinkedQueue<>();
 
     /** The streams or partitions being read. Replaced only by the pump. */
-    @Published private volatile WatchedSources sources;
+    @Published private volatile ReadySourceQueue sources;
 
     /** Whether all sources are queued; reading earlier could falsely report being caught up. */
     @Published private volatile boolean started;
@@ -102,8 +102,8 @@ public final class Subscription implements Feed {
         this.outlivesFailures = subscriber.outlivesFailedPartitions();
         this.window = new DeliveryWindow(settings.window(), settings.acknowledgedEnd());
         this.nextCursor = settings.firstCursor();
-        this.pump = new DeliveryPump(threads, settings, new SourcePositions(sources));
-        this.sources = new WatchedSources(sources, tails, pump);
+        this.pump = new DeliveryPump(threads, settings, new SubscriptionPositionsView(sources));
+        this.sources = new ReadySourceQueue(sources, tails, pump);
     }
 
     @Override
@@ -118,7 +118,7 @@ public final class Subscription implements Feed {
         pump.signal();
     }
 
-    private void watch(WatchedSources fresh) {
+    private void watch(ReadySourceQueue fresh) {
         fresh.watch();
         for (Entry entry : fresh.all()) {
             fresh.queue(entry);
@@ -152,9 +152,9 @@ public final class Subscription implements Feed {
         List<EventSource> partitions = new ArrayList<>();
         starts.forEach(
                 (partitionId, next) -> partitions.add(new PartitionSource(partitionId, next)));
-        pump.restart(new SourcePositions(partitions));
+        pump.restart(new SubscriptionPositionsView(partitions));
         sources.unwatch();
-        sources = new WatchedSources(partitions, tails, pump);
+        sources = new ReadySourceQueue(partitions, tails, pump);
         owner.onChanged(this);
         watch(sources);
     }
@@ -215,11 +215,11 @@ public final class Subscription implements Feed {
     }
 
     /** Reads the log and calls the subscriber, on one thread at a time. */
-    private final class DeliveryPump extends SerialTask implements WatchedSources.Listener {
+    private final class DeliveryPump extends CoalescingTask implements ReadySourceQueue.Listener {
         private final boolean reportsCaughtUp;
         private final HeartbeatTimer heartbeat;
         @Published private volatile @Nullable Future<?> timer;
-        private SourcePositions positions;
+        private SubscriptionPositionsView positions;
 
         /** Sources that could not be read, to be retried when {@link #isRetryDue}. */
         private final Set<Entry> unreadable = new LinkedHashSet<>();
@@ -254,7 +254,7 @@ public final class Subscription implements Feed {
         DeliveryPump(
                 Function<int[], Executor> threads,
                 SubscriptionSettings settings,
-                SourcePositions positions) {
+                SubscriptionPositionsView positions) {
             super(
                     task -> threads.apply(sources.partitionIds()).execute(task),
                     owner.archiveThreads());
@@ -313,7 +313,7 @@ public final class Subscription implements Feed {
         }
 
         /** Resets all per-source state when the sources are replaced. */
-        void restart(SourcePositions newPositions) {
+        void restart(SubscriptionPositionsView newPositions) {
             assert isInTask : "only a task of the subscription may change its partitions";
             positions = newPositions;
             unreadable.clear();

@@ -12,8 +12,8 @@ import org.jspecify.annotations.Nullable;
 /** The registry of the watchers that wait for events of partitions and streams. Thread-safe. */
 final class WatcherRegistry {
     private final Partitioning partitioning;
-    private final List<BucketTail> buckets = new ArrayList<>();
-    private final List<PartitionTail> partitions = new ArrayList<>();
+    private final List<BucketCommitNotifier> buckets = new ArrayList<>();
+    private final List<PartitionEventNotifier> partitions = new ArrayList<>();
 
     /** Creates the registry; reads from other nodes run on {@code blockingExecutor}. */
     WatcherRegistry(
@@ -24,10 +24,10 @@ final class WatcherRegistry {
             Executor blockingExecutor) {
         this.partitioning = partitioning;
         for (int id = 0; id < partitioning.bucketCount(); id++) {
-            buckets.add(new BucketTail(offlineReason, executor));
+            buckets.add(new BucketCommitNotifier(offlineReason, executor));
         }
         for (int id = 0; id < partitioning.partitionCount(); id++) {
-            partitions.add(new PartitionTail(id, reader, blockingExecutor));
+            partitions.add(new PartitionEventNotifier(id, reader, blockingExecutor));
         }
     }
 
@@ -37,22 +37,22 @@ final class WatcherRegistry {
     }
 
     void add(int partitionId, EventWatcher watcher) {
-        PartitionTail partition = partitions.get(partitionId);
+        PartitionEventNotifier partition = partitions.get(partitionId);
         bucketOf(partitionId).change(partition, () -> partition.add(watcher));
     }
 
     void remove(int partitionId, EventWatcher watcher) {
-        PartitionTail partition = partitions.get(partitionId);
+        PartitionEventNotifier partition = partitions.get(partitionId);
         bucketOf(partitionId).change(partition, () -> partition.remove(watcher));
     }
 
     void add(int partitionId, StreamLookupKey stream, EventWatcher watcher) {
-        PartitionTail partition = partitions.get(partitionId);
+        PartitionEventNotifier partition = partitions.get(partitionId);
         bucketOf(partitionId).change(partition, () -> partition.add(stream, watcher));
     }
 
     void remove(int partitionId, StreamLookupKey stream, EventWatcher watcher) {
-        PartitionTail partition = partitions.get(partitionId);
+        PartitionEventNotifier partition = partitions.get(partitionId);
         bucketOf(partitionId).change(partition, () -> partition.remove(stream, watcher));
     }
 
@@ -61,7 +61,7 @@ final class WatcherRegistry {
         return partitions.get(partitionId).isWatched();
     }
 
-    private BucketTail bucketOf(int partitionId) {
+    private BucketCommitNotifier bucketOf(int partitionId) {
         return buckets.get(partitioning.bucketOf(partitionId));
     }
 }

@@ -1,8 +1,8 @@
 /**
  * Subscriptions and long polls, which read the log from any position and then follow its end at the
  * consumer's pace. Start with {@link Subscriptions}. A {@link Subscription} or {@link LongPoll}
- * does its own reading, and a {@link PartitionTail} wakes it when there are new events. See
- * docs/internals/architecture.md#subscriptions for the rationale.
+ * does its own reading, and a {@link PartitionEventNotifier} wakes it when there are new events.
+ * See docs/internals/architecture.md#subscriptions for the rationale.
  *
  * <p><b>LATEST</b> is pinned to the watermark at the time of the command. A stream's version at
  * that watermark is looked up later, on a thread that may block on the disk.

@@ -10,7 +10,7 @@ import org.jgroups.util.MaxOneThreadPerSender;
 final class DirectDeliveryPolicy extends MaxOneThreadPerSender {
     @Override
     public boolean process(Message message, boolean outOfBand) {
-        if (!DirectBundler.isDirect(message)) {
+        if (!PerPeerMessageBundler.isDirect(message)) {
             return super.process(message, outOfBand);
         }
         tp.passMessageUp(

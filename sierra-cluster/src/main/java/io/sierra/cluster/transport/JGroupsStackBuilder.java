@@ -83,7 +83,7 @@ final class JGroupsStackBuilder {
     }
 
     private TP tcp() {
-        LinkTcp tcp = new LinkTcp();
+        PeerTcpProtocol tcp = new PeerTcpProtocol();
         tcp.setBindAddress(self.getIpAddress()).setBindPort(self.getPort()).setPortRange(0);
         tcp.tcpNodelay(true)
                 .setSockConnTimeout(500)

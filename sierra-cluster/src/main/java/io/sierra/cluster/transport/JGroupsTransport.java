@@ -19,7 +19,7 @@ import org.slf4j.LoggerFactory;
 /** A {@link PeerTransport} that uses JGroups for discovery, failure detection and connections. */
 public final class JGroupsTransport implements PeerTransport {
     static {
-        JGroupsLog.install();
+        JGroupsLogAdapter.install();
     }
 
     private static final Logger LOG = LoggerFactory.getLogger(JGroupsTransport.class);

@@ -31,7 +31,7 @@ final class PeerLinkRegistry implements Receiver, PeerLink.Owner {
 
     private final PeerId self;
     private final JChannel channel;
-    private final LinkTcp transport;
+    private final PeerTcpProtocol transport;
     private final PeerTransport.Listener listener;
 
     /** Links to all processes in the JGroups view. */
@@ -48,7 +48,7 @@ final class PeerLinkRegistry implements Receiver, PeerLink.Owner {
         this.activeLinks = new AtomicReferenceArray<>(MAX_NODES);
         this.hello = hello;
         this.channel = channel;
-        this.transport = (LinkTcp) channel.getProtocolStack().getTransport();
+        this.transport = (PeerTcpProtocol) channel.getProtocolStack().getTransport();
         this.listener = listener;
         transport.onBroken(this::onBroken);
     }
@@ -210,7 +210,9 @@ final class PeerLinkRegistry implements Receiver, PeerLink.Owner {
             return;
         }
         try {
-            channel.send(DirectBundler.direct(new BytesMessage(link.address(), array, 0, length)));
+            channel.send(
+                    PerPeerMessageBundler.direct(
+                            new BytesMessage(link.address(), array, 0, length)));
         } catch (Exception e) {
             LOG.debug("failed to send a message to node {}: {}", link.id().node(), e.toString());
         }

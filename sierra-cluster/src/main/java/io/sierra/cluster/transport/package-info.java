@@ -4,7 +4,7 @@
  *
  * <p>{@link PeerLinkRegistry} holds a {@link PeerLink} to each remote process. A link exchanges
  * handshakes, queues messages, and packs them into the frames that {@link FrameWriter} documents.
- * Links use the sockets directly through {@link LinkTcp} and {@link PeerConnectionServer}.
+ * Links use the sockets directly through {@link PeerTcpProtocol} and {@link PeerConnectionServer}.
  */
 @NullMarked
 package io.sierra.cluster.transport;

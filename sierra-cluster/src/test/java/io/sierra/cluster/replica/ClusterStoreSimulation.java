@@ -1,12 +1,12 @@
 package io.sierra.cluster.replica;
 
 import static io.sierra.cluster.replica.CommittedEventsModel.violation;
-import static io.sierra.cluster.replica.SimulationWorld.MILLI;
+import static io.sierra.cluster.replica.SimulationEnvironment.MILLI;
 
 import io.sierra.cluster.membership.ClusterSize.Wanted;
 import io.sierra.cluster.membership.Placement;
 import io.sierra.cluster.partition.Member;
-import io.sierra.cluster.sim.NetworkLinks.Topology;
+import io.sierra.cluster.sim.SimulatedNetworkTopology.Topology;
 import io.sierra.storage.DiskContentSearcher;
 import io.sierra.storage.DiskFault;
 import io.sierra.storage.SimulatedDisk;
@@ -42,7 +42,7 @@ final class ClusterStoreSimulation {
 
     private static final long STEP = 100 * MILLI;
 
-    private final SimulationWorld world;
+    private final SimulationEnvironment world;
     private final CommittedEventsModel confirmed;
     private final SimulatedNetwork network;
     private final List<SimulatedServer> servers = new ArrayList<>();
@@ -66,7 +66,7 @@ final class ClusterStoreSimulation {
 
     ClusterStoreSimulation(long seed, SimulationTrace trace) {
         this.world =
-                SimulationWorld.create(
+                SimulationEnvironment.create(
                         RandomGeneratorFactory.of("L64X128MixRandom").create(seed), trace);
         this.confirmed = new CommittedEventsModel(world.partitioning().partitionCount());
         this.network = new SimulatedNetwork(world);

@@ -33,7 +33,8 @@ final class ClusterStoreSimulationTest {
     }
 
     private static void simulate(LongStream seeds) {
-        SimulationRun.assertPasses(SimulateCluster.CLUSTER, ClusterStoreSimulation::tell, seeds);
+        SimulationRun.assertPasses(
+                ClusterSimulationMain.CLUSTER, ClusterStoreSimulation::tell, seeds);
     }
 
     @Test

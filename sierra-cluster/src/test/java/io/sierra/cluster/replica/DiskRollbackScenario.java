@@ -1,7 +1,7 @@
 package io.sierra.cluster.replica;
 
 import static io.sierra.cluster.replica.CommittedEventsModel.violation;
-import static io.sierra.cluster.replica.SimulationWorld.MILLI;
+import static io.sierra.cluster.replica.SimulationEnvironment.MILLI;
 
 import io.sierra.cluster.ClusterStatus.Conflict;
 import io.sierra.storage.EventStore;
@@ -26,7 +26,7 @@ final class DiskRollbackScenario {
     private static final long MOST_BETWEEN_STARTS = 5_000 * MILLI;
     private static final long RECOVERY = 10_000 * MILLI;
 
-    private final SimulationWorld world;
+    private final SimulationEnvironment world;
     private final List<SimulatedServer> servers;
     private final CommittedEventsModel confirmed;
     private final Map<SimulatedServer, MemoryDevice> copies = new LinkedHashMap<>();
@@ -35,7 +35,9 @@ final class DiskRollbackScenario {
     private final Map<SimulatedServer, List<List<StoredEvent>>> known = new HashMap<>();
 
     DiskRollbackScenario(
-            SimulationWorld world, List<SimulatedServer> servers, CommittedEventsModel confirmed) {
+            SimulationEnvironment world,
+            List<SimulatedServer> servers,
+            CommittedEventsModel confirmed) {
         this.confirmed = confirmed;
         this.world = world;
         this.servers = servers;

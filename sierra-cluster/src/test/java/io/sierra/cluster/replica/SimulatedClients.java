@@ -1,7 +1,7 @@
 package io.sierra.cluster.replica;
 
 import static io.sierra.cluster.replica.CommittedEventsModel.violation;
-import static io.sierra.cluster.replica.SimulationWorld.MILLI;
+import static io.sierra.cluster.replica.SimulationEnvironment.MILLI;
 
 import io.sierra.protocol.command.Command;
 import io.sierra.protocol.event.NewEvent;
@@ -35,7 +35,7 @@ final class SimulatedClients {
     private static final int OPEN_APPENDS = 12;
     private static final long ACT_EVERY = 5 * MILLI;
 
-    private final SimulationWorld world;
+    private final SimulationEnvironment world;
     private final List<SimulatedServer> servers;
     private final CommittedEventsModel confirmed;
     private final List<SimulatedAppend> appends = new ArrayList<>();
@@ -56,7 +56,7 @@ final class SimulatedClients {
     private boolean trims;
 
     SimulatedClients(
-            SimulationWorld world,
+            SimulationEnvironment world,
             List<SimulatedServer> servers,
             CommittedEventsModel confirmed,
             boolean trims) {

@@ -18,7 +18,7 @@ import java.util.stream.IntStream;
 
 /** Runs the real {@link Membership} for a simulated node, without threads or JGroups. */
 final class SimulatedMembership {
-    private final SimulationWorld world;
+    private final SimulationEnvironment world;
     private final Wanted wanted;
     private final Device device;
     private final boolean isEmpty;
@@ -29,7 +29,7 @@ final class SimulatedMembership {
     private Map<Integer, Long> fullNodes = Map.of();
 
     SimulatedMembership(
-            SimulationWorld world,
+            SimulationEnvironment world,
             Wanted wanted,
             Device device,
             Identity identity,

@@ -1,23 +1,23 @@
 package io.sierra.cluster.replica;
 
-import io.sierra.cluster.sim.NetworkLinks;
+import io.sierra.cluster.sim.SimulatedNetworkTopology;
 
 /** A faulty network that loses, duplicates, delays and reorders messages, and can cut links. */
 final class SimulatedNetwork {
     private static final int LATE_MILLIS = 2_000;
 
-    private final SimulationWorld world;
-    private final NetworkLinks links;
+    private final SimulationEnvironment world;
+    private final SimulatedNetworkTopology links;
 
     /** Loss, delay and duplication each affect one in this many messages; 0 disables faults. */
     private int faultyOneIn = 50;
 
-    SimulatedNetwork(SimulationWorld world) {
+    SimulatedNetwork(SimulationEnvironment world) {
         this.world = world;
-        this.links = new NetworkLinks(world.nodes(), world.random());
+        this.links = new SimulatedNetworkTopology(world.nodes(), world.random());
     }
 
-    NetworkLinks links() {
+    SimulatedNetworkTopology links() {
         return links;
     }
 
@@ -27,7 +27,7 @@ final class SimulatedNetwork {
 
     /** Reconnects all nodes and disables message faults. */
     void heal() {
-        links.connect(NetworkLinks.Topology.FULL);
+        links.connect(SimulatedNetworkTopology.Topology.FULL);
         faultyOneIn = 0;
     }
 
@@ -36,7 +36,9 @@ final class SimulatedNetwork {
         if (!links.isOpen(from, to) || isFaulty()) {
             return;
         }
-        long delay = 50 * SimulationWorld.MICRO + world.random().nextLong(SimulationWorld.MILLI);
+        long delay =
+                50 * SimulationEnvironment.MICRO
+                        + world.random().nextLong(SimulationEnvironment.MILLI);
         world.time().after(isFaulty() ? delay + late() : delay, delivery);
         if (isFaulty()) {
             world.time().after(delay + late(), delivery);
@@ -54,6 +56,6 @@ final class SimulatedNetwork {
                                 .nextInt(
                                         1,
                                         Integer.SIZE - Integer.numberOfLeadingZeros(LATE_MILLIS));
-        return world.random().nextLong(millis * SimulationWorld.MILLI);
+        return world.random().nextLong(millis * SimulationEnvironment.MILLI);
     }
 }

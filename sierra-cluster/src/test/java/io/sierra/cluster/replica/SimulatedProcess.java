@@ -1,7 +1,7 @@
 package io.sierra.cluster.replica;
 
-import static io.sierra.cluster.replica.SimulationWorld.MICRO;
-import static io.sierra.cluster.replica.SimulationWorld.MILLI;
+import static io.sierra.cluster.replica.SimulationEnvironment.MICRO;
+import static io.sierra.cluster.replica.SimulationEnvironment.MILLI;
 
 import io.sierra.cluster.LatestEnd;
 import io.sierra.cluster.MessageKinds;
@@ -36,7 +36,7 @@ final class SimulatedProcess {
     private static final long CLIENT_TICK = 50 * MILLI;
     private static final long EPOCH_MILLIS = 1_700_000_000_000L;
 
-    private final SimulationWorld world;
+    private final SimulationEnvironment world;
     private final SimulatedDisk disk;
     private final CommittedEventsModel confirmed;
     private final ManuallySteppedReplica replica;
@@ -69,7 +69,7 @@ final class SimulatedProcess {
     }
 
     SimulatedProcess(
-            SimulationWorld world,
+            SimulationEnvironment world,
             int index,
             Wanted wanted,
             SimulatedDisk disk,

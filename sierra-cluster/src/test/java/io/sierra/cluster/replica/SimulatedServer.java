@@ -1,6 +1,6 @@
 package io.sierra.cluster.replica;
 
-import static io.sierra.cluster.replica.SimulationWorld.MILLI;
+import static io.sierra.cluster.replica.SimulationEnvironment.MILLI;
 
 import io.sierra.cluster.membership.ClusterSize.Wanted;
 import io.sierra.cluster.membership.Hello;
@@ -16,7 +16,7 @@ final class SimulatedServer {
     private static final long LOOK_EVERY = 200 * MILLI;
     private static final long BACKGROUND_EVERY = 5 * MILLI;
 
-    private final SimulationWorld world;
+    private final SimulationEnvironment world;
     private final SimulatedNetwork network;
     private final CommittedEventsModel confirmed;
     private final List<SimulatedServer> all;
@@ -29,7 +29,7 @@ final class SimulatedServer {
 
     /** Creates a stopped server with an empty disk; {@code all} will also contain this server. */
     SimulatedServer(
-            SimulationWorld world,
+            SimulationEnvironment world,
             SimulatedNetwork network,
             CommittedEventsModel confirmed,
             List<SimulatedServer> all,
@@ -223,7 +223,7 @@ final class SimulatedServer {
     }
 
     private void send(int node, byte[] message) {
-        world.note("%d > %d: %s", index, node, new LazyMessageText(message));
+        world.note("%d > %d: %s", index, node, new LazyMessageFormatter(message));
         network.send(
                 index,
                 node,

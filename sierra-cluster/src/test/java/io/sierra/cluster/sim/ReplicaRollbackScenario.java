@@ -25,8 +25,8 @@ final class ReplicaRollbackScenario {
     private final Random random;
     private final List<SimulatedNode> nodes;
     private final InvariantChecker history;
-    private final PartitionClients clients;
-    private final VirtualTime time;
+    private final SimulatedPartitionClients clients;
+    private final VirtualTimeScheduler time;
 
     /** By node: the entries that it knew to be committed at its last start. */
     private final Map<SimulatedNode, List<SimulatedEntry>> known = new HashMap<>();
@@ -35,8 +35,8 @@ final class ReplicaRollbackScenario {
             Random random,
             List<SimulatedNode> nodes,
             InvariantChecker history,
-            PartitionClients clients,
-            VirtualTime time) {
+            SimulatedPartitionClients clients,
+            VirtualTimeScheduler time) {
         this.random = random;
         this.nodes = nodes;
         this.history = history;

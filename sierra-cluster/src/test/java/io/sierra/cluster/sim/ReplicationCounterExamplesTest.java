@@ -8,7 +8,7 @@ import io.sierra.cluster.partition.Member;
 import io.sierra.cluster.partition.Message;
 import io.sierra.cluster.partition.ReplicaLog;
 import io.sierra.cluster.partition.Terms;
-import io.sierra.cluster.sim.NetworkLinks.Topology;
+import io.sierra.cluster.sim.SimulatedNetworkTopology.Topology;
 import io.sierra.testing.IntegrationTest;
 import java.util.List;
 import java.util.Random;
@@ -338,7 +338,7 @@ final class ReplicationCounterExamplesTest {
     void x19_retryBeforeCommit_isDeduplicated() {
         stage.elect(a, b);
         stage.exchange(a, b);
-        PartitionClients clients = new PartitionClients(new Random(1));
+        SimulatedPartitionClients clients = new SimulatedPartitionClients(new Random(1));
         a.request(stage.now(), clients.open(/* expectedEvents= */ -1));
         long end = a.log.size();
         a.request(stage.now(), clients.again());
@@ -887,8 +887,8 @@ final class ReplicationCounterExamplesTest {
     void z10_idOfExpiredEvent_canBeReusedOnAllReplicas() {
         stage.elect(a, b);
         stage.exchange(a, b);
-        PartitionClients.AppendCall request =
-                new PartitionClients(new Random(1)).open(/* expectedEvents= */ -1);
+        SimulatedPartitionClients.AppendCall request =
+                new SimulatedPartitionClients(new Random(1)).open(/* expectedEvents= */ -1);
         a.request(stage.now(), request);
         stage.expire(a, 100, 1, 1);
         stage.exchange(a, b);

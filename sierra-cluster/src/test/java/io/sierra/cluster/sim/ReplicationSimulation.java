@@ -7,7 +7,7 @@ import io.sierra.cluster.partition.LogPoint;
 import io.sierra.cluster.partition.Member;
 import io.sierra.cluster.partition.Message;
 import io.sierra.cluster.partition.ReplicaLog;
-import io.sierra.cluster.sim.NetworkLinks.Topology;
+import io.sierra.cluster.sim.SimulatedNetworkTopology.Topology;
 import io.sierra.storage.SimulationTrace;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
@@ -41,9 +41,9 @@ public final class ReplicationSimulation implements SimulatedNode.Network {
     private final Random random;
     private final InvariantChecker history = new InvariantChecker();
     private final List<SimulatedNode> nodes = new ArrayList<>();
-    private final VirtualTime time = new VirtualTime();
-    private final PartitionClients clients;
-    private final NetworkLinks links;
+    private final VirtualTimeScheduler time = new VirtualTimeScheduler();
+    private final SimulatedPartitionClients clients;
+    private final SimulatedNetworkTopology links;
     private final Map<SimulatedNode, SimulatedNode.DiskCopy> copies = new LinkedHashMap<>();
     private final boolean hasFixedMembers;
     private final boolean hasExpiry;
@@ -87,7 +87,7 @@ public final class ReplicationSimulation implements SimulatedNode.Network {
         this.hasFixedMembers = hasFixedMembers;
         this.lastTopology = hasFixedMembers ? lastTopology : Topology.FULL;
         this.hasExpiry = hasExpiry;
-        clients = new PartitionClients(random, hasExpiry);
+        clients = new SimulatedPartitionClients(random, hasExpiry);
         int count = hasFixedMembers ? replicas : replicas + random.nextInt(2);
         boolean grows = !hasFixedMembers && random.nextBoolean();
         for (int i = 0; i < count; i++) {
@@ -104,7 +104,7 @@ public final class ReplicationSimulation implements SimulatedNode.Network {
             }
             node.start(0);
         }
-        links = new NetworkLinks(count, random);
+        links = new SimulatedNetworkTopology(count, random);
         time.after(random.nextInt(TICK_MILLIS), this::tick);
         time.after(CLIENT_MILLIS, this::actAsClients);
     }

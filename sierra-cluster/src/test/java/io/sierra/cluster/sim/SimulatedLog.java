@@ -33,10 +33,10 @@ final class SimulatedLog implements ReplicaLog {
     private final List<Write> unsynced = new ArrayList<>();
 
     private List<SimulatedEntry> durable;
-    private final PendingErasures erasures = new PendingErasures();
+    private final PendingErasureTracker erasures = new PendingErasureTracker();
 
     /** Entries that await compaction into runs; until then they are treated as erased. */
-    private final PendingErasures expiries = new PendingErasures();
+    private final PendingErasureTracker expiries = new PendingErasureTracker();
 
     private long lastGoneIndex;
     private int events;

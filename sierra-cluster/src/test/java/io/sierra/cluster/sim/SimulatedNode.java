@@ -58,7 +58,7 @@ final class SimulatedNode implements ReplicaActions {
 
     /** A reply that is due once {@code index} is committed and {@code round} is acknowledged. */
     private record PendingReply(
-            PartitionClients.AppendCall request, long index, long round, boolean stored) {}
+            SimulatedPartitionClients.AppendCall request, long index, long round, boolean stored) {}
 
     SimulatedNode(
             int index,
@@ -276,7 +276,7 @@ final class SimulatedNode implements ReplicaActions {
     }
 
     /** Handles a client's request, which may be a retry. */
-    void request(long nowMillis, PartitionClients.AppendCall request) {
+    void request(long nowMillis, SimulatedPartitionClients.AppendCall request) {
         PartitionReplica leader = replica;
         if (leader == null || !leader.isServing()) {
             return;

@@ -771,14 +771,15 @@ final class SubscriptionTest {
         StreamSource ahead = stream(new Start.At(9));
         StreamSource behind =
                 StreamSource.of(new StreamStart(A, other, new Start.At(4)), partitioning, log);
-        SourcePositions positions = new SourcePositions(List.of(ahead, behind));
+        SubscriptionPositionsView positions = new SubscriptionPositionsView(List.of(ahead, behind));
         assertThat(positions.size()).isEqualTo(1);
         assertThat(RecordingSubscriber.text(positions)).isEqualTo(" a=4");
     }
 
     @Test
     void positions_partitions_areInTheOrderOfTheSubscription() {
-        SourcePositions positions = new SourcePositions(List.of(partition(2, 5), partition(0, 3)));
+        SubscriptionPositionsView positions =
+                new SubscriptionPositionsView(List.of(partition(2, 5), partition(0, 3)));
         assertThat(positions.size()).isEqualTo(2);
         assertThat(RecordingSubscriber.text(positions)).isEqualTo(" 2=5 0=3");
     }

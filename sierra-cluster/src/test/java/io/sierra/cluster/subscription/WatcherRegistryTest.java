@@ -70,7 +70,7 @@ final class WatcherRegistryTest {
     /** Suppresses the log output of the errors that the tests provoke. */
     @BeforeAll
     static void silence() {
-        ((Logger) LoggerFactory.getLogger(PartitionTail.class)).setLevel(Level.OFF);
+        ((Logger) LoggerFactory.getLogger(PartitionEventNotifier.class)).setLevel(Level.OFF);
     }
 
     @Test

@@ -51,6 +51,6 @@ public enum KeyRule {
         while (end < name.length && name[end] != '}') {
             end++;
         }
-        return end > start && end < name.length ? NameUuid.of(name, start, end) : null;
+        return end > start && end < name.length ? NameBasedUuid.of(name, start, end) : null;
     }
 }

@@ -77,7 +77,7 @@ public final class StreamId {
     public PartitionKey defaultPartitionKey() {
         PartitionKey known = defaultPartitionKey;
         if (known == null) {
-            known = NameUuid.of(utf8, 0, utf8.length);
+            known = NameBasedUuid.of(utf8, 0, utf8.length);
             defaultPartitionKey = known;
         }
         return known;

@@ -1,0 +1,105 @@
+package io.sierra.cluster.routing;
+
+import io.sierra.protocol.command.Command;
+import io.sierra.protocol.reply.AppendResult;
+import io.sierra.protocol.reply.Failure;
+import io.sierra.storage.agent.AppendRequest;
+import io.sierra.storage.agent.AppendSink;
+import org.jspecify.annotations.Nullable;
+
+/** A pending append of a local client. Guarded by the lock of its {@link AppendQueue}. */
+final class PendingClientAppend {
+    private final AppendRequest request;
+    private final Command.Write command;
+    private final int partitionId;
+    private final AppendSink attemptSink;
+    private final long deadlineNanos;
+    private long number;
+    private @Nullable AppendAttempt lastAttempt;
+
+    /** Whether an attempt before the last one may have stored the events. */
+    private boolean mayBeStoredBefore;
+
+    private boolean mayBeStored;
+
+    /** Creates a pending append, whose {@code command} has all event ids and timestamps. */
+    PendingClientAppend(
+            AppendRequest request,
+            Command.Write command,
+            int partitionId,
+            AppendSink attemptSink,
+            long deadlineNanos) {
+        this.request = request;
+        this.command = command;
+        this.partitionId = partitionId;
+        this.attemptSink = attemptSink;
+        this.deadlineNanos = deadlineNanos;
+    }
+
+    Command.Write command() {
+        return command;
+    }
+
+    boolean reportsIdConflictLast() {
+        return request.reportsIdConflictLast();
+    }
+
+    int partitionId() {
+        return partitionId;
+    }
+
+    AppendSink attemptSink() {
+        return attemptSink;
+    }
+
+    /** Returns this append's sequence number in its queue. */
+    long number() {
+        return number;
+    }
+
+    void number(long newNumber) {
+        number = newNumber;
+    }
+
+    boolean isExpired(long nowNanos) {
+        return nowNanos - deadlineNanos >= 0;
+    }
+
+    @Nullable AppendAttempt lastAttempt() {
+        return lastAttempt;
+    }
+
+    void onAttempt(AppendAttempt attempt) {
+        lastAttempt = attempt;
+        mayBeStoredBefore = mayBeStored;
+        mayBeStored = true;
+    }
+
+    /** Returns true if the last attempt's result is final, and false if a retry is needed. */
+    boolean isSettledBy(RetryDecision decision) {
+        return switch (decision) {
+            case DECIDED -> true;
+            case REJECTED, NOT_LEADER -> {
+                // This attempt had no effect, but an earlier attempt may have stored the events.
+                mayBeStored = mayBeStoredBefore;
+                yield decision == RetryDecision.REJECTED && !mayBeStored;
+            }
+            case UNKNOWN -> false;
+        };
+    }
+
+    /** Returns {@code reason}, or an unknown outcome if an attempt may have stored the events. */
+    Failure failureOr(Failure reason) {
+        return mayBeStored ? new Failure.OutcomeUnknown(partitionId) : reason;
+    }
+
+    /** Passes the result to the client's sink without flushing. Call only once. */
+    void answer(AppendResult result) {
+        request.sink().completed(request, result);
+    }
+
+    void answerNow(AppendResult result) {
+        answer(result);
+        request.sink().flush();
+    }
+}

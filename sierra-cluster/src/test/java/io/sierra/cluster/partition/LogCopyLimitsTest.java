@@ -1,0 +1,61 @@
+package io.sierra.cluster.partition;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import org.junit.jupiter.api.Test;
+
+final class LogCopyLimitsTest {
+    private static final int MESSAGE_BYTES = 40_000;
+    private static final int BYTES_PER_SECOND = 10_000_000;
+
+    @Test
+    void sent_atFullSpeed_isLimitedToTheRate() {
+        CopyLimits limits = new CopyLimits(1, BYTES_PER_SECOND);
+        long start = -5_000; // a monotonic clock may be negative
+        long bytes = 0;
+        for (long now = start; now < start + 10_000; ) {
+            now = limits.sent(now, MESSAGE_BYTES);
+            bytes += MESSAGE_BYTES;
+        }
+        assertThat(bytes).isBetween(10L * BYTES_PER_SECOND, 10L * BYTES_PER_SECOND + 1_000_000);
+    }
+
+    @Test
+    void sent_afterIdlePeriod_allowsNoBurst() {
+        CopyLimits limits = new CopyLimits(1, BYTES_PER_SECOND);
+        assertThat(limits.sent(0, MESSAGE_BYTES)).isZero();
+        assertThat(limits.sent(60_000, BYTES_PER_SECOND)).isEqualTo(61_000);
+    }
+
+    @Test
+    void take_allPermitsInUse_blocksLongLogsButNotShortLogs() {
+        CopyLimits limits = new CopyLimits(1, BYTES_PER_SECOND);
+        LogCopyPermit first = new LogCopyPermit(limits);
+        LogCopyPermit second = new LogCopyPermit(limits);
+        LogCopyPermit shortOne = new LogCopyPermit(limits);
+        assertThat(first.take(0, /* isShort= */ false, 0)).isTrue();
+        assertThat(second.take(0, /* isShort= */ false, 0)).isFalse();
+        assertThat(shortOne.take(0, /* isShort= */ true, 0)).isTrue();
+
+        first.end();
+        shortOne.end();
+        assertThat(second.take(100, /* isShort= */ false, 0)).isTrue();
+        assertThat(first.take(100, /* isShort= */ false, 0)).isFalse();
+    }
+
+    /** The receiving node may be stuck, and must not block other copies. */
+    @Test
+    void take_withoutProgress_releasesThePermit() {
+        CopyLimits limits = new CopyLimits(1, BYTES_PER_SECOND);
+        LogCopyPermit stuck = new LogCopyPermit(limits);
+        LogCopyPermit other = new LogCopyPermit(limits);
+        assertThat(stuck.take(0, /* isShort= */ false, 0)).isTrue();
+        assertThat(stuck.take(9_000, /* isShort= */ false, 5)).isTrue();
+        assertThat(stuck.take(18_000, /* isShort= */ false, 5)).isTrue();
+        assertThat(stuck.take(20_000, /* isShort= */ false, 5)).isFalse();
+        assertThat(other.take(20_001, /* isShort= */ false, 0)).isTrue();
+        other.end();
+        assertThat(stuck.take(21_000, /* isShort= */ false, 0)).isFalse();
+        assertThat(stuck.take(30_000, /* isShort= */ false, 0)).isTrue();
+    }
+}

@@ -1,0 +1,30 @@
+package io.sierra.crash;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.Comparator;
+import java.util.List;
+import java.util.stream.Stream;
+
+/** Lists and deletes directory trees. */
+final class DirectoryTreeUtils {
+    private DirectoryTreeUtils() {}
+
+    /** Deletes a directory with its content, if it exists. */
+    static void delete(Path directory) throws IOException {
+        if (!Files.exists(directory)) {
+            return;
+        }
+        for (Path path : list(directory).reversed()) {
+            Files.deleteIfExists(path);
+        }
+    }
+
+    /** Lists a directory recursively, including itself, with parents before children. */
+    static List<Path> list(Path directory) throws IOException {
+        try (Stream<Path> paths = Files.walk(directory)) {
+            return paths.sorted(Comparator.naturalOrder()).toList();
+        }
+    }
+}
