@@ -38,8 +38,8 @@ public record ClusterOptions(
         String version,
         Duration patience) {
     /**
-     * Offset from the cluster port of a node without keys to its failure-detection port. Nodes on
-     * one machine tend to use ports 1, 10, 100 or 1000 apart, which cannot collide below 97 nodes.
+     * Offset from a node's cluster port to its failure-detection port, used only without TLS. Ports
+     * of nodes on one machine are usually 1, 10, 100 or 1000 apart, so fewer than 97 never collide.
      */
     public static final int SECOND_PORT_OFFSET = 97;
 

@@ -69,7 +69,7 @@ public final class LocalNode implements Node {
     /** Cluster-wide partition state; null on a standalone node. */
     private final @Nullable KnownPartitions known;
 
-    /** Null on a standalone node. */
+    /** Reads partitions from other nodes; null on a standalone node. */
     private final @Nullable RemotePartitions remote;
 
     private final SegmentAges ages;

@@ -26,7 +26,7 @@ public final class MessageKinds {
     /** Request to resume commits after {@link #PAUSE}. Body: pause number. */
     public static final byte GO_ON = 54;
 
-    /** Confirms that the sender was still the leader after its pause. Body: pause number. */
+    /** Response: the sender remained leader throughout its commit pause. Body: pause number. */
     public static final byte SURE = 55;
 
     /** Rejects {@link #PAUSE} because of a current or recent pause. Body: pause number. */

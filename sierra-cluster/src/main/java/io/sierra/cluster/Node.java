@@ -115,7 +115,7 @@ public interface Node extends AutoCloseable {
     @Deprecated
     default void showEverywhere(int partitionId, long end) {}
 
-    /** Adds a partition listener that another node's {@link #awaitVisibleOnAllNodes} waits for. */
+    /** Adds a listener that gets the partition id before this node confirms a read barrier. */
     default void onShow(IntConsumer listener) {}
 
     /** Returns the ends of all partitions for a backup, or throws with the reason. Blocks. */
@@ -156,7 +156,7 @@ public interface Node extends AutoCloseable {
         return 0;
     }
 
-    /** Returns true if the bucket's pending tombstones should pause retention. Never blocks. */
+    /** Returns true if so many tombstones await compaction that retention should pause. */
     default boolean hasTooManyOrders(int partitionId) {
         return false;
     }

@@ -24,7 +24,7 @@ public record NodeOptions(
         int writerThreads,
         int subscriptionThreads,
         @Nullable ClusterOptions cluster) {
-    /** Two, so that a thread that is blocked on the disk does not stall all subscriptions. */
+    /** Two threads, so that one blocking disk read does not stall all subscriptions. */
     private static final int DEFAULT_SUBSCRIPTION_THREADS = 2;
 
     public NodeOptions {

@@ -22,7 +22,6 @@ public record ScrubStatus(
     /** Status of a node that does not scrub. */
     public static final ScrubStatus OFF = new ScrubStatus("off", 0, 0, 0, 0, 0, "");
 
-    /** Status before the first pass. */
     static final ScrubStatus WAITING = new ScrubStatus("waiting", 0, 0, 0, 0, 0, "");
 
     ScrubStatus withPassStarted(long planned) {

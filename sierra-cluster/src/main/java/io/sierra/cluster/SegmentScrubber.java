@@ -174,7 +174,7 @@ final class SegmentScrubber {
         CheckCounts run(StoreCheck check) throws IOException;
     }
 
-    /** Checks twice, to ignore transient read errors. */
+    /** Repeats a check that finds corruption, so that transient read errors are ignored. */
     private void checkTwice(StoreFiles files, boolean isThrottled, Scrub scrub) throws IOException {
         List<Finding> first = checkOnce(files, isThrottled, scrub);
         if (first.isEmpty()) {

@@ -239,7 +239,7 @@ final class ClusterErasureTest {
                 .orElseThrow();
     }
 
-    /** The tombstone follows the corruption, so recovery never reads it. */
+    /** The tombstone is stored after the corrupt data, so recovery never reads it. */
     @Test
     void standaloneNode_withOfflinePartition_doesNotReportErasureAsComplete() throws Exception {
         NodeOptions options =

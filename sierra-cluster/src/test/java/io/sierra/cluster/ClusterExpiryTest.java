@@ -21,7 +21,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Tests that lagging replicas receive compact placeholders ("runs") for expired entries (X5). */
+/** Tests that lagging replicas receive one placeholder entry per range of expired entries. */
 @SystemTest
 final class ClusterExpiryTest {
     private static final int NODES = 3;
@@ -114,7 +114,7 @@ final class ClusterExpiryTest {
         awaitDone(asked, NODES);
     }
 
-    /** If node 2 keeps its disk, it has the start of a run and must take only the rest. */
+    /** Unless wiped, node 2 already has the start of the expired range and needs only the rest. */
     @ParameterizedTest
     @ValueSource(booleans = {false, true})
     void laggingReplica_receivesExpiredRanges_andReplicatesThemOnward(boolean isWiped)

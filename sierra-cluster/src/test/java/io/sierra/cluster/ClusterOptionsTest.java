@@ -17,7 +17,7 @@ final class ClusterOptionsTest {
     /** A replication factor of 0 selects the default. */
     @ParameterizedTest
     @CsvSource({"0, 2, 2", "0, 3, 3", "0, 5, 3", "2, 5, 2", "5, 5, 5", "5, 3, 3"})
-    void copiesOn_capsTheReplicationFactorAtTheNodeCount(int factor, int nodes, int copies) {
+    void replicationFactor_isCappedAtTheNodeCount(int factor, int nodes, int copies) {
         assertThat(options(factor, false, null).copiesOn(nodes)).isEqualTo(copies);
     }
 

@@ -34,7 +34,6 @@ import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Tests growing and shrinking a cluster under load. */
 @SystemTest
 final class ClusterResizeTest {
     private static final int FEW = 3;
@@ -175,7 +174,7 @@ final class ClusterResizeTest {
     }
 
     @Test
-    void resize_onStandaloneNode_validatesCountBeforeSuggestingRestart() throws IOException {
+    void resize_onStandaloneNode_validatesNodeCountBeforeSuggestingRestart() throws IOException {
         try (LocalNode node = LocalNode.open(NodeOptions.in(directory))) {
             assertThatIllegalArgumentException()
                     .isThrownBy(() -> node.resize(1))

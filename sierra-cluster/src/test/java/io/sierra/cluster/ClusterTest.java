@@ -18,7 +18,6 @@ import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Tests appends, failover and recovery in a three-node cluster. */
 @IntegrationTest
 final class ClusterTest {
     private static final ExpectedVersion ANY = new ExpectedVersion.Any();
@@ -26,7 +25,7 @@ final class ClusterTest {
     @TempDir Path directory;
 
     @Test
-    void append_onAnyNode_isVisibleThereImmediatelyAndOnAllNodesEventually() throws Exception {
+    void append_isVisibleOnItsNodeImmediately_andOnOtherNodesEventually() throws Exception {
         try (TestCluster cluster = new TestCluster(directory, 3)) {
             cluster.startAll();
             for (int i = 0; i < 30; i++) {

@@ -79,7 +79,7 @@ final class DeprecatedClusterApiTest {
     private final AppendRequest request = new AppendRequest(append(), sink) {};
 
     @Test
-    void appendRouter_routesAnOldRequestToTheLocalLeader() throws Exception {
+    void appendRouter_routesDeprecatedRequestTypeToLocalLeader() throws Exception {
         Visibility visible =
                 new Visibility() {
                     @Override
@@ -112,7 +112,7 @@ final class DeprecatedClusterApiTest {
     }
 
     @Test
-    void node_answersAnOldRequest() throws Exception {
+    void node_acceptsDeprecatedRequestType() throws Exception {
         try (LocalNode node = openNode()) {
             assertThat(node.offer(request)).isNull();
 
@@ -122,7 +122,7 @@ final class DeprecatedClusterApiTest {
     }
 
     @Test
-    void nodeThatImplementsOnlyTheOldOffer_answersCurrentRequests() throws IOException {
+    void nodeWithOnlyDeprecatedOfferMethod_acceptsCurrentRequestType() throws IOException {
         try (LocalNode node = openNode()) {
             assertThat(BlockingAppend.to(new OldNode(node), append()))
                     .isInstanceOf(AppendResult.Appended.class);
@@ -130,7 +130,7 @@ final class DeprecatedClusterApiTest {
     }
 
     @Test
-    void bucketAgent_storesAndAnswers() throws Exception {
+    void deprecatedBucketAgent_storesAppendAndReportsResult() throws Exception {
         try (EventStore store = EventStore.openReplica(FileDevice.open(directory), OPTIONS)) {
             BucketAgent agent =
                     new BucketAgent(
@@ -164,7 +164,7 @@ final class DeprecatedClusterApiTest {
     }
 
     @Test
-    void answeredSinks_flushEachSinkOnce() {
+    void deprecatedAnsweredSinksClass_flushesEachSinkOnce() {
         AnsweredSinks sinks = new AnsweredSinks();
         AppendResult refused = new AppendResult.Refused(new Failure.ShuttingDown());
 
@@ -176,7 +176,7 @@ final class DeprecatedClusterApiTest {
     }
 
     @Test
-    void replicas_deprecatedFoundOfferAndHalt_stillWork() throws Exception {
+    void deprecatedReplicasMethods_stillBootstrapAppendAndPause() throws Exception {
         try (EventStore store = EventStore.openReplica(FileDevice.open(directory), OPTIONS)) {
             PartitionTable table = new PartitionTable(1);
             ReplicaContext context =
@@ -277,7 +277,7 @@ final class DeprecatedClusterApiTest {
     }
 
     @Test
-    void pollListenerWithTheOldOnEnd_isNotified() throws Exception {
+    void pollListener_overridingDeprecatedOnEnd_isNotified() throws Exception {
         try (EventStore store = EventStore.open(directory, OPTIONS);
                 Subscriptions subscriptions =
                         new Subscriptions(
@@ -300,7 +300,7 @@ final class DeprecatedClusterApiTest {
     }
 
     @Test
-    void leftCopies_withoutRemoteReplicas_sendsNoRequests() throws IOException {
+    void deprecatedLeftCopiesClass_withoutRemoteReplicas_sendsNoRequests() throws IOException {
         try (EventStore store = EventStore.open(directory, OPTIONS)) {
             assertThat(store.append(event())).isInstanceOf(AppendResult.Appended.class);
             List<byte[]> sent = new ArrayList<>();
@@ -322,7 +322,7 @@ final class DeprecatedClusterApiTest {
     }
 
     @Test
-    void messageKinds_areClassified() {
+    void deprecatedMessageTypeChecks_stillClassifyMessages() {
         assertThat(RemotePartitions.isForThis(MessageKinds.READ)).isTrue();
         assertThat(RemotePartitions.isForThis(MessageKinds.ACK)).isFalse();
         assertThat(Replicas.isForReplicas(MessageKinds.ACK)).isTrue();

@@ -35,7 +35,6 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
-/** Tests the background scrub of a node with corrupt files. */
 @Timeout(60)
 @IntegrationTest
 final class SegmentScrubberTest {
@@ -146,7 +145,7 @@ final class SegmentScrubberTest {
         }
     }
 
-    /** A pass may take days, so corruption must be acted on before it ends. */
+    /** A scrub pass may take days, so corruption must be handled before the pass ends. */
     @Test
     void corruptionFoundByPass_takesPartitionOfflineBeforePassEnds() throws IOException {
         try (EventStore store = EventStore.open(directory, STORE)) {
@@ -167,7 +166,7 @@ final class SegmentScrubberTest {
         }
     }
 
-    /** Options under which no regular pass finds the corruption: far too slow, or disabled. */
+    /** Scrub options under which the periodic pass finds nothing: far too slow, or disabled. */
     static Stream<ScrubOptions> passesThatFindNothing() {
         return Stream.of(SLOW, OFF);
     }

@@ -135,7 +135,6 @@ public final class TestCluster implements AutoCloseable {
         nodes[index] = node;
     }
 
-    /** Wipes the disk of a stopped node. */
     void wipe(int index) throws IOException {
         try (Stream<Path> files = Files.walk(options(index).directory())) {
             for (Path file : files.sorted(Comparator.reverseOrder()).toList()) {

@@ -31,7 +31,6 @@ final class AppendAttempt {
     record SentEvent(UUID id, String stream, String expected) {}
 
     record Position(int partitionId, long partitionSequence, long streamVersion) {
-        /** Parses an EAPPEND reply. */
         static Position of(Dictionary reply) throws IOException {
             return new Position(
                     (int) reply.number("partition_id"),

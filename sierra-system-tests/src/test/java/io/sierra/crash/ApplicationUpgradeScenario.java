@@ -30,7 +30,7 @@ final class ApplicationUpgradeScenario implements AutoCloseable {
     /** Time allowed for the read model to catch up: several of the client's 30-second timeouts. */
     private static final int WAIT_TIMEOUT_SECONDS = 240;
 
-    /** The deployment change or fault of one round. */
+    /** The deployment change or fault that one iteration of the scenario applies. */
     private enum Step {
         UPGRADE,
         DOWNGRADE,

@@ -41,7 +41,6 @@ final class ClientFailoverScenario {
     /** Maximum pause between appends when projections run, which need more time per event. */
     private static final int MAX_DELAY_MILLIS = 100;
 
-    /** Prefix of the order streams' ids. */
     static final String ORDERS = "größe-";
 
     private final ScenarioContext run;

@@ -3,10 +3,9 @@ package io.sierra.crash;
 import io.sierra.testing.SystemTest;
 import org.junit.jupiter.api.Test;
 
-/** Runs the short scenarios that kill cluster nodes. */
 @SystemTest
 final class ClusterCrashTest extends AbstractScenarioTest {
-    /** The leader is killed in the first round, and all nodes in the second. */
+    /** The scenario kills the leader in its first iteration, and all nodes in its second. */
     @Test
     void killedNodes_loseNoAcknowledgedEvent() throws Exception {
         run("cluster-kill", /* rounds= */ 2);

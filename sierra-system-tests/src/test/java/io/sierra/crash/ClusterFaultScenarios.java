@@ -168,7 +168,8 @@ final class ClusterFaultScenarios {
                         ROUNDS_PER_CLUSTER,
                         1,
                         cluster -> {
-                            cluster.awaitMembers(); // an earlier second loss could lose data
+                            cluster.awaitMembers(); // losing a second disk before this could lose
+                            // data
                             ClusterNode node =
                                     cluster.nodes().get(run.random().nextInt(run.nodes()));
                             node.kill();
@@ -210,7 +211,6 @@ final class ClusterFaultScenarios {
         }
     }
 
-    /** Drops or delays packets between some nodes. */
     static void cutNetwork(ScenarioContext run) throws IOException, InterruptedException {
         try (ClusterNetwork network = ClusterNetwork.create(run.nodes())) {
             Path directory = run.newDirectory("cluster");

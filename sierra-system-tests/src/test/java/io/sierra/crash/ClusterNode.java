@@ -58,7 +58,6 @@ final class ClusterNode implements AutoCloseable {
         return place.data();
     }
 
-    /** Returns the address that clients connect to. */
     InetSocketAddress address() {
         return place.clients();
     }
@@ -106,7 +105,6 @@ final class ClusterNode implements AutoCloseable {
                 String.join("\n  ", server().log()));
     }
 
-    /** Sends SIGKILL. */
     void kill() throws IOException, InterruptedException {
         server().kill();
         run.count("kills", 1);

@@ -184,7 +184,6 @@ final class ClusterUnderTest implements AutoCloseable {
         requireNoViolation();
     }
 
-    /** Throws the first violation that a client has found. */
     void requireNoViolation() {
         RuntimeException violation = violations.poll();
         if (violation != null) {
@@ -221,7 +220,6 @@ final class ClusterUnderTest implements AutoCloseable {
         return null;
     }
 
-    /** An action that kills or stops a node. */
     interface NodeFault {
         void inject() throws IOException, InterruptedException;
     }
@@ -350,7 +348,6 @@ final class ClusterUnderTest implements AutoCloseable {
         }
     }
 
-    /** Adds the clients' results to the summary. */
     void report() {
         run.count("acknowledged", ledger.events(Outcome.STORED));
         run.count("rejected", ledger.events(Outcome.REJECTED));

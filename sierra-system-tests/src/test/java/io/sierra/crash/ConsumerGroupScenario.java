@@ -348,7 +348,7 @@ final class ConsumerGroupScenario {
                 count);
     }
 
-    /** Searches a node's log, the only trace of group state that the node has silently repaired. */
+    /** Fails if the node's log shows that it repaired inconsistent consumer group state. */
     private void requireNoInconsistency(ClusterNode node) {
         try (Stream<String> lines =
                 Files.lines(run.directory().resolve("node" + node.index() + ".log"))) {

@@ -39,7 +39,6 @@ final class ConsumerGroupWorkload implements AutoCloseable {
     private volatile String lastRejection = "nothing";
     private volatile @Nullable RuntimeException failure;
 
-    /** Starts the members. */
     ConsumerGroupWorkload(List<InetSocketAddress> nodes) {
         this.nodes = nodes;
         for (int i = 0; i < nodes.size(); i++) {

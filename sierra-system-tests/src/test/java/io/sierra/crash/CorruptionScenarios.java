@@ -142,7 +142,6 @@ final class CorruptionScenarios {
                 files -> Files.write(files.file("buckets/00000/damage.json"), new byte[0]));
     }
 
-    /** Expects that no event is lost and appends succeed. */
     private void expectNoLoss(String description, Corruption corruption)
             throws IOException, InterruptedException {
         startWith(description, corruption);

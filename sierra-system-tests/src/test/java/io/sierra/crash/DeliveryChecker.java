@@ -135,7 +135,6 @@ final class DeliveryChecker {
                 count);
     }
 
-    /** Adds the deliveries to the summary. */
     void report(ScenarioContext run) {
         for (Map<Long, EntryHistory> streamGroup : entries.values()) {
             for (EntryHistory history : streamGroup.values()) {

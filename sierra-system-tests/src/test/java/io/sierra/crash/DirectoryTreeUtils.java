@@ -7,7 +7,6 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.stream.Stream;
 
-/** Lists and deletes directory trees. */
 final class DirectoryTreeUtils {
     private DirectoryTreeUtils() {}
 

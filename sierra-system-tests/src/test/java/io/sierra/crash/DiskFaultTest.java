@@ -4,7 +4,6 @@ import io.sierra.testing.SystemTest;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Runs the short scenarios with a failing or full disk. */
 @SystemTest
 final class DiskFaultTest extends AbstractScenarioTest {
     @ParameterizedTest

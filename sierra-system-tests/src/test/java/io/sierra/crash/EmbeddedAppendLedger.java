@@ -40,7 +40,7 @@ final class EmbeddedAppendLedger {
 
     /** Writes the ledger file of one process. Thread-safe. */
     static final class Recorder implements AutoCloseable {
-        /** A stream rather than a FileChannel, which an interrupt would close. */
+        /** The ledger file; not a FileChannel, because an interrupt would close that. */
         private final FileOutputStream file;
 
         Recorder(Path path) throws IOException {

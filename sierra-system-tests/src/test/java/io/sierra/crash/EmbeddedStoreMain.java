@@ -28,7 +28,7 @@ import org.jspecify.annotations.Nullable;
  * cleanly at the end of the input.
  */
 final class EmbeddedStoreMain {
-    /** Uses small segments, so that they roll over often. */
+    /** Store options with small segments, so that segments roll over often. */
     static final StoreOptions OPTIONS =
             StoreOptions.defaults().withPartitioning(8, 2).withSegmentSizeBytes(2 << 20);
 

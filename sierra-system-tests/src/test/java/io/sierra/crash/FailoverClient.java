@@ -47,7 +47,6 @@ final class FailoverClient implements AutoCloseable {
         void onReply(int index, RespValue reply) throws IOException;
     }
 
-    /** Returns the index of the current node. */
     int node() {
         return node;
     }

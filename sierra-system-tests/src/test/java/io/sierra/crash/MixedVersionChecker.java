@@ -45,7 +45,6 @@ final class MixedVersionChecker {
         return acknowledged.getOrDefault(kind, 0L);
     }
 
-    /** Records a write before it is sent. */
     synchronized void onSent(VersionGatedRecordType kind) {
         if (unknown.contains(kind)) {
             inFlight++;
@@ -75,7 +74,6 @@ final class MixedVersionChecker {
         mayHaveUnknown |= oldNodes.isEmpty() && inFlight > 0;
     }
 
-    /** Records that the old release has started on a node. */
     synchronized void onOldStart(int node) {
         for (VersionGatedRecordType kind : unknown) {
             require(

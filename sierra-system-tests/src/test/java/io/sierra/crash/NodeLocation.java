@@ -28,7 +28,7 @@ record NodeLocation(Path data, InetSocketAddress clients, InetSocketAddress peer
 
     private static final int RANGES = 48;
 
-    /** Holds the last port of the range to reserve it, since stopped nodes' ports look free. */
+    /** A socket on the last port, which reserves the port range even while nodes are stopped. */
     private static @Nullable ServerSocket claim;
 
     /** Allocates a loopback location for each node, on free ports unless {@code --port} is set. */
@@ -80,7 +80,6 @@ record NodeLocation(Path data, InetSocketAddress clients, InetSocketAddress peer
         return new NodeLocation(directory, clients, peers, limits);
     }
 
-    /** Formats an address for a setting. */
     static String text(InetSocketAddress address) {
         return address.getAddress().getHostAddress() + ":" + address.getPort();
     }

@@ -124,7 +124,7 @@ final class RawCommandWorker {
         }
     }
 
-    /** Stores a result with its XACK. Odd versions omit IDMP, so only XACK deduplicates them. */
+    /** Stores a result and its XACK atomically; only even versions also deduplicate with IDMP. */
     private void commit(String stream, String id) throws InterruptedException {
         long version = versionOf(id);
         List<Object> add =

@@ -29,7 +29,6 @@ final class RespConnection implements AutoCloseable {
     private final RespReader reader;
     private final Deque<ReplyHandler> handlers = new ArrayDeque<>();
 
-    /** Connects and sends HELLO 3. */
     RespConnection(InetSocketAddress server) throws IOException {
         this(server, TIMEOUT_MILLIS);
     }

@@ -7,7 +7,6 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.stream.Collectors;
 
-/** Runs scenarios in turn and reports their results. */
 final class ScenarioRunner {
     private final Path home;
     private final Path work;

@@ -1,6 +1,6 @@
 package io.sierra.crash;
 
-/** A scenario cannot run on this machine. */
+/** Thrown if a scenario cannot run on this machine. */
 final class ScenarioSkippedException extends RuntimeException {
     private static final long serialVersionUID = 1L;
 

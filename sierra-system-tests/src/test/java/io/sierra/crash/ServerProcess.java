@@ -175,7 +175,6 @@ final class ServerProcess implements AutoCloseable {
         return log().stream().filter(line -> line.contains(text)).findFirst().orElse(null);
     }
 
-    /** Sends SIGKILL. */
     void kill() throws IOException, InterruptedException {
         process.destroyForcibly();
         var _ = awaitExit(TIMEOUT_SECONDS);

@@ -14,7 +14,7 @@ final class ServerShutdownScenarios {
     private static final int LOAD_MILLIS = 700;
     private static final int PAUSE_MILLIS = 3_000;
 
-    /** A generous limit, because other tests may load the machine. Benchmarks measure recovery. */
+    /** Maximum recovery time; generous, because other tests may load the machine. */
     private static final long MAX_RECOVERY_MILLIS = 20_000;
 
     private static final int EXIT_SECONDS = 60;

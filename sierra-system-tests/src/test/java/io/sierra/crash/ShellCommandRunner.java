@@ -6,7 +6,6 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Arrays;
 
-/** Runs external commands. */
 final class ShellCommandRunner {
     private ShellCommandRunner() {}
 

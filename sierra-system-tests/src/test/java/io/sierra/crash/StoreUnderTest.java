@@ -356,7 +356,6 @@ final class StoreUnderTest implements AutoCloseable {
         }
     }
 
-    /** Adds the clients' results to the summary. */
     void report() {
         run.count("acknowledged", ledger.events(Outcome.STORED));
     }

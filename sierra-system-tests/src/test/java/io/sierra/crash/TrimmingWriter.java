@@ -36,7 +36,7 @@ final class TrimmingWriter {
         final String name;
         final List<UUID> ids = new ArrayList<>();
 
-        /** Every value that {@link #first} has had. */
+        /** Every version that has ever been the stream's oldest untrimmed version. */
         final NavigableSet<Integer> firsts = new TreeSet<>(List.of(0));
 
         int first;

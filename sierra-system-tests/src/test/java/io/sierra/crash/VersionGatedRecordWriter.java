@@ -26,7 +26,7 @@ import org.jspecify.annotations.Nullable;
 final class VersionGatedRecordWriter implements ClusterUnderTest.LoadClient {
     private static final int MAX_PAUSE_MILLIS = 400;
 
-    /** Longer than a node works on any command, so that no command executes after its timeout. */
+    /** Client timeout; exceeds any command's duration, so no command runs after timing out. */
     private static final int TIMEOUT_MILLIS = 60_000;
 
     /** Error codes after which the outcome of a write is unknown. */
@@ -51,7 +51,7 @@ final class VersionGatedRecordWriter implements ClusterUnderTest.LoadClient {
         this.random = random;
     }
 
-    /** Pauses or resumes writing. Only a pause lets a fully upgraded cluster downgrade. */
+    /** Pauses or resumes writing, so that a fully upgraded cluster can still be downgraded. */
     void setPaused(boolean paused) {
         isPaused = paused;
     }

@@ -37,7 +37,6 @@ final class WorkerDeliveryJournal {
         out = new FileOutputStream(file.toFile(), /* append= */ true);
     }
 
-    /** Logs that a worker is about to request entries. */
     void asks(String worker) {
         write(LineType.ASKS + " " + worker);
     }

@@ -62,7 +62,7 @@ public final class FeatureAgreement {
     private final long timeoutNanos;
     private final LongSupplier nanoClock;
 
-    /** Contents of {@link ProposedFeaturesFile}; after a crash the store may lack one of them. */
+    /** Features that await agreement. After a crash, one may not be enabled in the store yet. */
     private Set<String> proposed;
 
     private @Nullable String lastProblem;
@@ -236,7 +236,7 @@ public final class FeatureAgreement {
             if (since == null) {
                 return null;
             }
-            // A node that just exited still appears up, and proposing rules out a downgrade.
+            // A node that just exited still appears up, and a proposal would block its downgrade.
             for (int node : unconfirmed) {
                 if (!peers.isHeardSince(node, since)) {
                     return isOverdue(feature) ? unconfirmedBy(node, feature) : null;

@@ -123,7 +123,7 @@ public record Hello(
         return new Release(version, protocol.newest());
     }
 
-    /** Returns true if this handshake, compared with the last (or null), may move partitions. */
+    /** Returns true if a change from the previous handshake (null if none) may move partitions. */
     public boolean changesTargets(@Nullable Hello before) {
         return before == null
                 || incarnation != before.incarnation

@@ -36,7 +36,7 @@ public final class Membership {
     private Resize resize;
     private Wanted wanted;
 
-    /** This node's {@link Features}; none are enabled while it is empty and in no cluster. */
+    /** The {@link Features} to announce; an empty node outside any cluster has none enabled. */
     private Hello.Knowledge knowledge = new Hello.Knowledge(Features.KNOWN, Set.of());
 
     /** Replica placement for {@link #size}; null while the size is unknown. */
@@ -271,7 +271,7 @@ public final class Membership {
                 : null;
     }
 
-    /** Marks a node as down, unless it has since reconnected with another incarnation. */
+    /** Marks a node as down, unless it has already reconnected with another incarnation. */
     public void onGone(int node, long incarnation) {
         Peer peer = peers.get(node);
         if (peer != null && peer.incarnation == incarnation) {
@@ -328,7 +328,7 @@ public final class Membership {
         return node == nodeIndex || (peer != null && peer.isUp);
     }
 
-    /** Returns the free bytes, by node index, of the live nodes with full disks, self included. */
+    /** Returns the free bytes of each live node whose disk is full, including this node. */
     public Map<Integer, Long> fullNodes(Hello.Room own) {
         Map<Integer, Long> full = new HashMap<>();
         if (own.isFull()) {

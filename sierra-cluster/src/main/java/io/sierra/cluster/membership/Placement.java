@@ -140,7 +140,7 @@ public final class Placement {
             balance();
         }
 
-        /** Balances replica counts, since the new node's leaderships may come from few nodes. */
+        /** Evens out replica counts after the new node has taken over its leaderships. */
         private void balance() {
             int most = extreme(/* sign= */ 1);
             int least = extreme(/* sign= */ -1);
@@ -225,7 +225,9 @@ public final class Placement {
             return -1;
         }
 
-        /** Finalizer of SplitMix64 (Steele, Lea and Flood, 2014) over both numbers. */
+        /**
+         * Hashes a partition id and node index with the SplitMix64 finalizer (Steele et al., 2014).
+         */
         private static long mix(int partitionId, int node) {
             long z = ((long) partitionId << Integer.SIZE | node) + 0x9E37_79B9_7F4A_7C15L;
             z = (z ^ (z >>> 30)) * 0xBF58_476D_1CE4_E5B9L;

@@ -29,7 +29,7 @@ import java.util.Set;
  * @param oldest oldest supported version
  */
 public record Protocol(int newest, int oldest) {
-    /** First version in which nodes pause for a backup. */
+    /** First protocol version in which nodes pause commits for a backup. */
     public static final int WITH_CUTS = 2;
 
     /** First version in which nodes exchange {@link Resize} requests. */
@@ -53,7 +53,7 @@ public record Protocol(int newest, int oldest) {
     /** First version that supports the cluster-wide read barrier. */
     static final int WITH_SHOW = 5;
 
-    /** First version that supports counting streams by prefix on a remote replica. */
+    /** First protocol version that can count streams by prefix on a remote replica. */
     static final int WITH_PREFIX_COUNTS = 5;
 
     /** First version in which nodes announce their TLS addresses. */
@@ -83,7 +83,7 @@ public record Protocol(int newest, int oldest) {
     /** Assumed for nodes that report no range, which predate version 2. */
     static final Protocol FIRST = new Protocol(1, 1);
 
-    /** Returns the range to announce for a store; it excludes nodes unaware of needed features. */
+    /** Returns the version range to announce, which excludes nodes too old for these features. */
     public static Protocol ownWith(Set<String> features) {
         return Features.UNLISTED.containsAll(features)
                 ? OWN

@@ -13,7 +13,7 @@ public final class Releases {
         return !release.equals(byNode.put(node, release));
     }
 
-    /** Returns an error if a node's release lacks a capability; null if not, or if never seen. */
+    /** Returns an error message if the node is known to lack the capability; otherwise null. */
     public @Nullable String refusalOf(Capability capability, int node) {
         Release release = byNode.get(node);
         return release == null || release.has(capability)

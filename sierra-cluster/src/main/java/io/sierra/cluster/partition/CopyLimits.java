@@ -9,7 +9,7 @@ public final class CopyLimits {
 
     private static final long MICROS_PER_MILLI = 1_000;
 
-    /** How far senders may run ahead of the rate; partitions check about this often. */
+    /** How far a log copy may run ahead of the rate limit; about the interval between checks. */
     private static final long AHEAD_MICROS = 50 * MICROS_PER_MILLI;
 
     private static final long SECOND_MICROS = 1_000 * MICROS_PER_MILLI;

@@ -23,7 +23,7 @@ final class LeaderState implements ReplicaRole {
     /** Durable end of the leader's own log, which counts like any other replica (rule K1). */
     long ownMatch;
 
-    /** The last round of APPEND messages sent. */
+    /** The leader's most recent broadcast round of APPEND messages. */
     Message.Round round;
 
     long checkedAtMillis = Long.MIN_VALUE / 2;
@@ -37,7 +37,7 @@ final class LeaderState implements ReplicaRole {
     /** Time until which appends are held back for the leadership transfer. */
     long heldUntil;
 
-    /** Whether a request needs a new round to verify the leadership (rule C5). */
+    /** Whether a request needs a new heartbeat round to verify the leadership (rule C5). */
     boolean isRoundWanted;
 
     /** Progress of all members except the leader, ordered by node index. */
@@ -51,25 +51,24 @@ final class LeaderState implements ReplicaRole {
         /** Index up to which the member's durable log equals the leader's. */
         long match;
 
-        /** Number of the last round that started before the leader learned of {@link #match}. */
+        /** The last heartbeat round that started before the leader learned of {@link #match}. */
         long matchRound;
 
         /** Index of the entry to be sent next; runs ahead of {@link #match}. */
         long next;
 
-        /** The commit index last sent to the member. */
         long sentCommitIndex = -1;
 
-        /** The last round that the member has acknowledged. */
+        /** The last heartbeat round that the member has acknowledged. */
         Message.Round echoed;
 
-        /** Number of the last round sent to the member. */
+        /** Number of the last heartbeat round sent to the member. */
         private long sentRound;
 
-        /** Send time of the first message after the member had acknowledged all earlier rounds. */
+        /** When the leader began to wait for the member's outstanding acknowledgement. */
         private long waitingSinceMillis;
 
-        /** Round in which {@link #next} was last rewound; earlier rejections are stale. */
+        /** Heartbeat round in which {@link #next} was last rewound; older rejections are stale. */
         long rewindRound;
 
         /** Index to which {@link #next} was last rewound; a repeat means nothing was stored. */
@@ -91,7 +90,7 @@ final class LeaderState implements ReplicaRole {
 
         private record InFlightBatch(long lastIndex, long bytes) {}
 
-        /** Records that the member is sent a message in the given round. */
+        /** Records that the member is sent a message in the given heartbeat round. */
         void onRoundSent(long round, long nowMillis) {
             if (echoed.number() >= sentRound) {
                 waitingSinceMillis = nowMillis;
@@ -99,7 +98,7 @@ final class LeaderState implements ReplicaRole {
             sentRound = round;
         }
 
-        /** Returns true if the member has owed a response since before the given time. */
+        /** Returns true if a message sent to the member before this time is still unanswered. */
         boolean isSilentSince(long millis) {
             return echoed.number() < sentRound
                     && Math.max(waitingSinceMillis, echoed.sentAtMillis()) < millis;
@@ -110,12 +109,11 @@ final class LeaderState implements ReplicaRole {
             return match == lastIndex && sentCommitIndex == commitIndex;
         }
 
-        /** Records the entries as in flight. */
         void sent(List<ReplicaLog.Entry> entries) {
             if (!entries.isEmpty()) {
                 long bytes = 0;
                 for (ReplicaLog.Entry entry : entries) {
-                    next += entry.span(); // a run spans several indexes (X5)
+                    next += entry.span(); // an expired range spans several indexes (X5)
                     bytes += entry.lengthBytes();
                 }
                 sent.addLast(new InFlightBatch(next - 1, bytes));
@@ -134,7 +132,7 @@ final class LeaderState implements ReplicaRole {
             next = Math.max(next, match + 1);
         }
 
-        /** Rewinds, so that all entries from {@code index} are resent. */
+        /** Moves the send position back, so that all entries from {@code index} are resent. */
         void rewindTo(long index) {
             next = index;
             sent.clear();
@@ -231,7 +229,7 @@ final class LeaderState implements ReplicaRole {
         return progress == null || progress.hasLostData ? 0 : progress.match;
     }
 
-    /** Returns true if a quorum has no response outstanding from before the given time. */
+    /** Returns true if a quorum has answered every message sent before the given time. */
     boolean hearsMajority(long millis, Configuration configuration, Member self) {
         int hearing = 0;
         for (Member voter : configuration.voters()) {
@@ -243,7 +241,7 @@ final class LeaderState implements ReplicaRole {
         return hearing >= configuration.majority();
     }
 
-    /** Returns true if a quorum has acknowledged the given round or a later round. */
+    /** Returns true if a quorum has acknowledged the given heartbeat round or a later one. */
     boolean isEchoed(long roundNumber, Configuration configuration, Member self) {
         int echoing = 0;
         for (Member voter : configuration.voters()) {

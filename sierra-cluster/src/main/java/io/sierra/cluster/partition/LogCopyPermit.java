@@ -2,7 +2,7 @@ package io.sierra.cluster.partition;
 
 /** A leader's permit to copy its log to joining members. A node has only a few such permits. */
 final class LogCopyPermit {
-    /** Time without progress after which a leader releases its permit and backs off as long. */
+    /** A copy that stalls for this long loses its permit, and waits as long before retrying. */
     private static final long STALL_TIMEOUT_MILLIS = 10_000;
 
     private static final long NEVER = Long.MIN_VALUE / 2;

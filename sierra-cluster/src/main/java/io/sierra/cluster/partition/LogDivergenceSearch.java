@@ -29,7 +29,7 @@ final class LogDivergenceSearch {
         long index = append.previous().index();
         compare(index, append.previous().term(), log);
         for (ReplicaLog.Entry entry : append.entries()) {
-            index += entry.span(); // a run spans several indexes (X5)
+            index += entry.span(); // an expired range spans several indexes (X5)
             compare(index, entry.term(), log);
         }
     }

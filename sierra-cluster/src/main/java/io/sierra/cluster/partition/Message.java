@@ -47,7 +47,7 @@ public sealed interface Message {
             List<ReplicaLog.Entry> entries,
             long watermark)
             implements Message {
-        /** Tells the receiver that it has lost acknowledged data (rule A8). */
+        /** Commit index value that tells the receiver it has lost acknowledged data (rule A8). */
         static final long FORGOTTEN = -1;
     }
 

@@ -25,7 +25,7 @@ public final class PartitionReplica {
 
     private static final int MAX_YIELDS = 3;
 
-    /** Maximum consecutive batches to one member, since reading the log delays other members. */
+    /** Maximum consecutive batches to one member, because reading the log delays other members. */
     private static final int MESSAGES_AT_ONCE = 3;
 
     /** A member that lags by fewer entries than this may become a voter or the leader. */
@@ -68,7 +68,6 @@ public final class PartitionReplica {
     private long deadline;
     private long promised;
 
-    /** Highest term seen in any message. */
     private long highestTerm;
 
     private long commitIndex;
@@ -98,10 +97,10 @@ public final class PartitionReplica {
     /** Extra election timeout that applies while the leader is idle. */
     private long idleAllowance;
 
-    /** Index of a committed configuration that excludes this replica, which its log may lack. */
+    /** Log index of a committed configuration that removed this replica; may be absent locally. */
     private long leftOutAt;
 
-    /** The last round of APPENDs that this replica acknowledged; its term is in the next field. */
+    /** The last heartbeat round that this replica acknowledged. */
     private Message.@Nullable Round lastAnswered;
 
     private long lastAnsweredTerm;
@@ -231,7 +230,7 @@ public final class PartitionReplica {
         return leading.round.number() + 1;
     }
 
-    /** Returns true if this replica leads and a quorum has acknowledged the given round. */
+    /** Returns true if this replica leads and a quorum has acknowledged the heartbeat round. */
     public boolean isEchoed(long round) {
         return role instanceof LeaderState leading
                 && leading.isEchoed(round, log.configuration(), self);
@@ -323,7 +322,7 @@ public final class PartitionReplica {
         }
     }
 
-    /** Records entries that the owner appended as leader, even if it has since stepped down. */
+    /** Records entries that were appended as leader, even if this replica no longer leads. */
     public void onAppended(long nowMillis) {
         now = nowMillis;
         if (role instanceof LeaderState leading) {
@@ -428,7 +427,7 @@ public final class PartitionReplica {
         sendToOtherVoters(new Message.Probe(promised, handOver));
     }
 
-    /** Returns true if enough voters could elect this replica; else a term would be wasted (A9). */
+    /** Returns true if a quorum of voters has not diverged, so an election can succeed (A9). */
     private boolean mayHaveMajority(Configuration configuration) {
         return divergedMembers.isEmpty()
                 || configuration.voters().stream()
@@ -672,7 +671,9 @@ public final class PartitionReplica {
         });
     }
 
-    /** Returns true if this round was already acknowledged; commit updates need no second ACK. */
+    /**
+     * Returns true if this heartbeat round was already acknowledged, and so needs no second ACK.
+     */
     private boolean isLastAnswered(long term, Message.Round round) {
         return lastAnsweredTerm == term && round.equals(lastAnswered);
     }
@@ -719,8 +720,7 @@ public final class PartitionReplica {
         }
         for (int i = 0; i < entries.size() && index < settled; i++) {
             ReplicaLog.Entry entry = entries.get(i);
-            // Logs may diverge inside a run, which the hash chain cannot show once it is split
-            // (X5).
+            // Logs may diverge inside an expired range, where the hash chain cannot reveal it (X5).
             index = Math.min(index + entry.span(), settled);
             if (differs(index, entry.term(), settled)) {
                 return index;
@@ -749,7 +749,9 @@ public final class PartitionReplica {
         return known < 0 ? term > log.termAt(settled) : term != known;
     }
 
-    /** Abandons the candidacy because the donor lacks locally committed entries (rule A9). */
+    /**
+     * Abandons the candidacy, because the log being fetched lacks locally committed entries (A9).
+     */
     private void rejectDonor(Member donor) {
         divergedMembers.add(donor);
         follow(null, times.election());
@@ -787,7 +789,7 @@ public final class PartitionReplica {
         return matched;
     }
 
-    /** Drops the leading indexes of a run, which the local log already has (rule X5). */
+    /** Drops the leading indexes of an expired range, which the local log already has (rule X5). */
     private static List<ReplicaLog.Entry> dropPrefix(List<ReplicaLog.Entry> entries, long indexes) {
         if (indexes == 0) {
             return entries;
@@ -811,7 +813,7 @@ public final class PartitionReplica {
         return lastIndexOf(previousIndex, entries.subList(0, written));
     }
 
-    /** Returns the last index that the entries cover; a run covers several (rule X5). */
+    /** Returns the last index that the entries cover; an expired range covers several (rule X5). */
     private static long lastIndexOf(long previousIndex, List<ReplicaLog.Entry> entries) {
         long index = previousIndex;
         for (ReplicaLog.Entry entry : entries) {
@@ -949,7 +951,7 @@ public final class PartitionReplica {
     private void sendOnce(LeaderState leading, LeaderState.MemberProgress progress) {
         List<ReplicaLog.Entry> entries =
                 mayTakeEntries(progress) ? log.entriesFrom(progress.next) : List.of();
-        // Index 0 matches every log, and neither commits nor acknowledges anything (A10).
+        // An APPEND after index 0 matches every log, and commits or acknowledges nothing (A10).
         long previous =
                 !entries.isEmpty() || log.isTermAtHand(progress.next - 1) ? progress.next - 1 : 0;
         progress.onRoundSent(leading.round.number(), now);
@@ -993,7 +995,7 @@ public final class PartitionReplica {
         if (progress == null || progress.hasLostData) {
             return;
         }
-        // ACKs of earlier rounds are exempt, since they may predate the entries.
+        // Ignore ACKs of earlier heartbeat rounds, because they may predate the entries.
         if (ack.round().number() > progress.matchRound && ack.last() < progress.match) {
             leading.onLostData(progress);
             return;
@@ -1189,7 +1191,9 @@ public final class PartitionReplica {
         return some.size() + others.size() - 2 * some.stream().filter(others::contains).count();
     }
 
-    /** Transfers leadership before leaving (M2d). Attempts are spaced, as each stalls appends. */
+    /**
+     * Transfers leadership before this replica is removed (M2d); rate-limited, as appends stall.
+     */
     private void leave(LeaderState leading) {
         if (leading.successor != null || now < nextLeave) {
             return;

@@ -23,13 +23,15 @@ public interface ReplicaLog {
         /** Returns the encoded size of this entry in a message. */
         int lengthBytes();
 
-        /** Returns the number of log indexes that this entry covers: 1, unless it is a run. */
+        /**
+         * Returns the number of log indexes that this entry covers: 1, except for an expired range.
+         */
         default long span() {
             return 1;
         }
 
         /**
-         * Returns this run without its first indexes. The log that writes the result re-chains it.
+         * Returns this expired range without its first indexes; the log recomputes its hash chain.
          *
          * @param indexes how many to drop: at least one, and fewer than {@link #span}
          */
@@ -42,7 +44,9 @@ public interface ReplicaLog {
     /** Returns the term and index of the last entry. */
     LogPoint end();
 
-    /** Returns the last index covered by any run, even a run of length 1; 0 if there is none. */
+    /**
+     * Returns the last index covered by any expired range, even of length 1; 0 if there is none.
+     */
     default long lastGoneIndex() {
         return 0;
     }

@@ -13,7 +13,7 @@ sealed interface ReplicaRole
 
     /** A replica in the pre-vote phase, which asks whether the other voters hear a leader. */
     final class Probing implements ReplicaRole {
-        /** Until this time, a requested leadership transfer survives hearing the leader. */
+        /** Deadline until which a leadership transfer continues despite the leader's heartbeats. */
         final long askedUntil;
 
         /** Log ends of the voters that hear no leader. */

@@ -163,7 +163,7 @@ final class ClusterReader implements EventReader {
     @Override
     public ExpiredRange expiredRange(int partitionId, long firstSequence, long endSequence)
             throws IOException {
-        // As in a scan, use the latest watermark: a lagging replica may lack the tombstones.
+        // Use the latest watermark, because a lagging replica may lack the tombstones.
         long watermark = Math.max(endSequence, watermark(partitionId));
         if (isHere(partitionId, watermark)) {
             return store.expiredRange(partitionId, firstSequence, endSequence);

@@ -4,7 +4,6 @@ import io.sierra.cluster.routing.MessageReader;
 import io.sierra.cluster.routing.MessageWriter;
 import io.sierra.storage.bucket.EraseStatus;
 
-/** Encodes a node's erasure progress for another node. */
 final class EraseStatusCodec {
     private EraseStatusCodec() {}
 

@@ -5,7 +5,6 @@ import io.sierra.cluster.routing.MessageWriter;
 import io.sierra.storage.read.EventCounts;
 import java.util.TreeMap;
 
-/** Encodes {@link EventCounts} for another node. */
 final class EventCountsCodec {
     private EventCountsCodec() {}
 

@@ -7,7 +7,6 @@ import io.sierra.storage.read.StreamKey;
 import java.util.ArrayList;
 import java.util.List;
 
-/** Encodes {@link ExpiredRange} for another node. */
 final class ExpiredRangeCodec {
     private ExpiredRangeCodec() {}
 

@@ -31,7 +31,7 @@ public final class FormerReplicas {
     /** By partition id: version of the first tombstone that this process has not yet applied. */
     private final AtomicLongArray followed;
 
-    /** By partition id: version of the next tombstone to apply ahead of the local log. */
+    /** By partition id: version of the next tombstone to fetch for a replica whose disk is full. */
     private final AtomicLongArray appliedAhead;
 
     public FormerReplicas(EventStore store, RemotePartitions remote) {

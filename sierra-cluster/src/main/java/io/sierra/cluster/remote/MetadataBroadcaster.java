@@ -59,12 +59,12 @@ final class MetadataBroadcaster {
         }
     }
 
-    /** Returns true if, at the last broadcast, some node lacked a locally led partition. */
+    /** Returns true if the last broadcast had recipients: nodes that lack a partition led here. */
     boolean hasListeners() {
         return hasListeners;
     }
 
-    /** Sends the changed metadata, or {@code everything} to make up for losses and restarts. */
+    /** Sends changed metadata, or all of it if {@code everything}, to recover from message loss. */
     void tell(boolean everything) {
         boolean found = false;
         Map<Integer, MessageWriter> messages = new HashMap<>();

@@ -42,7 +42,7 @@ sealed interface ReadRequest {
 
     int SEARCH_PARTITION = 12;
 
-    /** Returns the partitions to read. A node that lacks any of them up to its end declines. */
+    /** Returns the partitions to read; a node that lags in any of them rejects the request. */
     List<PartitionBound> parts();
 
     /** Returns the capability that the receiver needs; null if all releases support the request. */

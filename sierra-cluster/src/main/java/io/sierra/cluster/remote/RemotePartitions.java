@@ -299,7 +299,7 @@ public final class RemotePartitions implements AutoCloseable {
         return metadata.hasListeners();
     }
 
-    /** Broadcasts changed (or all) partition metadata to nodes without a replica. One thread. */
+    /** Broadcasts changed (or all) metadata to nodes without a replica. Not thread-safe. */
     public void tell(boolean everything) {
         metadata.tell(everything);
     }

@@ -72,7 +72,6 @@ final class RemoteReadClient implements AutoCloseable {
         this.sender = sender;
     }
 
-    /** Builds the request for a subset of partitions. */
     interface RequestFactory {
         ReadRequest about(List<ReadRequest.PartitionBound> parts);
     }

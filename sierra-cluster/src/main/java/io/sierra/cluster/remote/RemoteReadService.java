@@ -67,7 +67,7 @@ final class RemoteReadService implements AutoCloseable {
     /** Runs requests that wait for other nodes, so that they do not occupy reader threads. */
     private final ExecutorService blockingThreads = Executors.newVirtualThreadPerTaskExecutor();
 
-    /** This handler and those below are set before the transport starts its threads. */
+    /** Reports erasure progress. All handlers are set before the transport starts its threads. */
     private ErasuresHere erasures;
 
     private ShowHere show = (_, _) -> {};
@@ -363,7 +363,7 @@ final class RemoteReadService implements AutoCloseable {
         };
     }
 
-    /** Finishes running reads: the store may be closed then. */
+    /** Waits for running reads to finish, after which the store may be closed. */
     @Override
     public void close() {
         threads.shutdown();

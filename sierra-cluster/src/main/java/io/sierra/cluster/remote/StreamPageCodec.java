@@ -9,7 +9,6 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 
-/** Encodes a {@link StreamPage} for another node. */
 final class StreamPageCodec {
     private StreamPageCodec() {}
 

@@ -63,7 +63,6 @@ final class LocalReplica implements ReplicaActions {
     /** Whether the last attempt to write {@link #unwrittenPromise} found the disk full. */
     private boolean lacksRoom;
 
-    /** Number of the last write submitted to the disk. */
     private long submittedWrite;
 
     /** Number of the last write that is durable. */
@@ -216,7 +215,7 @@ final class LocalReplica implements ReplicaActions {
         checkForConflict();
     }
 
-    /** Logs a divergence once two checks agree, since a minority-backed leader is short-lived. */
+    /** Warns of a log divergence only if two checks in a row find it, as it may be transient. */
     private void checkForConflict() {
         Conflict now = log.conflictFrom(protocol.divergedFrom());
         if (now != null && now.equals(conflict) && !now.equals(loggedConflict)) {

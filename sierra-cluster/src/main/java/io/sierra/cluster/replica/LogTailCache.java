@@ -85,7 +85,7 @@ final class LogTailCache {
         return found;
     }
 
-    /** Once all is on disk, evicts the entries that all replicas have, then any over the limit. */
+    /** After a disk write, evicts fully replicated entries, then the oldest over the size limit. */
     void onWritten(long sharedIndex) {
         while (size() > 0 && (firstIndex <= sharedIndex || bytes > maxBytes)) {
             bytes -= entries.get(start).lengthBytes();

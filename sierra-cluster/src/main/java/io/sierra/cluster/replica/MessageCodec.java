@@ -20,7 +20,6 @@ import java.nio.ByteOrder;
 import java.util.ArrayList;
 import java.util.List;
 
-/** Encodes messages between replicas. */
 final class MessageCodec {
     private static final int POINT_LENGTH = 2 * Long.BYTES;
     private static final int ROUND_LENGTH = 2 * Long.BYTES;

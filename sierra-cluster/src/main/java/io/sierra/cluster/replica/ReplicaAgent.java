@@ -37,10 +37,9 @@ public final class ReplicaAgent implements Runnable {
     /** Maximum number of queued appends: some tens of milliseconds of work. */
     private static final int MAILBOX_CAPACITY = 16_384;
 
-    /** Maximum number of appends per batch. */
     private static final int APPEND_LIMIT = 4_096;
 
-    /** Maximum tasks per batch. Each may carry 40 KB, which a leader resends if the ACK is late. */
+    /** Maximum tasks per batch. Each may carry 40 KB of entries, which are resent if acked late. */
     private static final int TASK_LIMIT = 16;
 
     /** Minimum interval between ticks, which run due timers and retries. */
@@ -99,7 +98,7 @@ public final class ReplicaAgent implements Runnable {
     private static final class OwnedBucket {
         final Bucket bucket;
 
-        /** Ordered by partition id. */
+        /** The bucket's replicas, ordered by partition id. */
         final List<LocalReplica> replicas = new ArrayList<>();
 
         /** Each replica's next timer deadline, cached so that a tick need not visit them all. */
@@ -188,7 +187,7 @@ public final class ReplicaAgent implements Runnable {
         }
     }
 
-    /** See {@link WriterPause}. One task both pauses and verifies, so the leader cannot change. */
+    /** Pauses this thread for a snapshot, and verifies its leaderships in the same task. */
     void pause(WriterPause pause) {
         mailbox.execute(() -> {
             List<WriterPause.Led> led = new ArrayList<>();

@@ -109,7 +109,7 @@ public final class Replicas {
         received.forEach((agent, envelopes) -> agent.receive(node, envelopes, length));
     }
 
-    /** Makes all replicas new members that keep their logs but void their votes and ACKs (M5). */
+    /** Gives all replicas a new member identity, which keeps their logs but voids votes (M5). */
     public void beginIncarnation(Member member) {
         self = member;
         agents.forEach(agent -> agent.beginIncarnation(member));

@@ -40,12 +40,12 @@ final class StoreBackedLog implements ReplicaLog {
     private final LogTailCache recent;
     private final LogTermCache terms = new LogTermCache();
 
-    /** Cached in decoded form, because the protocol reads it constantly. */
+    /** The current voters, cached in decoded form because the protocol reads them constantly. */
     private Configuration configuration;
 
     private long configurationIndex;
 
-    /** Cached, because the protocol reads it constantly. */
+    /** The term and index of the last entry, cached because the protocol reads it constantly. */
     private LogPoint end;
 
     /** End of the last expired run received from another node; local runs are already committed. */
@@ -320,7 +320,7 @@ final class StoreBackedLog implements ReplicaLog {
         return lastLengthBytes;
     }
 
-    /** Records that all entries are on disk; no replica needs those up to {@code sharedIndex}. */
+    /** Records that all entries are on disk, and fully replicated up to {@code sharedIndex}. */
     void onWritten(long sharedIndex) {
         recent.onWritten(sharedIndex);
     }

@@ -6,7 +6,7 @@ package io.sierra.cluster.routing;
  * never overtakes one that was lost or was rejected before this node became leader.
  */
 final class AppendOrderGuard {
-    /** A series older by less than this is stale; any other comes from a restarted sender. */
+    /** A series number that lags by this much or more means that the sender has restarted. */
     private static final long MAX_LATE_SERIES = 1 << 20;
 
     private final long[] series;

@@ -32,7 +32,7 @@ final class AppendQueue {
     private final LongSupplier nanoClock;
     private final AppendRingBuffer appends = new AppendRingBuffer();
 
-    /** Destination node of the current series. */
+    /** Index of the node to which appends are currently being sent. */
     private int leader = Leaders.NONE;
 
     private long series;

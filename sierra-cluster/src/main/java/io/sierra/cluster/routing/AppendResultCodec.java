@@ -7,7 +7,6 @@ import io.sierra.protocol.reply.Failure;
 import java.util.ArrayList;
 import java.util.List;
 
-/** Encodes results of appends for other nodes. */
 final class AppendResultCodec {
     private static final int APPENDED = 1;
     private static final int REFUSED = 2;

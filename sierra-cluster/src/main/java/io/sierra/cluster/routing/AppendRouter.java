@@ -44,7 +44,6 @@ public final class AppendRouter implements AutoCloseable {
     private final LongSupplier nanoClock;
     private final EventIdAssigner idAssigner;
 
-    /** Indexed by partition id. */
     private final List<AppendQueue> queues = new ArrayList<>();
 
     private final Map<Integer, ForwardedAppendHandler> forwardingNodes = new ConcurrentHashMap<>();
@@ -153,7 +152,8 @@ public final class AppendRouter implements AutoCloseable {
     private void sendAttempt(AppendAttempt attempt) {
         Failure gateFailure = gate.refusalOf(attempt, attempt.partitionId(), attempt.node());
         if (gateFailure != null) {
-            // Not a leader's decision: an earlier attempt may still have stored the events.
+            // This failure did not come from the leader: an earlier attempt may have stored the
+            // events.
             RetryDecision decision =
                     gateFailure instanceof Failure.NoLeader
                             ? RetryDecision.NOT_LEADER
@@ -187,7 +187,7 @@ public final class AppendRouter implements AutoCloseable {
         }
     }
 
-    /** Handles another router's message. Deliver them in order, as reordering causes a retry. */
+    /** Handles another router's message. Out-of-order delivery is safe, but causes a retry. */
     public void onMessage(int fromNode, byte[] message) {
         RouterMessage content;
         try {

@@ -7,7 +7,6 @@ import java.nio.BufferUnderflowException;
 import java.util.ArrayList;
 import java.util.List;
 
-/** A message between the routers of two nodes. */
 sealed interface RouterMessage {
     /**
      * An append forwarded to the leader.

@@ -7,7 +7,7 @@ import java.util.concurrent.Executor;
 import java.util.function.IntFunction;
 import org.jspecify.annotations.Nullable;
 
-/** Wakes a bucket's watched partitions, at one signal per batch and none without watchers. */
+/** Wakes the watchers of a bucket's partitions after each commit; idle without watchers. */
 final class BucketCommitNotifier extends CoalescingTask {
     private final IntFunction<@Nullable Failure> offlineReason;
     private final Set<PartitionEventNotifier> watched = ConcurrentHashMap.newKeySet();

@@ -46,7 +46,7 @@ abstract class CoalescingTask implements Runnable {
         void resume() throws IOException;
     }
 
-    /** Reads within {@link #work}. On reaching cold storage, reschedules on a thread for that. */
+    /** Runs a read for {@link #work}; moves to a cold storage thread if the read needs one. */
     protected final void read(ResumableRead reading) throws IOException {
         if (isInArchive) {
             reading.resume();

@@ -34,7 +34,7 @@ abstract sealed class EventSource permits PartitionSource, StreamSource {
 
     /** Like {@link #read}, but also moves the position past trailing expired events. */
     boolean readToEnd(EventReader reader, EventVisitor visitor) throws IOException {
-        return read(reader, visitor); // in a partition, a tombstone always follows them
+        return read(reader, visitor); // in a partition, a tombstone always follows expired events
     }
 
     /**

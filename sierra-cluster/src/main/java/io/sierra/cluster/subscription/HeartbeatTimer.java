@@ -67,7 +67,6 @@ final class HeartbeatTimer {
         return intervalNanos > 0 && timerRuns.compareAndSet(false, true);
     }
 
-    /** Records that the timer has fired. */
     void onTimer() {
         timerRuns.set(false);
     }

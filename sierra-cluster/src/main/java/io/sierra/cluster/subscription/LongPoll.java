@@ -109,7 +109,7 @@ public final class LongPoll {
         }
     }
 
-    /** Does the reading, on one thread at a time. */
+    /** Reads the poll's streams or partitions, on one thread at a time. */
     private final class Worker extends CoalescingTask {
         private final EventReader reader = owner.reader();
         private final EventFilter filter;
@@ -124,7 +124,7 @@ public final class LongPoll {
         private final boolean reportsPositions;
         private final PollListener listener;
 
-        /** Sources to read in the current round, in command order. */
+        /** Sources to read in the current pass, in command order. */
         private List<Entry> round = sources.all();
 
         private boolean roundOfAll = true;
@@ -132,7 +132,7 @@ public final class LongPoll {
         /** Number of sources in {@link #round} that have been read. */
         private int sourcesRead;
 
-        /** Sources of this round that have unread events but no match so far. */
+        /** Sources of the current pass that have unread events but no match so far. */
         private List<Entry> unfinished = new ArrayList<>();
 
         private boolean watching;
@@ -263,7 +263,7 @@ public final class LongPoll {
             return skipped < SLICE_EVENTS;
         }
 
-        /** Ends a round. Returns true if another round starts, and false to finish or wait. */
+        /** Ends a pass over the sources. Returns true if another pass starts. */
         private boolean nextRound() throws IOException {
             boolean isFinished = unfinished.isEmpty();
             if (found || (!isFinished && reportsPositions && !mayWait)) {

@@ -48,7 +48,7 @@ final class PartitionEventNotifier implements EventVisitor {
     /** Examines events when they must be read from another node. */
     private final CoalescingTask remoteTask;
 
-    /** Creates a tail whose reads from other nodes run on {@code blockingExecutor}. */
+    /** Creates a notifier whose reads from other nodes run on {@code blockingExecutor}. */
     PartitionEventNotifier(int partitionId, EventReader reader, Executor blockingExecutor) {
         this.partitionId = partitionId;
         this.reader = reader;

@@ -16,7 +16,6 @@ import org.jspecify.annotations.Nullable;
 final class ReadySourceQueue {
     /** The consumer of the sources. Called on any thread; must not block. */
     interface Listener {
-        /** Called when a source has been queued. */
         void onQueued();
 
         /** Offers an event that another thread has read; returns false if it was not consumed. */

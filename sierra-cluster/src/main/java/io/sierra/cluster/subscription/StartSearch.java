@@ -18,6 +18,6 @@ public interface StartSearch {
     long goOn(EventReader reader, StreamId streamId, PartitionKey key, long watermark)
             throws IOException;
 
-    /** Returns true if an event must still be skipped, because the start lies in the future. */
+    /** Returns true if the event precedes the requested start position, and must be skipped. */
     boolean isBeforeStart(EventView event);
 }

@@ -136,7 +136,7 @@ final class StreamSource extends EventSource {
         return hasMore;
     }
 
-    /** Also compares the partition key, as a stream id belongs to the key of its first event. */
+    /** Returns true for the stream's next event; the partition key must match as well as the id. */
     @Override
     boolean isNext(EventView event) {
         return event.streamVersion() == next

@@ -5,7 +5,7 @@ import io.sierra.storage.read.EventView;
 
 /** Receives the events of a {@link Subscription}. Calls never overlap. */
 public interface Subscriber {
-    /** Returns true if ready; after returning false, must call {@link Subscription#resume}. */
+    /** Returns true if events can be accepted; after false, call {@link Subscription#resume}. */
     boolean isReady();
 
     /**

@@ -70,19 +70,19 @@ public final class Subscription implements Feed {
     private final AtomicReference<@Nullable Failure> failure = new AtomicReference<>();
     private final AtomicBoolean ended = new AtomicBoolean();
 
-    /** By partition id: why the last read failed. Written only by the pump. */
+    /** By partition id: why the last read failed. Written only by {@link DeliveryPump}. */
     private final Map<Integer, String> readProblems = new ConcurrentHashMap<>();
 
-    /** Tasks that other threads have submitted to the pump. */
+    /** Tasks that other threads have submitted to {@link DeliveryPump}. */
     private final Queue<Runnable> tasks = new ConcurrentLinkedQueue<>();
 
-    /** The streams or partitions being read. Replaced only by the pump. */
+    /** The streams or partitions being read. Replaced only by {@link DeliveryPump}. */
     @Published private volatile ReadySourceQueue sources;
 
     /** Whether all sources are queued; reading earlier could falsely report being caught up. */
     @Published private volatile boolean started;
 
-    /** Cursor of the next event. Written by the pump. */
+    /** Cursor of the next event to deliver. Written only by {@link DeliveryPump}. */
     @Published private volatile long nextCursor;
 
     /** Creates an unstarted subscription; {@code threads} picks an executor by partition ids. */
@@ -246,7 +246,6 @@ public final class Subscription implements Feed {
         /** Whether the subscriber is receiving an event, so a failure leaves a partial message. */
         private boolean isDelivering;
 
-        /** The source being read. */
         private @Nullable EventSource current;
 
         private boolean isInTask;
@@ -323,13 +322,15 @@ public final class Subscription implements Feed {
             heartbeat.restart();
         }
 
-        /** Ends only this subscription, even after a bug, since its thread owns no shared state. */
+        /** Fails this subscription after an unexpected error; no shared state is affected. */
         private void failBecauseOf(Throwable problem) {
             LOG.warn("subscription {} was terminated by an error", id, problem);
             fail(new Failure.ReadFailed(String.valueOf(problem.getMessage())));
         }
 
-        /** Delivers an event that another thread read, if caught up; returns false otherwise. */
+        /**
+         * Delivers an event that another thread read; returns false if it could not be delivered.
+         */
         @Override
         public boolean take(EventSource source, EventView event) {
             if (!tryEnter()) {
@@ -528,7 +529,9 @@ public final class Subscription implements Feed {
             return !full && budget > 0;
         }
 
-        /** Sends a due heartbeat, which promises that no event was missed, unless isolated. */
+        /**
+         * Sends a heartbeat if one is due, unless the node is isolated and may be missing events.
+         */
         private void checkHeartbeat() {
             if (!heartbeat.needsTimer()) {
                 return;

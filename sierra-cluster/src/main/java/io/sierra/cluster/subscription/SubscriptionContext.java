@@ -17,7 +17,6 @@ interface SubscriptionContext {
 
     Connectivity connectivity();
 
-    /** Returns the time of a monotonic clock. */
     long nanoTime();
 
     /** Returns why a partition can receive no more events, or null if it can. */

@@ -55,7 +55,7 @@ public final class Subscriptions implements AutoCloseable {
             Executors.newThreadPerTaskExecutor(
                     Thread.ofVirtual().name("sierra-distant-subscription").factory());
 
-    /** The queue is unbounded, but holds each subscription or poll at most once. */
+    /** Threads for cold storage reads. Each subscription or poll is queued at most once. */
     private final ExecutorService archiveThreads =
             SharedThreads.newArchiveThreads(
                     daemons("sierra-archive-subscription-"), Integer.MAX_VALUE);
@@ -139,7 +139,7 @@ public final class Subscriptions implements AutoCloseable {
         return problemWithCount(count);
     }
 
-    /** Returns why a poll must be rejected, or null. Offline partitions fail it only on waiting. */
+    /** Returns why a poll is rejected, or null. An offline partition fails only a waiting poll. */
     public @Nullable Failure problemWith(Poll command) {
         int[] partitionIds = command.partitionsIn(partitioning).toArray();
         for (int partitionId : partitionIds) {

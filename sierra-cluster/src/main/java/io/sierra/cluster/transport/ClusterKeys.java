@@ -19,7 +19,7 @@ import javax.net.ssl.TrustManagerFactory;
  * trust only its self-signed certificate, so any process with the key can act as a node.
  */
 public final class ClusterKeys {
-    /** Required by the file format. The file's permissions are what protects the key. */
+    /** A fixed password, which PKCS#12 requires. Only the file's permissions protect the key. */
     private static final String PASSWORD = "sierradb";
 
     private static final String VALID_DAYS = "36500";

@@ -6,7 +6,6 @@ import org.jspecify.annotations.Nullable;
 
 /** Decodes the frames that a {@link FrameWriter} produces. Not thread-safe. */
 final class FrameReader {
-    /** Receives the contents of decoded frames. */
     interface Handler {
         void onHello(int number, int heard, byte[] hello);
 

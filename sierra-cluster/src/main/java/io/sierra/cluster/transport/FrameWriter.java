@@ -50,7 +50,7 @@ final class FrameWriter {
     private final CRC32C checksum = new CRC32C();
     private final ByteBuffer frame = ByteBuffer.allocate(MAX_LENGTH);
 
-    /** Starts at random, so that a receiver never combines fragments from different links. */
+    /** Last message number; starts at random so that fragments of different links never combine. */
     private int lastNumber = ThreadLocalRandom.current().nextInt();
 
     FrameWriter(Output output) {

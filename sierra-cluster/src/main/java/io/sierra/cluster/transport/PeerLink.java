@@ -17,7 +17,6 @@ import org.slf4j.LoggerFactory;
 final class PeerLink {
     /** The services that a link needs from the transport. */
     interface Owner {
-        /** Returns this node's current handshake. */
         Hello hello();
 
         /** Returns true if a connection is open, so that {@link #send} need not wait for one. */
@@ -42,7 +41,7 @@ final class PeerLink {
     /** Interval at which an unacknowledged handshake is resent. */
     private static final long RESEND_NANOS = TimeUnit.SECONDS.toNanos(1);
 
-    /** Whether this thread reads a socket. It must not write, or two nodes could deadlock. */
+    /** Whether the current thread reads a socket, and so must not write, to avoid deadlock. */
     private static final ThreadLocal<Boolean> IS_RECEIVING = ThreadLocal.withInitial(() -> false);
 
     /** Maximum bytes of messages to send before checking for a due handshake. */

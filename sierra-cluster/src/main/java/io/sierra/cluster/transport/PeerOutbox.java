@@ -40,7 +40,7 @@ final class PeerOutbox {
 
     /** Wakes the sender if it is sleeping. Thread-safe. */
     void wake() {
-        // Pairs with the fence in await: the sender sees the message, or this sees the sleeper.
+        // Pairs with the fence in await: either the sender sees the message or we see it sleeping.
         VarHandle.fullFence();
         Thread thread = sleeper;
         if (thread != null) {
@@ -53,7 +53,6 @@ final class PeerOutbox {
         return bytes.get();
     }
 
-    /** Thread-safe. */
     boolean isEmpty() {
         return queue.isEmpty();
     }

@@ -34,7 +34,7 @@ final class PeerTcpProtocol extends BasicTCP {
 
     @Published private volatile Consumer<Address> onBroken = _ -> {};
 
-    /** Null before {@link #start}. */
+    /** The server that owns the sockets; null before {@link #start}. */
     @Published private volatile @Nullable PeerConnectionServer server;
 
     PeerTcpProtocol() {

@@ -11,7 +11,7 @@ final class SendBufferEstimator {
     /** Bytes that may be written between two messages from the peer; kernel buffers hold them. */
     static final int MAX_UNHEARD_BYTES = 64 << 10;
 
-    /** A period in which a live node is heard from several times. */
+    /** Maximum time without data from the peer for which it still counts as responsive. */
     static final long MAX_SILENCE_NANOS = TimeUnit.MILLISECONDS.toNanos(500);
 
     /** A burst of this size may fill the socket buffers even though the peer is responsive. */

@@ -26,7 +26,7 @@ public final class SendRound {
         return begins;
     }
 
-    /** Returns true if a round is open, in which case its next flush pushes this link. */
+    /** Returns true if this thread is batching, in which case the next flush sends for the link. */
     static boolean keeps(PeerLink link) {
         SendRound round = OF_THREAD.get();
         if (round.isOpen && !round.links.contains(link)) {

@@ -30,7 +30,9 @@ final class ClockSkewEstimator {
     private final InstantSource clock;
     private final LongSupplier nanoTime;
 
-    /** Random stopwatch offset, which invalidates times echoed to this node's previous process. */
+    /**
+     * Random offset of the monotonic clock, so that echoes meant for an old process are ignored.
+     */
     private final long origin;
 
     private final AtomicReferenceArray<@Nullable ReceivedHeartbeat> lastHeartbeats;

@@ -69,7 +69,7 @@ final class ClusterManager {
     /** Interval at which all partition metadata is resent, because messages can be lost. */
     private static final int TICKS_PER_METADATA = 40;
 
-    /** How long metadata is resent often after a node joins, as the node may not listen yet. */
+    /** Ticks after a node joins during which metadata is resent often, in case it is not ready. */
     private static final int TICKS_AFTER_JOIN = 20;
 
     /** Interval at which free disk space is announced and target voters are recomputed. */
@@ -670,7 +670,7 @@ final class ClusterManager {
         announce();
     }
 
-    /** Ends the founding once all partitions are bootstrapped, so that none is repeated. */
+    /** Marks the cluster as founded once all partitions are bootstrapped, so none is redone. */
     private void endFounding() {
         Identity identity = membership.identity();
         if (identity.isFounding() && isBootstrapped()) {

@@ -451,7 +451,7 @@ final class ClusterWritePath implements Writers, PeerTransport.Listener {
         return leader == options.nodeIndex() ? PartitionTable.NOBODY : leader;
     }
 
-    /** Reports no stall while all disks are full, because then nothing commits and nothing lags. */
+    /** Returns why replication is stalled; empty if it is not, or if all nodes' disks are full. */
     @Override
     public String stall() {
         if (!manager.nodes().isRoomAnywhere()) {

@@ -73,7 +73,7 @@ final class VisibilityWaiter implements Visibility {
                         then,
                         new AtomicBoolean());
         waiters.computeIfAbsent(partitionId, _ -> new ConcurrentLinkedQueue<>()).add(waiter);
-        // Recheck, as the events may have arrived meanwhile. The next release dequeues the waiter.
+        // Recheck, as the events may have arrived meanwhile. The waiter is dequeued later.
         if (confirmedEnd(partitionId) >= endSequence) {
             waiter.run();
         }

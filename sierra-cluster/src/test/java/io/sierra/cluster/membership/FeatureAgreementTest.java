@@ -125,7 +125,7 @@ final class FeatureAgreementTest {
     }
 
     @Test
-    void firstUse_waitsForAllVotersToConfirm_laterUsesDoNot() throws IOException {
+    void onlyFirstUseOfFeature_waitsForAllVotersToConfirm() throws IOException {
         hear(1, NEW, LACKS);
         hear(2, BEFORE_PROPOSALS, LACKS);
         assertThat(store.features()).containsExactly(REPLICAS);
@@ -143,7 +143,7 @@ final class FeatureAgreementTest {
     }
 
     @Test
-    void firstUse_withOlderReleaseInCluster_isRejectedEvenWhileThatNodeIsDown() {
+    void firstUseOfFeature_isRejectedIfAStoppedNodeHasAnOlderRelease() {
         hear(1, NEW, LACKS);
         hear(2, BEFORE_FEATURES, Hello.Knowledge.UNREPORTED);
         membership.onGone(2, 1);
@@ -162,7 +162,7 @@ final class FeatureAgreementTest {
     }
 
     @Test
-    void firstUse_whileANodeIsDownOrUnknown_isRejected() {
+    void firstUseOfFeature_whileANodeIsDownOrUnknown_isRejected() {
         Failure refusal =
                 refusal("node 2, which is down, has confirmed that it supports this feature");
         hear(1, NEW, LACKS);
@@ -175,7 +175,7 @@ final class FeatureAgreementTest {
     }
 
     @Test
-    void firstUse_whileANodeIsSilent_doesNotEnableTheFeature() {
+    void firstUseOfFeature_whileANodeIsUnresponsive_doesNotEnableIt() {
         hear(1, NEW, LACKS);
         hear(2, NEW, LACKS);
         silent.add(2);

@@ -95,7 +95,7 @@ final class HelloMessageTest {
     }
 
     @Test
-    void isScarce_isTrueAbove85PercentUsage() {
+    void diskSpace_isScarceAbove85PercentUsage() {
         assertThat(new Hello.Room(150, 1_000).isScarce()).isFalse();
         assertThat(new Hello.Room(149, 1_000).isScarce()).isTrue();
         assertThat(new Hello.Room(0, 0).isScarce()).isFalse();

@@ -157,14 +157,14 @@ final class MembershipTest {
 
     /** An older release cannot read features, so only the protocol range can exclude it. */
     @Test
-    void protocolOfStoreWithFeatures_excludesReleasesWithoutFeatureSupport() {
+    void storeWithFeatures_announcesProtocolRangeThatExcludesOlderReleases() {
         Protocol before = new Protocol(2, 1);
         assertThat(Protocol.ownWith(Set.of(REPLICAS)).fits(before)).isTrue();
         assertThat(Protocol.ownWith(Set.of(REPLICAS, TAGS)).fits(before)).isFalse();
     }
 
     @Test
-    void featuresIn_existingCluster_areTheFeaturesOfItsMembers() {
+    void nodeJoiningExistingCluster_needsTheFeaturesOfItsMembers() {
         Membership membership = node(THREE, OF_THREE);
         membership.onHello(1, 1, with(CLUSTER, Hello.Knowledge.UNREPORTED));
         assertThat(membership.featuresIn(CLUSTER)).containsExactly(REPLICAS);
@@ -304,7 +304,7 @@ final class MembershipTest {
     }
 
     @Test
-    void targets_nodeLowOnDiskSpace_getsNoNewReplicas() {
+    void nodeLowOnDiskSpace_getsNoNewReplicas() {
         Membership membership = node(FIVE, OF_FIVE);
         for (int node = 1; node < 5; node++) {
             hear(membership, node, 10L * node, FIVE, node == 4 ? FULL : EMPTY);
@@ -316,9 +316,9 @@ final class MembershipTest {
         });
     }
 
-    /** A nearly full disk is preferred to running with only two replicas. */
+    /** Placing a replica on a nearly full disk is better than running with only two replicas. */
     @Test
-    void targets_replacedNode_getsItsPartitionsEvenIfOtherDisksAreNearlyFull() {
+    void replacedNode_getsItsPartitionsEvenIfOtherDisksAreNearlyFull() {
         Membership membership = node(FIVE, OF_FIVE);
         for (int node = 1; node < 5; node++) {
             hear(membership, node, node == 1 ? 99 : 10L * node, FIVE, node > 2 ? FULL : EMPTY);
@@ -333,7 +333,7 @@ final class MembershipTest {
     }
 
     @Test
-    void targets_duringBootstrap_areEmpty() {
+    void targetVoters_duringBootstrap_areEmpty() {
         Membership membership = node(THREE, OF_THREE);
         hear(membership, 1, 10, THREE, EMPTY);
         hear(membership, 2, 20, THREE, EMPTY);
@@ -348,7 +348,7 @@ final class MembershipTest {
     }
 
     @Test
-    void targets_nodeThatIsDown_keepsItsReplicasButGetsNoNewOnes() {
+    void stoppedNode_keepsItsReplicasButGetsNoNewOnes() {
         Membership membership = node(FIVE, OF_FIVE);
         for (int node = 1; node < 5; node++) {
             hear(membership, node, 10L * node, FIVE, EMPTY);

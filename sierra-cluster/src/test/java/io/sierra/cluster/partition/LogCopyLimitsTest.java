@@ -9,7 +9,7 @@ final class LogCopyLimitsTest {
     private static final int BYTES_PER_SECOND = 10_000_000;
 
     @Test
-    void sent_atFullSpeed_isLimitedToTheRate() {
+    void logCopy_isThrottledToTheRateLimit() {
         CopyLimits limits = new CopyLimits(1, BYTES_PER_SECOND);
         long start = -5_000; // a monotonic clock may be negative
         long bytes = 0;
@@ -21,14 +21,14 @@ final class LogCopyLimitsTest {
     }
 
     @Test
-    void sent_afterIdlePeriod_allowsNoBurst() {
+    void logCopy_afterIdlePeriod_cannotBurst() {
         CopyLimits limits = new CopyLimits(1, BYTES_PER_SECOND);
         assertThat(limits.sent(0, MESSAGE_BYTES)).isZero();
         assertThat(limits.sent(60_000, BYTES_PER_SECOND)).isEqualTo(61_000);
     }
 
     @Test
-    void take_allPermitsInUse_blocksLongLogsButNotShortLogs() {
+    void whenAllPermitsAreInUse_onlyShortLogsMayBeCopied() {
         CopyLimits limits = new CopyLimits(1, BYTES_PER_SECOND);
         LogCopyPermit first = new LogCopyPermit(limits);
         LogCopyPermit second = new LogCopyPermit(limits);
@@ -43,9 +43,9 @@ final class LogCopyLimitsTest {
         assertThat(first.take(100, /* isShort= */ false, 0)).isFalse();
     }
 
-    /** The receiving node may be stuck, and must not block other copies. */
+    /** A copy to a stuck node must not block log copies to other nodes. */
     @Test
-    void take_withoutProgress_releasesThePermit() {
+    void stalledLogCopy_releasesItsPermit() {
         CopyLimits limits = new CopyLimits(1, BYTES_PER_SECOND);
         LogCopyPermit stuck = new LogCopyPermit(limits);
         LogCopyPermit other = new LogCopyPermit(limits);

@@ -335,7 +335,7 @@ final class RemotePartitionsTest {
     }
 
     @Test
-    void listAndCount_onOlderReleases_failWithVersionError() {
+    void listAndCount_whenReplicasRunOlderRelease_failWithVersionError() {
         areOld = true;
         for (ThrowingCallable question :
                 List.<ThrowingCallable>of(this::listStreams, () -> countEvents(""))) {
@@ -362,7 +362,7 @@ final class RemotePartitionsTest {
     }
 
     @Test
-    void request_skipsOlderReleases_orNamesOneIfNoOtherReplicaIsUp() throws IOException {
+    void request_skipsNodesWithOlderRelease_andFailsIfOnlyThoseAreUp() throws IOException {
         RemotePartitions asking = nodes.getFirst();
         List<Integer> asked = new ArrayList<>();
         ReadRequest question =

@@ -31,7 +31,7 @@ import org.jspecify.annotations.Nullable;
  * <p>Faults stay within the guarantees: at most one disk is lost, and only when fully replicated.
  */
 final class ClusterStoreSimulation {
-    /** Runs with smaller seeds do not trim any events. */
+    /** Simulations with a seed below this value do not trim any events. */
     static final long FIRST_SEED_WITH_TRIMS = 10_000;
 
     private static final int MAX_TROUBLES = 12;

@@ -25,7 +25,6 @@ final class ReadIndexClientTest {
 
     private final Random random = new Random(1);
 
-    /** Requests that have been sent to the leader. */
     private final List<byte[]> requests = new ArrayList<>();
 
     private final List<Long> found = new ArrayList<>();
@@ -65,7 +64,7 @@ final class ReadIndexClientTest {
 
     /** After the timeout, local readers switch to remote replicas. */
     @Test
-    void endMissingFromLocalReplica_isReturnedAfterTimeout() throws IOException {
+    void readIndex_withLaggingLocalReplica_completesAfterTimeout() throws IOException {
         StoreOptions options = StoreOptions.defaults().withPartitioning(1, 1);
         try (EventStore store = EventStore.openReplica(new MemoryDevice(), options)) {
             SimulatedReadPath process = process(store);
@@ -78,7 +77,7 @@ final class ReadIndexClientTest {
     }
 
     @Test
-    void endMissingBecauseDiskIsFull_isReturnedImmediately() throws Exception {
+    void readIndex_withFullLocalDisk_completesImmediately() throws Exception {
         MemoryDevice disk = MemoryDevice.copyingOnWrite();
         StoreOptions options = StoreOptions.defaults().withPartitioning(1, 1);
         try (EventStore store = EventStore.openReplica(disk, options)) {

@@ -130,7 +130,7 @@ final class ReplicaAgentTest {
         assertThat(table.viewOf(0).lag()).isEqualTo(30);
     }
 
-    /** A promise written to the deleted file would be lost at the next restart. */
+    /** A vote written to the deleted file would be lost at the next restart. */
     @Test
     void deletedSegmentFile_stopsReplication() throws IOException {
         disk.delete(new SegmentId(0, 0, 0).dataFile());
@@ -156,7 +156,7 @@ final class ReplicaAgentTest {
     }
 
     @Test
-    void appendAsLeadershipEnds_hasUnknownOutcome() {
+    void append_whileLeaderStepsDown_hasUnknownOutcome() {
         agent.bootstrap(/* votersNeeded= */ 0);
         agent.setTargets(Map.of(0, List.of(SELF, OTHER)));
         for (int i = 0; i < 100; i++) {
@@ -190,7 +190,7 @@ final class ReplicaAgentTest {
 
     /** Advancing the clock without an iteration simulates a thread that is blocked on the disk. */
     @Test
-    void stallOf_hungDisk_reportsDuration() {
+    void hungDisk_isReportedAsStallWithItsDuration() {
         Bucket bucket = store.buckets().getFirst();
         assertThat(agent.stallOf(bucket, TimeUnit.SECONDS.toNanos(10))).isNull();
         now += TimeUnit.SECONDS.toNanos(12);

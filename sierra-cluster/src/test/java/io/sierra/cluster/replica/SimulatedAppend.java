@@ -28,7 +28,6 @@ final class SimulatedAppend {
 
     long nextTryNanos;
 
-    /** One attempt to submit the append to a node. */
     final class Attempt {
         final SimulatedProcess process;
 

@@ -139,7 +139,7 @@ final class SimulatedClients {
         return newTombstone(partitionId, Erasure.EVENT_NAME, payload);
     }
 
-    /** Creates a trim that spares events that may be retried, since trimming forgets their ids. */
+    /** Creates a trim that excludes events awaiting a retry, whose ids must stay deduplicated. */
     private @Nullable SimulatedAppend newTrim(int partitionId) {
         Set<EventId> inFlight =
                 appends.stream()
@@ -346,7 +346,6 @@ final class SimulatedClients {
         isOver = false;
     }
 
-    /** Stops creating new appends. */
     void stop() {
         isOver = true;
     }

@@ -55,7 +55,6 @@ final class SimulatedProcess {
     private boolean isEnded;
     private long frozenUntil;
 
-    /** The scheduling state of one agent. */
     private static final class AgentRun {
         final ReplicaAgent agent;
         long number;
@@ -416,7 +415,6 @@ final class SimulatedProcess {
 
     // ---- Shutdown
 
-    /** Starts a graceful shutdown. */
     void stop() {
         runs.forEach(run -> run.agent.close());
         wake();

@@ -14,7 +14,7 @@ final class AppendOrderGuardTest {
 
     @ParameterizedTest
     @ValueSource(longs = {1, Long.MAX_VALUE, Long.MIN_VALUE, -(1 << 20)})
-    void arrive_acceptsStepsOfASeriesOnlyInOrder(long series) {
+    void forwardedAppends_areAcceptedOnlyInOrder(long series) {
         assertThat(order.arrive(1, series, 1)).isEqualTo(AFTER_GAP);
         assertThat(order.arrive(1, series, 0)).isEqualTo(NEXT);
         assertThat(order.arrive(1, series, 2)).isEqualTo(AFTER_GAP);
@@ -25,7 +25,7 @@ final class AppendOrderGuardTest {
     }
 
     @Test
-    void arrive_fromOlderSeries_isStale() {
+    void appendFromEarlierRetrySeries_isStale() {
         assertThat(order.arrive(0, 7, 0)).isEqualTo(NEXT);
         assertThat(order.arrive(0, 8, 0)).isEqualTo(NEXT);
         assertThat(order.arrive(0, 7, 0)).isEqualTo(PAST);
@@ -34,7 +34,7 @@ final class AppendOrderGuardTest {
     }
 
     @Test
-    void end_rejectsRemainingStepsOfThatSeries() {
+    void endedRetrySeries_rejectsItsRemainingAppends() {
         assertThat(order.arrive(0, 7, 0)).isEqualTo(NEXT);
         order.end(0, 6);
         assertThat(order.arrive(0, 7, 1)).isEqualTo(NEXT);

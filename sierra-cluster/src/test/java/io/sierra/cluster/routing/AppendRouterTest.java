@@ -96,7 +96,7 @@ final class AppendRouterTest {
     }
 
     @Test
-    void offer_deferredByGate_isSentLaterInOrder() {
+    void appendDeferredByCompatibilityCheck_isSentLaterInOrder() {
         leadAndServe(second);
         node.gateFailure = new Failure.NoLeader(PARTITION);
         List<AppendRequest> requests = offer(2);
@@ -114,7 +114,7 @@ final class AppendRouterTest {
     }
 
     @Test
-    void offer_rejectedByGateOnEitherNode_isNotAppended() {
+    void appendRejectedByCompatibilityCheck_onEitherNode_isNotStored() {
         Failure refusal = new Failure.InvalidArgument("not until node 2 is upgraded");
         leadAndServe(second);
         second.gateFailure = refusal;
@@ -134,7 +134,7 @@ final class AppendRouterTest {
     }
 
     @Test
-    void offer_rejectedByGateAfterUnansweredAttempt_hasUnknownOutcome() {
+    void retryRejectedByCompatibilityCheck_hasUnknownOutcome() {
         leadAndServe(second);
         AppendRequest request = offer();
         node.gateFailure = new Failure.InvalidArgument("not until node 2 is upgraded");
@@ -158,7 +158,7 @@ final class AppendRouterTest {
     }
 
     @Test
-    void offer_manyWithoutLeader_areSentInOrderAfterElection() {
+    void appendsQueuedWithoutLeader_areSentInOrderAfterElection() {
         List<AppendRequest> requests = offer(5);
         lead(second);
         requests.addAll(offer(2));
@@ -233,7 +233,7 @@ final class AppendRouterTest {
     }
 
     @Test
-    void staleLeader_doesNotForward_andIsRetriedAfterATick() {
+    void appendSentToFormerLeader_isRetriedInsteadOfForwarded() {
         node.setLeader(PARTITION, second.index);
         second.setLeader(PARTITION, third.index);
         second.refusal = new Failure.NoLeader(PARTITION);

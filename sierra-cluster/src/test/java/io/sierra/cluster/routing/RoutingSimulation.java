@@ -183,7 +183,6 @@ final class RoutingSimulation {
         }
     }
 
-    /** Returns the number of stored appends. */
     long appended() {
         return log.size();
     }

@@ -38,7 +38,7 @@ final class InvariantChecker {
     /** By entry: the index of the first committed trim that expires it; survives rollbacks. */
     private final Map<LogPoint, Long> expiries = new HashMap<>();
 
-    /** Entries that some replica has compacted into a run. */
+    /** Entries that some replica has compacted into an expired range. */
     private final Set<LogPoint> gone = new HashSet<>();
 
     private int runsSent;
@@ -163,7 +163,7 @@ final class InvariantChecker {
         }
     }
 
-    /** Records a run that a replica has received. */
+    /** Records an expired range that a replica has received. */
     void taken(SimulatedExpiredRange run) {
         runsCut += run.isCut() ? 1 : 0;
     }

@@ -17,8 +17,8 @@ import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 
 /**
- * Replays scenarios in which omitting a protocol rule would lose data or stall. The name prefixes
- * refer to {@code docs/internals/replication.md}. Entry 1 of every log is the voter list.
+ * Replays scenarios in which omitting a protocol rule would lose data or stall. Entry 1 of every
+ * log is the voter list.
  */
 @IntegrationTest
 final class ReplicationCounterExamplesTest {
@@ -31,8 +31,8 @@ final class ReplicationCounterExamplesTest {
         return messages.stream().filter(message -> message instanceof Message.Ack).toList();
     }
 
-    @Test
-    void x1_entryOfLowerTerm_canReplaceEntryOfHigherTerm() {
+    @Test // counterexample x1 in replication.md
+    void entryOfLowerTerm_canReplaceEntryOfHigherTerm() {
         stage.elect(a, c);
         long first = a.replica.term();
         stage.elect(b, c);
@@ -42,8 +42,8 @@ final class ReplicationCounterExamplesTest {
         assertThat(ScriptedCluster.terms(b)).containsExactly(first, a.replica.term());
     }
 
-    @Test
-    void a10_whileLeaderLocatesEntries_followerKeepsLeaderButCommitsNothing() {
+    @Test // rule A10 in replication.md
+    void slowLogSearchOnLeader_causesNoElectionAndNoFollowerCommit() {
         stage.elect(c, b);
         stage.append(c, 1); // never committed
         stage.elect(a, b);
@@ -66,8 +66,8 @@ final class ReplicationCounterExamplesTest {
         assertThat(c.replica.watermark()).isEqualTo(a.log.size());
     }
 
-    @Test
-    void a10_fetch_isAnsweredOnceEntriesAreLocated() {
+    @Test // rule A10 in replication.md
+    void candidateFetch_isAnsweredAfterSlowLogSearch() {
         stage.elect(a, b);
         stage.append(a, 1);
         stage.exchange(a, b);
@@ -84,8 +84,8 @@ final class ReplicationCounterExamplesTest {
         assertThat(c.log.indexOf(1)).isPositive();
     }
 
-    @Test
-    void x2_term_identifiesItsOwnerRegardlessOfMembership() {
+    @Test // counterexample x2 in replication.md
+    void term_identifiesItsLeaderRegardlessOfMembership() {
         stage.elect(b, c);
         long term = b.replica.term();
         stage.crash(b);
@@ -96,8 +96,8 @@ final class ReplicationCounterExamplesTest {
         assertThat(Terms.ownerOf(b.replica.term())).isEqualTo(1);
     }
 
-    @Test
-    void x3_replacementDisk_doesNotCountTowardsQuorum() {
+    @Test // counterexample x3 in replication.md
+    void replacementDisk_doesNotCountTowardsQuorum() {
         stage.elect(a, b);
         stage.exchange(a, b);
         stage.exchange(a, c);
@@ -123,8 +123,8 @@ final class ReplicationCounterExamplesTest {
         assertThat(stage.isLeading(b)).isTrue(); // safe, as B has all committed entries
     }
 
-    @Test
-    void x4_promise_isSentOnlyOnceDurable() {
+    @Test // counterexample x4 in replication.md
+    void vote_isSentOnlyAfterItIsDurable() {
         stage.pass(5_000);
         stage.tick(a);
         stage.deliver(a, c);
@@ -136,8 +136,8 @@ final class ReplicationCounterExamplesTest {
         assertThat(stage.inFlight(c, a)).hasSize(1);
     }
 
-    @Test
-    void x5_term_isNotReusedAfterRestart() {
+    @Test // counterexample x5 in replication.md
+    void term_isNotReusedAfterRestart() {
         stage.pass(5_000);
         stage.tick(a);
         stage.deliver(a, b);
@@ -150,8 +150,8 @@ final class ReplicationCounterExamplesTest {
         assertThat(a.replica.term()).isGreaterThan(term);
     }
 
-    @Test
-    void x6_longerLogOfEarlierTerm_losesToLogOfLaterTerm() {
+    @Test // counterexample x6 in replication.md
+    void longerLogOfEarlierTerm_losesToLogOfLaterTerm() {
         assertThat(new LogPoint(1, 9)).isLessThan(new LogPoint(2, 1));
         stage.elect(a, b);
         stage.append(a, 1);
@@ -166,8 +166,8 @@ final class ReplicationCounterExamplesTest {
         assertThat(a.log.indexOf(1)).isZero();
     }
 
-    @Test
-    void x7_follower_acknowledgesOnlyAfterSync() {
+    @Test // counterexample x7 in replication.md
+    void follower_acknowledgesOnlyAfterSync() {
         stage.elect(a, b);
         stage.exchange(a, b);
         stage.append(a, 1);
@@ -177,8 +177,8 @@ final class ReplicationCounterExamplesTest {
         assertThat(acks(stage.inFlight(b, a))).isNotEmpty();
     }
 
-    @Test
-    void x8_leadersOwnLog_countsTowardsQuorumOnlyAfterSync() {
+    @Test // counterexample x8 in replication.md
+    void leadersOwnLog_countsTowardsQuorumOnlyAfterSync() {
         stage.elect(a, b);
         stage.exchange(a, b);
         long before = a.replica.watermark();
@@ -191,9 +191,9 @@ final class ReplicationCounterExamplesTest {
         assertThat(a.replica.watermark()).isEqualTo(a.log.indexOf(1));
     }
 
-    /** A has two entries that B lacks, so B's heartbeat verifies only the first index. */
-    @Test
-    void x9_x10_follower_acknowledgesAndCommitsOnlyVerifiedEntries() {
+    /** Node A has two entries that node B lacks, so the heartbeat verifies only the first index. */
+    @Test // counterexamples x9 and x10 in replication.md
+    void follower_acknowledgesAndCommitsOnlyVerifiedEntries() {
         stage.elect(a, b);
         stage.append(a, 1);
         stage.sync(a);
@@ -212,8 +212,8 @@ final class ReplicationCounterExamplesTest {
         assertThat(a.replica.watermark()).isEqualTo(1);
     }
 
-    @Test
-    void x11_delayedMessage_doesNotTruncateLog() {
+    @Test // counterexample x11 in replication.md
+    void delayedMessage_doesNotTruncateLog() {
         stage.elect(a, b);
         stage.pass(100);
         stage.tick(a);
@@ -226,8 +226,8 @@ final class ReplicationCounterExamplesTest {
         assertThat(b.log.indexOf(1)).isPositive();
     }
 
-    @Test
-    void x12_entryWithMismatchedPredecessor_isRejected() {
+    @Test // counterexample x12 in replication.md
+    void entryWithMismatchedPredecessor_isRejected() {
         stage.elect(a, c);
         stage.elect(b, c);
         stage.append(b, 1);
@@ -248,8 +248,8 @@ final class ReplicationCounterExamplesTest {
         assertThat(a.log.indexOf(1)).isZero();
     }
 
-    @Test
-    void x13_entryOfEarlierTerm_isNotCommittedByCountingReplicas() {
+    @Test // counterexample x13 in replication.md
+    void entryOfEarlierTerm_isNotCommittedByCountingReplicas() {
         stage.elect(a, c);
         long first = a.log.size();
         stage.elect(b, c);
@@ -268,8 +268,8 @@ final class ReplicationCounterExamplesTest {
         return node.log.configuration();
     }
 
-    @Test
-    void x14_x15_votersChangeOneAtATime_eachChangeCommittedFirst() {
+    @Test // counterexamples x14 and x15 in replication.md
+    void votersChangeOneAtATime_eachChangeCommittedFirst() {
         stage.elect(a, b);
         stage.exchange(a, b);
         stage.exchange(a, c);
@@ -287,8 +287,8 @@ final class ReplicationCounterExamplesTest {
         assertThat(configurationOf(a).voters()).containsExactly(a.member);
     }
 
-    @Test
-    void x16_votersDoNotChange_beforeLeaderCommitsInItsTerm() {
+    @Test // counterexample x16 in replication.md
+    void votersDoNotChange_beforeLeaderCommitsInItsTerm() {
         stage.elect(b, a);
         stage.exchange(b, a); // commits the voter list, and A learns that
         stage.elect(a, c);
@@ -301,8 +301,8 @@ final class ReplicationCounterExamplesTest {
         assertThat(configurationOf(a).voters()).hasSize(2);
     }
 
-    @Test
-    void x17_lostDisk_isRemovedBeforeItsReplacementIsAdded() {
+    @Test // counterexample x17 in replication.md
+    void lostDisk_isRemovedBeforeItsReplacementIsAdded() {
         stage.elect(a, b);
         stage.exchange(a, b);
         Member lost = c.member;
@@ -322,8 +322,8 @@ final class ReplicationCounterExamplesTest {
         assertThat(configurationOf(a).voters()).containsExactly(a.member, b.member, c.member);
     }
 
-    @Test
-    void x18_wipedDisk_doesNotVote() {
+    @Test // counterexample x18 in replication.md
+    void wipedDisk_doesNotVote() {
         stage.elect(a, c);
         stage.append(a, 1);
         stage.exchange(a, c);
@@ -334,8 +334,8 @@ final class ReplicationCounterExamplesTest {
         assertThat(stage.isLeading(b)).isFalse();
     }
 
-    @Test
-    void x19_retryBeforeCommit_isDeduplicated() {
+    @Test // counterexample x19 in replication.md
+    void retryBeforeCommit_isDeduplicated() {
         stage.elect(a, b);
         stage.exchange(a, b);
         SimulatedPartitionClients clients = new SimulatedPartitionClients(new Random(1));
@@ -345,8 +345,8 @@ final class ReplicationCounterExamplesTest {
         assertThat(a.log.size()).isEqualTo(end);
     }
 
-    @Test
-    void x20_deposedLeader_cannotVerifyItsLeadership() {
+    @Test // counterexample x20 in replication.md
+    void deposedLeader_cannotVerifyItsLeadership() {
         stage.elect(a, b);
         stage.exchange(a, b);
         long round = a.replica.nextRound();
@@ -360,8 +360,8 @@ final class ReplicationCounterExamplesTest {
         assertThat(a.replica.isEchoed(round)).isFalse();
     }
 
-    @Test
-    void a8_heartbeatOvertakingEntries_isNotMistakenForDataLoss() {
+    @Test // rule A8 in replication.md
+    void heartbeatOvertakingEntries_isNotMistakenForDataLoss() {
         stage.elect(a, b);
         stage.exchange(a, b);
         stage.append(a, 1);
@@ -380,8 +380,8 @@ final class ReplicationCounterExamplesTest {
     }
 
     /** A machine is restored from a snapshot while the leader knows what it had acknowledged. */
-    @Test
-    void a8_rolledBackDisk_rejoinsAsNewMember() {
+    @Test // rule A8 in replication.md
+    void rolledBackDisk_rejoinsAsNewMember() {
         stage.elect(a, b);
         stage.exchange(a, c);
         SimulatedNode.DiskCopy copy = c.copyDisk();
@@ -402,8 +402,8 @@ final class ReplicationCounterExamplesTest {
     }
 
     /** A disk is rolled back while the leader is unreachable, so a quorum lacks the event. */
-    @Test
-    void a9_eventLostByQuorum_isKeptByRemainingReplica() {
+    @Test // counterexample a9 in replication.md
+    void eventLostByQuorum_isKeptByRemainingReplica() {
         stage.elect(a, b);
         stage.exchange(a, b);
         stage.exchange(a, c);
@@ -430,8 +430,8 @@ final class ReplicationCounterExamplesTest {
         return message instanceof Message.Append append ? append.entries().size() : 0;
     }
 
-    @Test
-    void d1_entryAppendedAsLeadershipEnds_stillRequiresSync() {
+    @Test // rule D1 in replication.md
+    void entryAppendedAsLeadershipEnds_stillRequiresSync() {
         stage.elect(a, b);
         stage.exchange(a, b);
         stage.pass(1_000);
@@ -458,24 +458,24 @@ final class ReplicationCounterExamplesTest {
         }
     }
 
-    @Test
-    void y1_y3_threeNodesConnectedOnlyThroughHub_keepStableLeader() {
+    @Test // counterexamples y1 and y3 in replication.md
+    void threeNodesConnectedOnlyThroughHub_keepStableLeader() {
         assertQuiet(3, Topology.HUB);
     }
 
-    @Test
-    void y2_leaderThatCanSendButNotReceive_stepsDown() {
+    @Test // counterexample y2 in replication.md
+    void leaderThatCanSendButNotReceive_stepsDown() {
         assertQuiet(3, Topology.ONE_WAY);
     }
 
-    @Test
-    void y3_y4_fiveNodesConnectedOnlyThroughHub_keepStableLeader() {
+    @Test // counterexamples y3 and y4 in replication.md
+    void fiveNodesConnectedOnlyThroughHub_keepStableLeader() {
         assertQuiet(5, Topology.HUB);
     }
 
     /** A brief disconnect drops the only heartbeat that an idle leader sends in a second. */
-    @Test
-    void s2_idleLeader_survivesOneLostHeartbeat() {
+    @Test // rule S2 in replication.md
+    void idleLeader_survivesOneLostHeartbeat() {
         stage.elect(a, b);
         a.replica.setResting(true);
         stage.exchange(a, b);
@@ -496,7 +496,7 @@ final class ReplicationCounterExamplesTest {
         }
     }
 
-    /** A and B cannot reach each other, but C reaches both, which keeps A in office. */
+    /** Leader A and follower B cannot reach each other, but node C keeps A's quorum intact. */
     @Test
     void followerCutOffFromLeader_reportsNoLeader() {
         stage.elect(a, b);
@@ -525,7 +525,7 @@ final class ReplicationCounterExamplesTest {
 
     /** The bootstrap configuration must not wait for more voters than the current target. */
     @Test
-    void f1_targetReducedAfterBootstrap_servesWithFewerVoters() {
+    void voterCountReducedDuringBootstrap_partitionStillAcceptsAppends() {
         stage.elect(a, b);
         List<Member> all = List.of(a.member, b.member, c.member);
         a.log.writeConfiguration(a.replica.term(), new Configuration(all, /* serveFrom= */ 5));
@@ -537,9 +537,9 @@ final class ReplicationCounterExamplesTest {
         assertThat(a.replica.isServing()).isTrue();
     }
 
-    /** The voter yields to other candidates, and campaigns only if none of them wins. */
-    @Test
-    void s3_voterWithFullDisk_delaysItsCandidacy() {
+    /** A voter with a full disk starts an election only if no other candidate wins. */
+    @Test // rule S3 in replication.md
+    void voterWithFullDisk_delaysItsCandidacy() {
         stage.elect(a, b);
         stage.crash(a);
         long term = a.replica.term();
@@ -554,8 +554,8 @@ final class ReplicationCounterExamplesTest {
         assertThat(a.replica.term()).isGreaterThan(term);
     }
 
-    @Test
-    void s3_leaderWithFullDisk_transfersLeadership() {
+    @Test // rule S3 in replication.md
+    void leaderWithFullDisk_transfersLeadership() {
         stage.elect(a, b);
         stage.exchange(a, b);
         stage.exchange(a, c);
@@ -565,8 +565,8 @@ final class ReplicationCounterExamplesTest {
         assertThat(a.replica.isChangingHands()).isTrue();
     }
 
-    @Test
-    void s3_stoppingLeader_prefersSuccessorWithDiskSpace() {
+    @Test // rule S3 in replication.md
+    void stoppingLeader_prefersSuccessorWithDiskSpace() {
         stage.elect(a, b);
         stage.exchange(a, b);
         stage.exchange(a, c);
@@ -577,8 +577,8 @@ final class ReplicationCounterExamplesTest {
         assertThat(stage.inFlight(a, c)).hasOnlyElementsOfType(Message.Campaign.class).hasSize(1);
     }
 
-    @Test
-    void s3_allDisksFull_leaderKeepsServing() {
+    @Test // rule S3 in replication.md
+    void allDisksFull_leaderKeepsServing() {
         stage.elect(b, c);
         b.replica.setFullNodes(stage.now(), Set.of(a.index, b.index, c.index));
         for (int i = 0; i < 30; i++) {
@@ -589,8 +589,8 @@ final class ReplicationCounterExamplesTest {
     }
 
     /** A successor must win a pre-vote before it raises the term. */
-    @Test
-    void y3_leadershipTransferWithoutQuorum_doesNotRaiseTerm() {
+    @Test // counterexample y3 in replication.md
+    void leadershipTransferWithoutQuorum_doesNotRaiseTerm() {
         stage.elect(b, c);
         stage.exchange(b, a);
         long term = b.replica.term();
@@ -602,8 +602,8 @@ final class ReplicationCounterExamplesTest {
     }
 
     /** An ACK is never sent if its term has ended by the time the entry is durable. */
-    @Test
-    void d2_pendingAck_isDroppedAfterPromiseToNewLeader() {
+    @Test // rule D2 in replication.md
+    void pendingAck_isDroppedAfterVoteForNewLeader() {
         stage.elect(a, b);
         stage.exchange(a, b);
         stage.append(a, 1);
@@ -616,8 +616,8 @@ final class ReplicationCounterExamplesTest {
     }
 
     /** A single rejection tells the leader where the follower's log diverges. */
-    @Test
-    void y5_longDivergentTail_isReplacedAfterOneRejection() {
+    @Test // counterexample y5 in replication.md
+    void longDivergentTail_isReplacedAfterOneRejection() {
         stage.elect(a, b);
         stage.exchange(a, b);
         for (int event = 1; event <= 75; event++) {
@@ -647,8 +647,8 @@ final class ReplicationCounterExamplesTest {
     }
 
     /** The tombstone was committed after the last write, so the disk does not record the commit. */
-    @Test
-    void z1_appliedTombstone_staysAppliedAfterRestart() {
+    @Test // counterexample z1 in replication.md
+    void appliedTombstone_staysAppliedAfterRestart() {
         stage.elect(a, b);
         stage.append(a, 1);
         stage.erase(a, 2, /* erasedEvent= */ 1);
@@ -661,8 +661,8 @@ final class ReplicationCounterExamplesTest {
         assertThat(a.log.shows(erased)).isFalse();
     }
 
-    @Test
-    void z2_catchingUpReplica_receivesNoErasedContents() {
+    @Test // counterexample z2 in replication.md
+    void catchingUpReplica_receivesNoErasedContents() {
         stage.elect(a, b);
         stage.append(a, 1);
         stage.erase(a, 2, /* erasedEvent= */ 1);
@@ -673,8 +673,8 @@ final class ReplicationCounterExamplesTest {
     }
 
     /** A restarted node hides an event for an uncommitted tombstone that the next leader lacks. */
-    @Test
-    void z3_overwrittenTombstone_erasesNothing() {
+    @Test // counterexample z3 in replication.md
+    void uncommittedTombstoneThatIsOverwritten_erasesNoEvents() {
         stage.elect(a, b);
         stage.append(a, 1);
         stage.exchange(a, b);
@@ -691,8 +691,8 @@ final class ReplicationCounterExamplesTest {
     }
 
     /** The restarted node leads again, and replicates the event but not the tombstone. */
-    @Test
-    void z3_uncommittedTombstone_erasesNothingOnOtherNodes() {
+    @Test // counterexample z3 in replication.md
+    void uncommittedTombstone_erasesNothingOnOtherNodes() {
         stage.elect(a, b);
         stage.append(a, 1);
         stage.exchange(a, b);
@@ -713,8 +713,8 @@ final class ReplicationCounterExamplesTest {
     }
 
     /** A delayed message with the original contents arrives after compaction. */
-    @Test
-    void z4_delayedOriginalEntry_doesNotRestoreErasedContents() {
+    @Test // counterexample z4 in replication.md
+    void delayedOriginalEntry_doesNotRestoreErasedContents() {
         stage.elect(a, b);
         stage.exchange(a, b);
         stage.append(a, 1);
@@ -734,7 +734,7 @@ final class ReplicationCounterExamplesTest {
         IntStream.rangeClosed(firstEvent, lastEvent).forEach(event -> stage.append(leader, event));
     }
 
-    /** Commits a trim (event 100) with one follower, and compacts the leader's log into runs. */
+    /** Commits a trim (event 100) with one follower, and compacts the leader's expired entries. */
     private void makeRuns(
             SimulatedNode leader, SimulatedNode follower, int firstEvent, int lastEvent) {
         stage.expire(leader, 100, firstEvent, lastEvent);
@@ -754,8 +754,8 @@ final class ReplicationCounterExamplesTest {
     }
 
     /** The trimmed range includes a leader change, a CONFIG entry and an erasure tombstone. */
-    @Test
-    void z5_trim_keepsControlEntriesAndTombstones() {
+    @Test // counterexample z5 in replication.md
+    void trim_keepsControlEntriesAndTombstones() {
         stage.elect(a, b);
         appendAll(a, 1, 2);
         stage.exchange(a, b);
@@ -774,9 +774,9 @@ final class ReplicationCounterExamplesTest {
         assertSameLog(c, b);
     }
 
-    /** Both the ACK and the next heartbeat must refer to the end of everything sent. */
-    @Test
-    void z6_replicatedExpiredRange_advancesLogByAllItsIndexes() {
+    /** The ACK and the next heartbeat must both refer to the last index of the expired range. */
+    @Test // counterexample z6 in replication.md
+    void replicatedExpiredRange_advancesLogByAllItsIndexes() {
         stage.elect(a, b);
         appendAll(a, 1, 5);
         makeRuns(a, b, 1, 5);
@@ -798,8 +798,8 @@ final class ReplicationCounterExamplesTest {
                 .isEqualTo(a.log.end());
     }
 
-    @Test
-    void z6_candidateFetchingExpiredRange_alsoFetchesLaterEntries() {
+    @Test // counterexample z6 in replication.md
+    void candidateFetchingExpiredRange_alsoFetchesLaterEntries() {
         stage.elect(a, b);
         appendAll(a, 1, 60);
         makeRuns(a, b, 1, 5);
@@ -809,9 +809,9 @@ final class ReplicationCounterExamplesTest {
         assertThat(c.log.indexOf(100)).isEqualTo(a.log.indexOf(100));
     }
 
-    /** C has the first two of five events, and does not know that they are committed. */
-    @Test
-    void z7_replicaWithStartOfExpiredRange_storesOnlyTheRest() {
+    /** Node C has the first two of five events, and does not know that they are committed. */
+    @Test // counterexample z7 in replication.md
+    void replicaWithPrefixOfExpiredRange_storesOnlyTheRemainder() {
         stage.elect(a, b);
         appendAll(a, 1, 2);
         stage.exchange(a, c);
@@ -829,9 +829,9 @@ final class ReplicationCounterExamplesTest {
         assertThat(spans(c)).containsExactly(1L, 1L, 5L, 1L, 1L);
     }
 
-    /** C's third event and its START entry were never committed. */
-    @Test
-    void z7_replicaDivergingInsideExpiredRange_replacesOnlyItsDivergentTail() {
+    /** Node C's third event and its START entry were never committed. */
+    @Test // counterexample z7 in replication.md
+    void replicaDivergingInsideExpiredRange_replacesOnlyItsDivergentTail() {
         stage.elect(a, b);
         appendAll(a, 1, 2);
         stage.exchange(a, c);
@@ -851,8 +851,8 @@ final class ReplicationCounterExamplesTest {
     }
 
     /** A delayed message with the original event arrives after compaction. */
-    @Test
-    void z8_delayedOriginalEntry_doesNotReplaceExpiredRange() {
+    @Test // counterexample z8 in replication.md
+    void delayedOriginalEntry_doesNotReplaceExpiredRange() {
         stage.elect(a, b);
         stage.exchange(a, b);
         stage.append(a, 1);
@@ -866,8 +866,8 @@ final class ReplicationCounterExamplesTest {
         assertThat(spans(b)).containsExactly(1L, 1L, 3L, 1L);
     }
 
-    @Test
-    void z9_overwrittenTrim_expiresNothing() {
+    @Test // counterexample z9 in replication.md
+    void uncommittedTrimThatIsOverwritten_expiresNoEvents() {
         stage.elect(a, b);
         appendAll(a, 1, 2);
         stage.exchange(a, b);
@@ -883,8 +883,8 @@ final class ReplicationCounterExamplesTest {
     }
 
     /** The follower still has the first event when it receives a second event with the same id. */
-    @Test
-    void z10_idOfExpiredEvent_canBeReusedOnAllReplicas() {
+    @Test // counterexample z10 in replication.md
+    void idOfExpiredEvent_canBeReusedOnAllReplicas() {
         stage.elect(a, b);
         stage.exchange(a, b);
         SimulatedPartitionClients.AppendCall request =
@@ -904,8 +904,8 @@ final class ReplicationCounterExamplesTest {
     }
 
     /**
-     * Gives A a run of five events beyond its commit index, rolls B back to the second event, and
-     * elects B. Returns the index of the third event, at which the logs now diverge.
+     * Gives node A an expired range of five events beyond its commit index, rolls node B back to
+     * the second event, and elects B. Returns the index of the third event, where the logs diverge.
      */
     private long divergeInsideARun() {
         stage.elect(a, b);
@@ -926,25 +926,25 @@ final class ReplicationCounterExamplesTest {
         return third;
     }
 
-    @Test
-    void z11_expiredRangeBeyondCommitIndex_isNotPartlyOverwritten() {
+    @Test // counterexample z11 in replication.md
+    void expiredRangeBeyondCommitIndex_isNotPartlyOverwritten() {
         long third = divergeInsideARun();
         stage.exchange(b, a);
         assertThat(a.replica.divergedFrom()).isEqualTo(third);
         assertThat(spans(a)).containsExactly(1L, 1L, 5L, 1L);
     }
 
-    @Test
-    void z11_candidate_doesNotFetchIntoItsExpiredRange() {
+    @Test // counterexample z11 in replication.md
+    void candidate_doesNotOverwriteItsExpiredRangeWithFetchedEntries() {
         divergeInsideARun();
         stage.campaign(a, c);
         assertThat(stage.isLeading(a)).isFalse();
         assertThat(spans(a)).containsExactly(1L, 1L, 5L, 1L);
     }
 
-    /** B is rolled back, forgets C's term, and follows A, which never saw that term. */
-    @Test
-    void z12_divergenceInsideExpiredRange_isDetected() {
+    /** Node B is rolled back, forgets node C's term, and follows node A, which never saw it. */
+    @Test // counterexample z12 in replication.md
+    void divergenceInsideExpiredRange_isDetected() {
         stage.elect(a, b);
         appendAll(a, 1, 2);
         stage.exchange(a, b);

@@ -26,7 +26,7 @@ import org.jspecify.annotations.Nullable;
  * <p>Faults stay within the guarantees: a disk is lost only if the other voters form a quorum.
  */
 public final class ReplicationSimulation implements SimulatedNode.Network {
-    /** From this seed on, three out of four runs also expire events. */
+    /** From this seed on, three out of four simulations also expire events. */
     static final long FIRST_SEED_WITH_EXPIRY = 10_000;
 
     private static final int TICK_MILLIS = 20;
@@ -234,7 +234,7 @@ public final class ReplicationSimulation implements SimulatedNode.Network {
         }
     }
 
-    /** Crashes a node and lowers its commit index, so that it receives partly known runs. */
+    /** Crashes a node and lowers its commit index, so it gets expired ranges that it partly has. */
     private void leaveBehind(SimulatedNode node) {
         if (node.isUp() && random.nextBoolean()) {
             crash(node);
@@ -348,7 +348,7 @@ public final class ReplicationSimulation implements SimulatedNode.Network {
         }
     }
 
-    /** Extends a message back to the start of its first run, so that the receiver must split it. */
+    /** Extends a message to the start of its first expired range, which the receiver must split. */
     private static Message withWholeRun(Message message, SimulatedLog log) {
         if (!(message instanceof Message.Append append) || append.entries().isEmpty()) {
             return message;

@@ -12,7 +12,7 @@ import java.util.function.Predicate;
 
 /** Replicas whose messages and disk syncs happen only when the test triggers them. */
 final class ScriptedCluster implements SimulatedNode.Network {
-    /** Longer than any protocol timeout. */
+    /** A delay that exceeds every timeout of the replication protocol. */
     private static final long LONG_MILLIS = 5_000;
 
     final InvariantChecker history = new InvariantChecker();

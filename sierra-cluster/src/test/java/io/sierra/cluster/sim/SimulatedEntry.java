@@ -22,16 +22,16 @@ record SimulatedEntry(
         Form form,
         int digest)
         implements ReplicaLog.Entry {
-    /** Large enough that leaders sometimes exhaust their flow-control window. */
+    /** Nominal entry size; large enough that leaders sometimes fill their flow-control window. */
     private static final int LENGTH_BYTES = 1 << 14;
 
     /** How much of an entry remains after erasure or expiry. */
     enum Form {
         WHOLE,
         ERASED,
-        /** The first index of a run of expired entries. */
+        /** The first index of an expired range. */
         RUN_START,
-        /** Any later index of a run. */
+        /** Any index of an expired range except the first. */
         IN_RUN
     }
 
@@ -61,7 +61,7 @@ record SimulatedEntry(
                 term, eventId, configuration, erases, expiry, Form.ERASED, digest);
     }
 
-    /** Returns this entry as part of a run, which does not even keep the event id (rule X5). */
+    /** Returns this entry as part of an expired range, without even its event id (rule X5). */
     SimulatedEntry gone(boolean startsRun) {
         Form place = startsRun ? Form.RUN_START : Form.IN_RUN;
         return new SimulatedEntry(term, 0, null, 0, null, place, digest);

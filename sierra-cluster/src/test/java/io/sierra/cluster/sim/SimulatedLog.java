@@ -35,7 +35,7 @@ final class SimulatedLog implements ReplicaLog {
     private List<SimulatedEntry> durable;
     private final PendingErasureTracker erasures = new PendingErasureTracker();
 
-    /** Entries that await compaction into runs; until then they are treated as erased. */
+    /** Expired entries that await compaction; until then they are treated as erased. */
     private final PendingErasureTracker expiries = new PendingErasureTracker();
 
     private long lastGoneIndex;
@@ -44,7 +44,7 @@ final class SimulatedLog implements ReplicaLog {
     /** Number of further entries that fit on the disk. */
     int room = UNLIMITED;
 
-    /** Entries and terms below this index need a long search. */
+    /** Index below which reading an entry or its term simulates a slow disk search. */
     long searchedEnd;
 
     /** A write that replaces all entries from {@code index} on. */
@@ -162,7 +162,9 @@ final class SimulatedLog implements ReplicaLog {
         return found;
     }
 
-    /** Returns the first index of the run that contains {@code index}, or else {@code index}. */
+    /**
+     * Returns the start of the expired range that contains {@code index}, or else {@code index}.
+     */
     long runStartOf(long index) {
         long first = index;
         while (entryAt(first).form() == SimulatedEntry.Form.IN_RUN) {
@@ -171,7 +173,7 @@ final class SimulatedLog implements ReplicaLog {
         return first;
     }
 
-    /** Returns the entry to replicate from this index on: whole, erased, or a run. */
+    /** Returns the entry to replicate at this index: complete, erased, or an expired range. */
     Entry toSend(long index) {
         SimulatedEntry entry = entryAt(index);
         if (!entry.isGone()) {
@@ -255,7 +257,7 @@ final class SimulatedLog implements ReplicaLog {
         }
     }
 
-    /** Compacts a range of the log, replacing expired entries with runs (rule X5). */
+    /** Compacts part of the log, merging expired entries into expired ranges (rule X5). */
     void makeRuns(long first, long last) {
         for (long index : expiries.confirmedIn(first, last + 1)) {
             indexByEvent.remove(entryAt(index).eventId(), index);

@@ -53,7 +53,6 @@ final class SimulatedNode implements ReplicaActions {
         void sync(SimulatedNode node, int start, int writes, int promises, long write);
     }
 
-    /** A point-in-time copy of a disk. */
     record DiskCopy(List<SimulatedEntry> entries, long promise, long notedWatermark) {}
 
     /** A reply that is due once {@code index} is committed and {@code round} is acknowledged. */
@@ -130,7 +129,6 @@ final class SimulatedNode implements ReplicaActions {
         notedWatermark = Math.min(notedWatermark, index);
     }
 
-    /** Replaces the disk with an empty one. */
     void loseDisk(long newIncarnation) {
         replica = null;
         answers.clear();
@@ -162,7 +160,6 @@ final class SimulatedNode implements ReplicaActions {
         return LongStream.rangeClosed(1, last).mapToObj(log::entryAt).toList();
     }
 
-    /** Makes all further syncs fail. */
     void failDisk(long nowMillis) {
         if (replica != null) {
             hasFailedDisk = true;
@@ -232,7 +229,7 @@ final class SimulatedNode implements ReplicaActions {
         }
     }
 
-    /** Compacts expired entries into runs in a random, usually recent, part of the log. */
+    /** Merges expired entries into expired ranges in a random, usually recent, part of the log. */
     void makeSomeRuns() {
         if (isUp() && !hasFailedDisk) {
             long first = Math.max(1, log.size() - random.nextInt(random.nextBoolean() ? 30 : 300));

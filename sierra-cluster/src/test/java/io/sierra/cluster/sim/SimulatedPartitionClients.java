@@ -27,7 +27,6 @@ final class SimulatedPartitionClients {
     /** Number of version conflicts. */
     private int refusals;
 
-    /** The append of one event. */
     final class AppendCall {
         private final int eventId;
         private final int expectedEvents;

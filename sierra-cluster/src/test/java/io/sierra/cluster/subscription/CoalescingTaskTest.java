@@ -67,7 +67,7 @@ final class CoalescingTaskTest {
 
     @ParameterizedTest(name = "-Dsierra.seed={0}")
     @MethodSource("seeds")
-    void signal_fromManyThreads_isNeverLostAndRunsNeverOverlap(long seed) throws Exception {
+    void concurrentSignals_causeNoLostOrOverlappingRuns(long seed) throws Exception {
         SplittableRandom seeds = new SplittableRandom(seed);
         try (ExecutorService executor = Executors.newFixedThreadPool(2)) {
             CountingTask task = new CountingTask(executor);

@@ -6,14 +6,14 @@ import org.junit.jupiter.api.Test;
 
 final class DeliveryWindowTest {
     @Test
-    void isOpenFor_withoutAcknowledgements_allowsWidthEvents() {
+    void withoutAcknowledgements_windowSizeLimitsSentEvents() {
         DeliveryWindow window = new DeliveryWindow(3, 0);
         assertThat(window.isOpenFor(2)).isTrue();
         assertThat(window.isOpenFor(3)).isFalse();
     }
 
     @Test
-    void isOpenFor_widthOne_allowsOneEventPerAcknowledgement() {
+    void windowOfSizeOne_allowsOneEventPerAcknowledgement() {
         DeliveryWindow window = new DeliveryWindow(1, 0);
         for (long cursor = 0; cursor < 5; cursor++) {
             assertThat(window.isOpenFor(cursor)).isTrue();
@@ -23,7 +23,7 @@ final class DeliveryWindowTest {
     }
 
     @Test
-    void acknowledge_cursor_opensUpToCursorPlusWidth() {
+    void acknowledge_slidesWindowPastTheCursor() {
         DeliveryWindow window = new DeliveryWindow(3, 0);
         window.acknowledge(1, 3);
         assertThat(window.isOpenFor(4)).isTrue();
@@ -31,7 +31,7 @@ final class DeliveryWindowTest {
     }
 
     @Test
-    void acknowledge_smallerThanBefore_changesNothing() {
+    void acknowledge_earlierCursor_changesNothing() {
         DeliveryWindow window = new DeliveryWindow(3, 0);
         window.acknowledge(2, 3);
         window.acknowledge(0, 3);
@@ -57,7 +57,7 @@ final class DeliveryWindowTest {
     }
 
     @Test
-    void isOpenFor_largestWidth_neverCloses() {
+    void windowOfMaximumSize_neverCloses() {
         DeliveryWindow window = new DeliveryWindow(Long.MAX_VALUE, 0);
         assertThat(window.isOpenFor(Long.MAX_VALUE - 1)).isTrue();
         window.acknowledge(10, 11);

@@ -110,7 +110,6 @@ final class FakeLog implements EventReader {
         return visitor.onEvent(event);
     }
 
-    /** Returns the partition log that contains the stream. */
     private List<EmptyEvent> logOf(StreamId streamId) {
         return partitions.stream()
                 .filter(log -> log.stream().anyMatch(e -> e.streamId.equals(streamId)))

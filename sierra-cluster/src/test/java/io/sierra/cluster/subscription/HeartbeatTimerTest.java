@@ -12,7 +12,7 @@ final class HeartbeatTimerTest {
     private final HeartbeatTimer heartbeat = new HeartbeatTimer(INTERVAL, TIMEOUT, () -> now);
 
     @Test
-    void noInterval_isNeverDueAndNeedsNoTimer() {
+    void disabledHeartbeat_isNeverDueAndNeedsNoTimer() {
         HeartbeatTimer none = new HeartbeatTimer(0, TIMEOUT, () -> now);
         assertThat(none.isDue()).isFalse();
         assertThat(none.needsTimer()).isFalse();

@@ -115,7 +115,7 @@ final class LongPollTest {
     }
 
     @Test
-    void count_appliesPerStream() throws Exception {
+    void countLimit_appliesPerStream() throws Exception {
         for (int i = 0; i < 3; i++) {
             append("user-123");
             append("other");
@@ -193,7 +193,7 @@ final class LongPollTest {
     }
 
     @Test
-    void latest_isPinnedWhenThePollIsCreated() throws Exception {
+    void latestStartPosition_isFixedWhenThePollIsCreated() throws Exception {
         append("user-123");
         LongPoll poll = subscriptions.open(streams(COUNT, 0, latest("user-123")), found);
         append("user-123");
@@ -229,7 +229,7 @@ final class LongPollTest {
     }
 
     @Test
-    void selectiveFilter_stopsEarlyOnlyIfNonBlockingAndReportingPositions() throws Exception {
+    void filteredPoll_stopsEarlyOnlyForNonBlockingResumableReads() throws Exception {
         int events = 25_000;
         append("user-123", events);
         append("user-123");

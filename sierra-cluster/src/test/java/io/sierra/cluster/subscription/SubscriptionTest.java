@@ -143,7 +143,6 @@ final class SubscriptionTest {
         }
     }
 
-    /** A subscriber that records its callbacks as text. */
     private static final class RecordingSubscriber implements Subscriber {
         final List<String> taken = new ArrayList<>();
         final List<String> sent = new ArrayList<>();
@@ -236,7 +235,7 @@ final class SubscriptionTest {
     }
 
     @Test
-    void start_historyThenLive_isDeliveredOnceAndInOrder() {
+    void storedAndLiveEvents_areDeliveredOnceAndInOrder() {
         append(0, A);
         append(0, A);
         Subscription subscription = open(100, partition(0, 1));
@@ -300,7 +299,7 @@ final class SubscriptionTest {
     }
 
     @Test
-    void start_afterEnd_watchesAndSendsNothing() {
+    void startingAnEndedSubscription_hasNoEffect() {
         append(0, A);
         Subscription subscription = open(100, partition(0, 0));
         subscription.end();
@@ -342,7 +341,7 @@ final class SubscriptionTest {
     }
 
     @Test
-    void streamLatest_isPinnedWhenSubscriptionIsCreated() {
+    void latestStreamPosition_isFixedWhenSubscriptionIsCreated() {
         append(partitionOfA, A);
         append(partitionOfA, A);
         Subscription subscription = open(100, stream(LATEST));
@@ -356,7 +355,7 @@ final class SubscriptionTest {
     }
 
     @Test
-    void streamLatest_emptyStream_startsAtTheFirstEvent() {
+    void subscribeFromLatest_onEmptyStream_startsAtTheFirstEvent() {
         Subscription subscription = open(100, stream(LATEST));
         append(partitionOfA, A);
         subscription.start();
@@ -365,7 +364,7 @@ final class SubscriptionTest {
     }
 
     @Test
-    void partitionLatest_isPinnedWhenSubscriptionIsCreated() {
+    void latestPartitionPosition_isFixedWhenSubscriptionIsCreated() {
         append(0, A);
         Subscription subscription = open(100, EventSource.ofPartition(0, LATEST, log));
         append(0, A);
@@ -751,7 +750,7 @@ final class SubscriptionTest {
     }
 
     @Test
-    void execute_runsBetweenStartAndEnd_evenIfTheSubscriberIsNotReady() {
+    void submittedTask_runsWhileSubscriptionIsActive_evenIfSubscriberIsNotReady() {
         recorder.ready = false;
         Subscription subscription = open(100, partition(0, 0));
         subscription.execute(() -> recorder.taken.add("first"));
@@ -777,7 +776,7 @@ final class SubscriptionTest {
     }
 
     @Test
-    void positions_partitions_areInTheOrderOfTheSubscription() {
+    void partitionPositions_areReportedInSubscriptionOrder() {
         SubscriptionPositionsView positions =
                 new SubscriptionPositionsView(List.of(partition(2, 5), partition(0, 3)));
         assertThat(positions.size()).isEqualTo(2);

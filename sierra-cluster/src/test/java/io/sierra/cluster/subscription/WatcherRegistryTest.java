@@ -28,7 +28,6 @@ import org.junit.jupiter.params.provider.MethodSource;
 import org.junit.jupiter.params.provider.ValueSource;
 import org.slf4j.LoggerFactory;
 
-/** Tests the notification of partition and stream watchers. */
 @IntegrationTest
 @ScaledTest
 final class WatcherRegistryTest {

@@ -24,7 +24,7 @@ class SendBufferEstimatorTest {
     }
 
     @Test
-    void canWriteNow_silentPeer_isFalse() {
+    void canWriteNow_withUnresponsivePeer_returnsFalse() {
         buffer.onHeard(now);
 
         assertThat(buffer.canWriteNow(SHORT, now + MAX_SILENCE_NANOS)).isFalse();

@@ -49,7 +49,7 @@ final class ClockSkewEstimatorTest {
     }
 
     @Test
-    void aheadMillis_oneHourSkew_isMeasuredByBothNodesWithinLatency() {
+    void oneHourSkew_isMeasuredByBothNodes_accurateToNetworkLatency() {
         two.skewMillis = 3_600_000;
         assertThat(one.clocks.aheadMillis(1)).isNull();
         talk(2, 3);
@@ -58,7 +58,7 @@ final class ClockSkewEstimatorTest {
     }
 
     @Test
-    void aheadMillis_slowNetwork_reportsNoSkew() {
+    void slowNetwork_isNotMistakenForClockSkew() {
         talk(3, 900);
         assertThat(one.clocks.aheadMillis(1)).isZero();
         assertThat(two.clocks.aheadMillis(0)).isZero();
@@ -66,7 +66,7 @@ final class ClockSkewEstimatorTest {
 
     /** Heartbeats sent while the receiver was paused arrive when it resumes. */
     @Test
-    void aheadMillis_pausedProcess_reportsNoSkew() {
+    void pausedProcess_isNotMistakenForClockSkew() {
         talk(2, 1);
         byte[] late = one.clocks.withTimes(1, HEARTBEAT);
         for (int pauseMillis : new int[] {20_000, 200_000}) {
@@ -79,7 +79,7 @@ final class ClockSkewEstimatorTest {
     }
 
     @Test
-    void aheadMillis_heartbeatMeantForPreviousProcess_isUnknown() {
+    void heartbeatMeantForPreviousProcess_leavesSkewUnknown() {
         talk(2, 1);
         ClockedNode restarted = new ClockedNode(0, 12_345);
         two.beat(restarted, 1);
@@ -90,7 +90,7 @@ final class ClockSkewEstimatorTest {
     }
 
     @Test
-    void aheadMillis_heartbeatFromOlderRelease_isUnknown() {
+    void heartbeatFromOlderRelease_leavesSkewUnknown() {
         talk(2, 1);
         one.clocks.onHeartbeat(1, HEARTBEAT);
         assertThat(one.clocks.aheadMillis(1)).isNull();

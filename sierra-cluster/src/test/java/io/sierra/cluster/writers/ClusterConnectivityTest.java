@@ -66,7 +66,7 @@ final class ClusterConnectivityTest {
     }
 
     @Test
-    void leadersAndMajorityReachable_isComplete() {
+    void leadersAndMajorityReachable_noPartitionIsUnreachable() {
         show(0, member(OWN), 0, 1, 2);
         show(1, member(3), 0, 3, 4);
         hearOnly(1, 3);
@@ -74,7 +74,7 @@ final class ClusterConnectivityTest {
     }
 
     @Test
-    void majorityUnreachable_reportsFirstPartition() {
+    void majorityUnreachable_reportsFirstPartitionAsUnreachable() {
         show(0, member(OWN), 0, 1, 2);
         show(1, member(1), 0, 1, 4);
         hearOnly(1);
@@ -83,14 +83,14 @@ final class ClusterConnectivityTest {
 
     /** Node 0 cannot reach the leader, although both can reach the other nodes. */
     @Test
-    void leaderUnreachable_reportsItsPartition() {
+    void leaderUnreachable_reportsItsPartitionAsUnreachable() {
         show(0, member(OWN), 0, 1, 2);
         show(1, /* leader= */ null, 0, 3, 4);
         assertThat(unheard()).isEqualTo(1);
     }
 
     @Test
-    void majorityOfVotersExited_partitionIsNotReported() {
+    void majorityOfVotersExited_partitionIsNotReportedAsUnreachable() {
         show(0, member(OWN), 0, 1, 2);
         show(1, /* leader= */ null, 0, 3, 4);
         heartbeats.onGone(3);
@@ -100,7 +100,7 @@ final class ClusterConnectivityTest {
     }
 
     @Test
-    void majorityOfVotersSilent_partitionIsReported() {
+    void majorityOfVotersSilent_partitionIsReportedAsUnreachable() {
         show(0, member(OWN), 0, 1, 2);
         show(1, /* leader= */ null, 0, 3, 4);
         hearOnly(1, 2);

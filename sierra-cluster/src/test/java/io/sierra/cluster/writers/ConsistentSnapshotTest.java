@@ -21,7 +21,6 @@ import java.util.concurrent.atomic.AtomicLong;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Tests consistent snapshots while clients append continuously. */
 @IntegrationTest
 final class ConsistentSnapshotTest {
     private static final int NODES = 4;
@@ -103,7 +102,7 @@ final class ConsistentSnapshotTest {
     }
 
     @Test
-    void snapshot_ofEmptyStandaloneNode_hasZeroEnds() throws IOException {
+    void snapshot_ofEmptyStandaloneNode_endsAtSequenceZero() throws IOException {
         try (LocalNode node = LocalNode.open(NodeOptions.in(directory))) {
             ConsistentSnapshot snapshot = node.consistentSnapshot();
             assertThat(snapshot.isOfOneInstant()).isTrue();

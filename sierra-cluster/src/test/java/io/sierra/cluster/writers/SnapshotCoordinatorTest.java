@@ -55,7 +55,7 @@ final class SnapshotCoordinatorTest {
     }
 
     @Test
-    void unresponsiveNodeThatLeadsNothing_isSkippedOnRetry() throws IOException {
+    void unresponsiveNonLeader_isSkippedOnRetry() throws IOException {
         assertThat(coordinator.find())
                 .isEqualTo(new SnapshotCoordinator.PartitionEnds(List.of(5L, 8L), true));
         assertThat(sent).containsOnlyOnce(new Sent(2, MessageKinds.PAUSE));

@@ -24,7 +24,7 @@ public final class OwnEvents {
 
     private OwnEvents() {}
 
-    /** Returns why a client may not append an event, or null. Copies bring their id and time. */
+    /** Returns why a client may not append this event, or null if the append is allowed. */
     public static @Nullable String problemWith(
             StreamId stream,
             PartitionKey key,

@@ -22,7 +22,7 @@ public final class OwnStreams {
     /** The stream that stores the retention policies, under {@link #KEY_OF_RULES}. */
     public static final StreamId RETENTION = StreamId.of("$retention");
 
-    /** A key that no stream id maps to, since older releases let clients use {@link #RETENTION}. */
+    /** Key of the retention policy stream, distinct from any client's stream of the same name. */
     public static final PartitionKey KEY_OF_RULES =
             new PartitionKey(0x7265_7461_696e_8000L, Long.MIN_VALUE);
 

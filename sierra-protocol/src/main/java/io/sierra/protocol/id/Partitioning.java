@@ -5,7 +5,7 @@ import java.util.stream.IntStream;
 
 /** The partition and bucket counts of a store, which never change. Ids of both start at 0. */
 public record Partitioning(int partitionCount, int bucketCount) {
-    /** Ids are u16 on the wire and on disk. */
+    /** Maximum number of partitions or buckets, whose ids are unsigned 16-bit numbers. */
     public static final int MAX_COUNT = 65_535;
 
     public Partitioning {
