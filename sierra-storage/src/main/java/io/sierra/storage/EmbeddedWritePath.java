@@ -46,7 +46,7 @@ final class EmbeddedWritePath {
     /** Created only once, because a second set of agents would write to the same files. */
     private @Nullable BucketAgents agents;
 
-    /** Equals {@link #agents} once all their threads have started. */
+    /** The {@link #agents}, or null until all their threads have started. */
     @Published private volatile @Nullable BucketAgents running;
 
     private List<Thread> threads = List.of();
@@ -147,7 +147,7 @@ final class EmbeddedWritePath {
         return agents;
     }
 
-    /** Only logs the error. The affected bucket has stopped writing, and other buckets continue. */
+    /** Logs a bucket thread's error. That bucket stops writing; other buckets continue. */
     private static void onError(Throwable error) {
         try {
             LOG.error("unexpected error while writing events", error);

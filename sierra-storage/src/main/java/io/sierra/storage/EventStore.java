@@ -82,7 +82,7 @@ import org.jspecify.annotations.Nullable;
  * not call {@link #append}, {@link #erase} or {@link #eraseWhatIsDue}, which start writer threads.
  */
 public final class EventStore implements AutoCloseable {
-    /** The term of all entries that a standalone store writes. */
+    /** The replication term of all log entries that a standalone store writes. */
     public static final long ALONE_TERM = 1;
 
     private final Device device;
@@ -478,8 +478,8 @@ public final class EventStore implements AutoCloseable {
 
         @Override
         public @Nullable Failure allow(String feature, boolean isNew) throws IOException {
-            // In a cluster, a node can have a feature before its peers have agreed to it. Other
-            // features were checked when the append was routed, but a takeover only shows here.
+            // A cluster node can have a feature before its peers agree to it. Routing checks most
+            // features, but the takeover of a system stream is detected only here.
             boolean isDecided = has(feature) && !feature.equals(Features.TAKEOVERS);
             return isDecided ? null : newFeature.allow(feature, isNew);
         }
@@ -546,7 +546,7 @@ public final class EventStore implements AutoCloseable {
         return state instanceof Bucket.Open ? null : state.failureOf(partitionId);
     }
 
-    /** Throws in the caller, because a null field on the bucket thread would fail the bucket. */
+    /** Rejects null fields in the calling thread; on the bucket thread they would be fatal. */
     private static void requireFields(NewEvent event) {
         Objects.requireNonNull(event.streamId(), "an event needs a streamId");
         Objects.requireNonNull(event.name(), "an event needs a name");
@@ -832,7 +832,7 @@ public final class EventStore implements AutoCloseable {
     }
 
     /**
-     * Takes a partition offline until a repair, because it has lost sealed entries. Any thread.
+     * Takes a partition offline until repair, after data loss in sealed segments. Thread-safe.
      *
      * @throws IOException if the corruption could not be recorded for the next startup
      */

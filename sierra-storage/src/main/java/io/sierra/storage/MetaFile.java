@@ -209,8 +209,8 @@ public record MetaFile(
     }
 
     /**
-     * Generates a version 7 UUID. The UUID version identifies stores created since servers have had
-     * users, without adding a field that older releases would reject.
+     * Generates a version 7 UUID. The UUID version shows that a release with user accounts created
+     * the store, without adding a field that older releases would reject.
      */
     private static UUID newStoreId() {
         SecureRandom random = new SecureRandom();
@@ -246,7 +246,7 @@ public record MetaFile(
         return new UUID(source.getMostSignificantBits(), source.getLeastSignificantBits() ^ 1);
     }
 
-    /** Returns true if the store was created by a release that supports users. */
+    /** Returns true if the store was created by a version that supports user accounts. */
     public boolean madeSinceUsers() {
         return storeId.version() == VERSION_WITH_TIME;
     }
@@ -343,7 +343,7 @@ public record MetaFile(
             json.writeStartObject();
             json.writeNumberField(FORMAT_VERSION_FIELD, formatVersion);
             if (formatVersion >= FORMAT_VERSION_WITH_LIST) {
-                json.writeArrayFieldStart(FEATURES_FIELD); // first, see fields()
+                json.writeArrayFieldStart(FEATURES_FIELD); // must come first, see fields()
                 for (String feature : listedFeatures) {
                     json.writeString(feature);
                 }

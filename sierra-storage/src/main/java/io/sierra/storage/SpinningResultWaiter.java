@@ -8,7 +8,7 @@ import java.util.concurrent.TimeUnit;
  * appending: on a fast disk, waking a thread takes about as long as a sync. Callers park if they
  * share a sync or if results are slow. The fields are only hints, so races are harmless.
  */
-@SuppressWarnings("ThreadPriorityCheck") // Nothing relies on the yield.
+@SuppressWarnings("ThreadPriorityCheck") // correctness does not rely on yield()
 final class SpinningResultWaiter {
     /** Maximum time to spin. In a longer wait, the cost of waking up is negligible. */
     private static final long MAX_SPIN_NANOS = TimeUnit.MILLISECONDS.toNanos(1);

@@ -277,7 +277,7 @@ final class AcceptedLossTest {
     private static Stream<Arguments> harms() {
         List<Arguments> harms = new ArrayList<>();
         for (CorruptionKind corruption : CorruptionKind.values()) {
-            harms.add(Arguments.of(corruption, true, false)); // indexed, noticed
+            harms.add(Arguments.of(corruption, true, false)); // with indexes, before detection
             harms.add(Arguments.of(corruption, false, false));
             harms.add(Arguments.of(corruption, false, true));
         }
@@ -748,7 +748,7 @@ final class AcceptedLossTest {
         assertServed(disk.disk(), survivors, true);
     }
 
-    /** The second corruption hits intact frames, and in one case also the end of the first hole. */
+    /** The second corruption hits intact frames, and in one case also the first loss marker. */
     @ParameterizedTest
     @CsvSource({"1, false", "1, true", "3, false", "3, true"})
     void backupFromBeforeAcceptedLoss_repairsOnlyLaterCorruption(int segment, boolean hitsTheHole)
@@ -805,9 +805,9 @@ final class AcceptedLossTest {
         assertServed(disk.disk(), survivors, true);
     }
 
-    /** A missing index of the last sealed segment is not a finding, and no check reads its run. */
+    /** Verification tolerates a missing newest index, so it never reads the stale merged one. */
     @Test
-    void acceptLoss_deletesTheIndexRunOfASegmentWithoutIndex() throws IOException {
+    void acceptLoss_unindexedSegment_deletesItsStaleMergedIndex() throws IOException {
         fillUpTo(IndexOptions.DEFAULT_FAN_OUT + 1);
         disk.awaitMerges();
         disk.bucket().noteDurableEnd();

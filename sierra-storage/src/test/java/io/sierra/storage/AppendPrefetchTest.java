@@ -40,7 +40,7 @@ final class AppendPrefetchTest {
 
     @ParameterizedTest(name = "-Dsierra.seed={0}")
     @MethodSource("seeds")
-    void hintedAppends_haveTheSameResultsAsUnhintedAppends(long seed) throws IOException {
+    void prefetching_doesNotChangeAppendResults(long seed) throws IOException {
         Random random = new Random(seed);
         List<NewEvent> known = new ArrayList<>();
         try (TestStore expecting = new TestStore(TINY_CACHE);

@@ -37,7 +37,7 @@ final class ArchiveGracePeriodTest {
     }
 
     @Test
-    void gracePeriod_keepsTheLocalFileAndDoesNotReadTheCopy() throws IOException {
+    void duringTheGracePeriod_localFileIsKeptAndArchiveIsNotRead() throws IOException {
         ArchiveStatus copied = node.runArchiver();
         assertThat(node.copies()).hasSize(2);
         assertThat(copied.state()).isEqualTo("moving");
@@ -58,7 +58,7 @@ final class ArchiveGracePeriodTest {
 
     @ParameterizedTest
     @ValueSource(strings = {"file", "contents", "directory", "directory and process"})
-    void lostCopy_isWrittenAgain_withANewGracePeriod(String lost) throws IOException {
+    void lostArchiveCopy_isRewrittenWithANewGracePeriod(String lost) throws IOException {
         node.runArchiver();
         String first = node.copies().getFirst();
         switch (lost) {
@@ -126,7 +126,7 @@ final class ArchiveGracePeriodTest {
     }
 
     @Test
-    void backlog_doesNotDelayTheLinks() throws IOException {
+    void archiveBacklog_doesNotDelayReplacingLocalFilesWithLinks() throws IOException {
         node.archiveFaults.runBefore(Operation.WRITE, 100, () -> node.advance(GRACE));
 
         node.runArchiver();

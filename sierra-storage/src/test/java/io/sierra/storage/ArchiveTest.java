@@ -298,7 +298,7 @@ final class ArchiveTest {
     }
 
     @Test
-    void trim_isAppliedToTheArchive_andNoVersionIsReusedWhileUnmounted() throws IOException {
+    void trim_withUnmountedArchive_reusesNoVersionAndAppliesLater() throws IOException {
         move();
         store.trimAll(StreamId.of(PERSON));
         restart(); // unmaps all files

@@ -22,7 +22,7 @@ final class BackPressureCountsTest {
             new AppendResult.Refused(new Failure.MailboxFull(0));
 
     @Test
-    void append_whileIndexesAreNotWritten_countsIndexing() throws IOException {
+    void appendRejectedByIndexBacklog_incrementsTheIndexingCounter() throws IOException {
         try (ExpiryFixture fixture = new ExpiryFixture(1, /* seed= */ 1)) {
             AppendResult result;
             do {
@@ -35,7 +35,7 @@ final class BackPressureCountsTest {
     }
 
     @Test
-    void trim_withTooManyPendingTombstones_countsTombstones() throws IOException {
+    void trimRejectedByTombstoneBacklog_incrementsTheTombstoneCounter() throws IOException {
         try (ExpiryFixture fixture = new ExpiryFixture(1, /* seed= */ 1)) {
             NewEvent tombstone = ExpiryOrders.prefix(0, "stream", List.of(), 0, 1);
             for (int i = 0; i < 90_000; i++) {

@@ -45,8 +45,7 @@ final class BackupDuringColdCompactionTest {
 
     @ParameterizedTest
     @EnumSource(names = {"OPEN", "SIZE", "READ"})
-    void backup_fileDeletedBeforeAnyAccess_isCompleteAndIntact(Operation access)
-            throws IOException {
+    void backup_staysIntactIfCompactionDeletesAnArchivedFile(Operation access) throws IOException {
         long accesses;
         try (ArchiveFixture cold = archivedStore()) {
             long before = cold.archiveFaults.count(access);

@@ -390,7 +390,7 @@ final class BackupTest {
         assertRestores(second, before);
     }
 
-    /** The backup is complete, and pruning for it must not remove older backups. */
+    /** The backup is complete but reports corruption, so it must not displace older backups. */
     @Test
     void offlinePartition_isReportedEvenIfTheBackupHasAllItsEvents() throws IOException {
         backUp();
@@ -631,7 +631,7 @@ final class BackupTest {
         }
     }
 
-    /** Otherwise corrupt backups could displace all intact backups. */
+    /** If corrupt backups counted toward the limit, they could displace all intact backups. */
     @Test
     void prune_doesNotCountCorruptBackups() throws IOException {
         BackupManifest whole = backUp().manifest();

@@ -44,7 +44,7 @@ final class BitRotInjector {
             String what,
             Set<Integer> concerned,
             Set<Integer> rotten) {
-        /** Omits the salt, which differs in each run. */
+        /** Describes the corruption without the store's salt, which differs in each run. */
         @Override
         public String toString() {
             return "%s of %s at %d, concerns %s, loses entries of %s"

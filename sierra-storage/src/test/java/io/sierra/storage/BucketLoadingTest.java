@@ -249,7 +249,7 @@ final class BucketLoadingTest {
         }
     }
 
-    /** A response before the end of loading would have missed the corruption. */
+    /** A bucket that served requests while loading would have missed the corruption. */
     @Test
     void corruptSealedSegment_isDetectedBeforeTheBucketServes() throws IOException {
         Frame lost =

@@ -89,7 +89,7 @@ final class BucketRecoveryTest {
 
     /** The second frame's header is corrupt, so the first frame's header must not cover both. */
     @Test
-    void corruptHeaderAfterCorruptBody_isNotAttributedToOnePartition() throws IOException {
+    void twoAdjacentCorruptFrames_areNotAttributedToOnePartition() throws IOException {
         try (TestStore disk = new TestStore(3)) {
             for (int i = 0; i < 3; i++) {
                 disk.append(i, "first");
@@ -143,7 +143,7 @@ final class BucketRecoveryTest {
             disk.append(2, "c0");
             disk.append(0, "a1");
             disk.append(2, "c1");
-            Frame rotten = disk.entry(0, 2); // c0
+            Frame rotten = disk.entry(0, 2); // payload c0
             byte[] before = disk.bytesOf(0);
             disk.kill();
             disk.flip(0, rotten.start() + place);
@@ -166,7 +166,7 @@ final class BucketRecoveryTest {
     }
 
     @Test
-    void corruptDurableEndMarker_sparesPartitionsWithALaterEntry() throws IOException {
+    void corruptDurableEndMarker_keepsPartitionsWithLaterEntriesOnline() throws IOException {
         try (TestStore disk = new TestStore(2)) {
             disk.append(0, "a0");
             disk.bucket().noteDurableEnd();
@@ -192,8 +192,8 @@ final class BucketRecoveryTest {
                 disk.append(1, "b" + i);
             }
             disk.kill();
-            Frame first = disk.entry(0, 2); // a1
-            Frame second = disk.entry(0, 8); // a4
+            Frame first = disk.entry(0, 2); // payload a1
+            Frame second = disk.entry(0, 8); // payload a4
             disk.overwrite(0, first.start(), (int) (first.end() - first.start()), 0);
             disk.overwrite(0, second.start(), (int) (second.end() - second.start()), 0x5A);
             disk.start();
@@ -540,7 +540,7 @@ final class BucketRecoveryTest {
 
     /** After a failed sync, cached data is not on the disk, and no later sync writes it. */
     @Test
-    void tornTail_afterFailedSyncOfTheTruncation_doesNotReappear() throws IOException {
+    void truncatedTornTail_doesNotReappearAfterAFailedSync() throws IOException {
         try (TestStore disk = new TestStore(2)) {
             disk.append(0, "a");
             disk.bucket().noteDurableEnd(); // prevents a second write
@@ -682,7 +682,7 @@ final class BucketRecoveryTest {
         assertThat(disk.payloads(0)).startsWith("a", "b");
     }
 
-    /** For 0 or fewer bytes, the file ends with the previous entry or in its padding. */
+    /** If {@code left} is 0 or less, the file ends with the previous entry or its padding. */
     @ParameterizedTest(name = "{0} bytes of the last frame are left")
     @ValueSource(ints = {-1, 0, 1, 50, HEADER_LENGTH, HEADER_LENGTH + 9})
     void fileEndingWithinAFrame_isCorruptRatherThanTorn(int left) throws IOException {

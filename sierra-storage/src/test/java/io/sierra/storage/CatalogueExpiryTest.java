@@ -129,7 +129,7 @@ final class CatalogueExpiryTest {
     }
 
     @Test
-    void deletedStream_isRemovedFromTheCatalogue_andCountsOnceIfReused() throws IOException {
+    void deletedStream_isUnlistedAndCountedOnceWhenRecreated() throws IOException {
         try (ExpiryFixture fixture = withTombstones(1)) {
             assertThat(DiskContentSearcher.in(fixture.disk, "deleted-"))
                     .anyMatch(path -> path.endsWith(".cidx"));
@@ -175,7 +175,7 @@ final class CatalogueExpiryTest {
     }
 
     @Test
-    void manyPendingExpiries_makeTotalsLagButNotStreamLists() throws IOException {
+    void withManyPendingExpiries_totalsLagButStreamListsStayExact() throws IOException {
         try (ExpiryFixture fixture = new ExpiryFixture(1, 1)) {
             for (int i = 0; i < 300; i++) fixture.append("t-" + i);
             fixture.settle();
@@ -238,7 +238,7 @@ final class CatalogueExpiryTest {
         return fixture;
     }
 
-    /** An index from a later compaction serves as an index that lacks events. */
+    /** Simulates missing index entries by using the index from a later compaction. */
     @ParameterizedTest(name = "{0} events")
     @ValueSource(ints = {8, 15})
     void verify_indexThatLacksALiveEvent_isReportedAsCorrupt(int events) throws IOException {

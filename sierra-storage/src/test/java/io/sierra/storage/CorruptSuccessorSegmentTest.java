@@ -111,7 +111,7 @@ final class CorruptSuccessorSegmentTest {
 
     /** An index that was built from fewer frames must not be accepted for the segment. */
     @Test
-    void corruptCheckpoint_leavesTheEndOffsetOfTheSegmentKnown() throws IOException {
+    void segmentEndOffset_isStillKnownIfTheNextCheckpointIsCorrupt() throws IOException {
         byte[] first = disk.bytesOf(0);
         byte[] second = disk.bytesOf(1);
         damage(CorruptPart.HEADER);

@@ -133,7 +133,7 @@ final class CorruptionFoundDuringRequestTest {
     }
 
     @Test
-    void partitionScan_reportsTheLostEntryRatherThanTheIndex() throws IOException {
+    void partitionScan_reportsDataLossRatherThanIndexCorruption() throws IOException {
         disk.close();
         disk = new TestStore(options(2 << 20));
         for (int transaction = 0; transaction < 20; transaction++) {

@@ -16,7 +16,7 @@ final class DailyCompactionLimitTest {
     private static final int MANY_SEGMENTS = 2_000;
 
     @Test
-    void trims_fromTwoThousandSegments_areCompactedOnceADay() throws IOException {
+    void bucketWithTwoThousandSegments_compactsTrimsOnlyOnceADay() throws IOException {
         try (ExpiryFixture fixture = new ExpiryFixture(1, /* seed= */ 1)) {
             while (openSegment(fixture) < MANY_SEGMENTS - 2) {
                 roll(fixture);
@@ -41,7 +41,7 @@ final class DailyCompactionLimitTest {
         while (fixture.store.eraseStatus(null).waiting() > 0 && hours < 48) {
             fixture.pass(ExpiryFixture.DELAY_MILLIS);
             hours++;
-            for (int round = 0; round < 4; round++) { // a compaction takes several rounds
+            for (int round = 0; round < 4; round++) { // compaction needs several passes
                 fixture.settle();
                 fixture.pass(1_000);
             }

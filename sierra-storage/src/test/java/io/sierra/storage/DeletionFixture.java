@@ -55,7 +55,7 @@ final class DeletionFixture implements AutoCloseable {
                         /* seed= */ SEEDS.incrementAndGet());
     }
 
-    /** Appends to every stream in each round, partly in a transaction. */
+    /** Appends one event per round to every stream, some of them in a transaction. */
     void fill(int rounds) throws IOException {
         for (int round = 0; round < rounds; round++) {
             append(TRIMMED);

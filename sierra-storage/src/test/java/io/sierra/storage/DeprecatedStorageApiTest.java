@@ -182,7 +182,7 @@ final class DeprecatedStorageApiTest {
     }
 
     @Test
-    void shorterConstructors_useNeutralValues() {
+    void oldConstructors_useDefaultsForNewFields() {
         assertThat(ReplicaState.promise(1, 2))
                 .usingRecursiveComparison()
                 .isEqualTo(new ReplicaState(1, 2, 0, new byte[0]))

@@ -324,7 +324,7 @@ final class DiskFullTest {
         }
     }
 
-    /** This happens, for example, when the process has too many open files. */
+    /** Creating a segment can fail, for example, when the process has too many open files. */
     @ParameterizedTest
     @EnumSource(names = {"CREATE", "OPEN", "CREATE_DIRECTORIES", "SYNC", "SYNC_DIRECTORY"})
     void failedSegmentCreation_reportsTheIoErrorAndIsRetried(Operation operation)

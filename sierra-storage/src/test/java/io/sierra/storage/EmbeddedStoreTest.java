@@ -271,7 +271,7 @@ final class EmbeddedStoreTest {
         }
     }
 
-    /** Most heads overflow the cache. A linear search among those would take minutes. */
+    /** Most stream heads overflow the cache, where a linear search would take minutes. */
     @Test
     @Timeout(value = 60, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
     void batchWithFarMoreStreamsThanTheHeadCache_completesQuickly() throws IOException {

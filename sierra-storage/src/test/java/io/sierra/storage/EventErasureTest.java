@@ -426,7 +426,7 @@ final class EventErasureTest {
     }
 
     @Test
-    void uncommittedEntryOfARemovedReplica_isErasedToo() throws IOException {
+    void erasure_alsoErasesUncommittedEntriesOnARemovedReplica() throws IOException {
         try (EventStore store = openReplica(OPTIONS)) {
             stage(store, PERSON.defaultPartitionKey(), event(PERSON, SECRET, id(1)));
             store.bucket(0)
@@ -650,8 +650,8 @@ final class EventErasureTest {
 
     @ParameterizedTest
     @CsvSource({"true, true", "true, false", "false, true", "false, false"})
-    void corruptFrame_blocksOnlyItsOwnTombstoneUntilRepaired(
-            boolean isInHeader, boolean isFromBackup) throws IOException {
+    void corruptFrame_blocksOnlyItsOwnErasureUntilRepaired(boolean isInHeader, boolean isFromBackup)
+            throws IOException {
         MemoryDevice target = new MemoryDevice();
         try (EventStore store = open(disk)) {
             append(store, 0, 30);
@@ -737,7 +737,7 @@ final class EventErasureTest {
     /** The corrupt frame is in no index, because its entry was copied to the next segment. */
     @ParameterizedTest
     @ValueSource(booleans = {true, false})
-    void corruptUnindexedCopyOfAnEvent_blocksItsTombstone(boolean isInHeader) throws IOException {
+    void corruptUnindexedCopyOfAnEvent_blocksItsErasure(boolean isInHeader) throws IOException {
         try (EventStore store = openReplica(OPTIONS.withPartitioning(2, 1))) {
             int partitionId = carryOverEventAndTombstone(store);
             damageFrameWith(SECRET, isInHeader);

@@ -185,7 +185,8 @@ final class ExpiryBackupRestoreTest {
 
     @ParameterizedTest(name = "ends with another tombstone: {0}")
     @ValueSource(booleans = {false, true})
-    void eventBackup_appliesATombstoneWrittenAfterItsEnd(boolean endsWithOrder) throws IOException {
+    void eventBackup_appliesATombstoneWrittenAfterItsSnapshot(boolean endsWithOrder)
+            throws IOException {
         try (DeletionFixture store = new DeletionFixture(disk)) {
             store.fill(3);
             backUpEvents(store, store.end());
@@ -503,7 +504,7 @@ final class ExpiryBackupRestoreTest {
     }
 
     @Test
-    void restore_keepsCheckpointsAndSnapshots_andRepeatsNoDeletion() throws IOException {
+    void restore_keepsCheckpointsAndSnapshots_andDoesNotDeleteTwice() throws IOException {
         String positions = "$processor-mail";
         BackupManifest before;
         try (DeletionFixture store = new DeletionFixture(disk)) {
@@ -672,7 +673,7 @@ final class ExpiryBackupRestoreTest {
     }
 
     @Test
-    void acceptedLossOfAnExpiredRun_losesNoEventOrStreamHead() throws IOException {
+    void acceptingLossOfExpiredEvents_keepsLiveEventsAndStreamHeads() throws IOException {
         State state;
         try (DeletionFixture store = new DeletionFixture(disk)) {
             store.fill(3);

@@ -142,7 +142,7 @@ final class ExpiryFaultsTest {
 
     /** Shutdown and other buckets wait for the current step, so a step must be short. */
     @Test
-    void prefixTombstoneWithoutMatches_compactsOneSegmentPerStep() throws IOException {
+    void compactionStep_scansOnlyOneSegmentEvenIfNothingMatches() throws IOException {
         try (ExpiryFixture fixture = new ExpiryFixture(1, 1)) {
             append(fixture, "order-1", 500);
             fixture.expire("t-", 0, 0);
@@ -158,7 +158,7 @@ final class ExpiryFaultsTest {
     }
 
     @Test
-    void generationStart_isUnchangedByAnOlderDeletionStoredLater() throws IOException {
+    void outOfOrderDeletion_doesNotMoveTheStreamGenerationStart() throws IOException {
         StreamId sensor = StreamId.of(SENSOR);
         PartitionKey key = sensor.defaultPartitionKey();
         try (ExpiryFixture fixture = new ExpiryFixture(1, 1)) {

@@ -200,7 +200,7 @@ final class ExpiryTest {
     }
 
     @Test
-    void trimmedEventId_isDeduplicatedForTheWholeEraseDelay() throws IOException {
+    void retryOfATrimmedEvent_isDeduplicatedUntilCompactionIsDue() throws IOException {
         try (EventStore store = open()) {
             append(store, SENSOR, 5);
             store.trim(SENSOR, 1);

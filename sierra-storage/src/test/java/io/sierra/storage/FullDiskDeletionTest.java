@@ -157,7 +157,7 @@ final class FullDiskDeletionTest {
 
     @ParameterizedTest(name = "operator frees space: {0}")
     @ValueSource(booleans = {true, false})
-    void ifNoCompactedSegmentFits_statusReportsTheBytesToFree(boolean freesSpace)
+    void tooLittleSpaceToCompact_statusReportsTheBytesToFree(boolean freesSpace)
             throws IOException {
         open(StoreOptions.defaults().segmentSizeBytes());
         append(LOG, 10);

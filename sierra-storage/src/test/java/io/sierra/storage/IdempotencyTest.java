@@ -150,11 +150,10 @@ final class IdempotencyTest {
         }
     }
 
-    /** A client that may not read the event can probe for its id only by actually appending. */
+    /** A client without read permission must not learn that an id exists unless it appends. */
     @ParameterizedTest
     @EnumSource
-    void idOfAHiddenStream_conflictsOnlyIfTheAppendIsOtherwiseValid(RetryGap between)
-            throws IOException {
+    void restrictedClient_seesVersionConflictBeforeIdConflict(RetryGap between) throws IOException {
         try (Batch batch = new Batch()) {
             AppendResult first = batch.append(key(0), event("a", id(1), "x"));
             batch.pass(between);
@@ -180,7 +179,7 @@ final class IdempotencyTest {
 
     @ParameterizedTest
     @EnumSource
-    void retriedTransaction_mustMatchCompletelyOrConflicts(RetryGap between) throws IOException {
+    void retriedTransaction_conflictsUnlessAllEventsMatch(RetryGap between) throws IOException {
         try (Batch batch = new Batch()) {
             NewEvent[] events = {event("a", id(1), "1"), event("b", "2"), event("a", id(3), "3")};
             AppendResult first = batch.append(key(0), events);

@@ -63,7 +63,7 @@ final class LongStreamIdFeatureTest {
     }
 
     @Test
-    void firstLongId_isNeverDurableBeforeItsFeature_atAnyCrashPoint() throws IOException {
+    void crash_neverLeavesALongStreamIdWithoutItsFeatureFlag() throws IOException {
         assertThat(SHORT.lengthBytes()).isEqualTo(64);
         assertThat(LONG.lengthBytes()).isEqualTo(255);
         assertThat(isTold(disk)).isFalse();
@@ -123,7 +123,7 @@ final class LongStreamIdFeatureTest {
     }
 
     @Test
-    void metaJsonFromAnOlderBackup_getsTheFeatureAgain() throws IOException {
+    void metaJsonRestoredFromAnOlderBackup_regainsTheLongIdFeature() throws IOException {
         MemoryDevice target = new MemoryDevice();
         try (BackupTarget backups =
                 BackupTarget.openOrCreate(target, MetaFile.read(disk).storeId())) {

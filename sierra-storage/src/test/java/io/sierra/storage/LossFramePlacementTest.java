@@ -114,9 +114,9 @@ final class LossFramePlacementTest {
         return IntStream.range(0, count).mapToObj(n -> "stream-" + n).toArray(String[]::new);
     }
 
-    /** The first hole is too small, because it held a short frame of another partition. */
+    /** The first corrupt range held only a short frame, so it is too small for the marker. */
     @Test
-    void lossFrame_isPlacedInAHoleLargeEnoughForItsVersions() throws IOException {
+    void lossMarker_isPlacedWhereAllLostVersionsFit() throws IOException {
         String[] streams = streams(5);
         append(0, "first", "first");
         append(1, "lost", "other");
@@ -135,9 +135,9 @@ final class LossFramePlacementTest {
         }
     }
 
-    /** A single frame has to record the losses of several holes. */
+    /** A single marker frame has to record the losses of several corrupt ranges. */
     @Test
-    void lostVersionsThatDoNotFit_areReportedAsReusable() throws IOException {
+    void repair_warnsThatUnrecordedLostVersionsMayBeReused() throws IOException {
         String[] streams = streams(10);
         append(0, "first", streams);
         append(1, "lost", "other");
@@ -169,7 +169,7 @@ final class LossFramePlacementTest {
         assertThat(forgotten).isBetween(1, streams.length - 1);
     }
 
-    /** The checkpoint must list the partitions whose loss frames go into earlier holes. */
+    /** The checkpoint must also list partitions whose only earlier frame is a loss marker. */
     @Test
     void rebuiltCheckpoint_hasSpaceForAllItsPartitions() throws IOException {
         append(FILLING, "x".repeat(250), "filling"); // leaves a hole for four frames
@@ -189,9 +189,9 @@ final class LossFramePlacementTest {
         assertThat(versionOfNextAppend(1, "one")).isEqualTo(2);
     }
 
-    /** The rest of the hole is too short for a filler frame. */
+    /** The rest of the corrupt range is too short for a filler frame. */
     @Test
-    void rebuiltCheckpoint_isPaddedToFillItsHole() throws IOException {
+    void rebuiltCheckpoint_isPaddedToFillTheCorruptRange() throws IOException {
         append(FILLING, "x".repeat(250), "filling"); // leaves a hole for four frames
         fillToTheLastBytes();
         append(1, "lost", "one"); // right after the checkpoint of segment 1

@@ -172,7 +172,7 @@ final class MetaFileTest {
         }
     }
 
-    /** Other releases read this file, and backup manifests have the same fields. */
+    /** The format is fixed: other versions read this file, and manifests copy its fields. */
     @Test
     void write_producesTheReleasedFileFormat() throws IOException {
         new MetaFile(1, UUID.fromString(STORE_ID), 8, 2, 1 << 20).write(disk);
@@ -227,7 +227,7 @@ final class MetaFileTest {
                         "does not support (new): use the version that wrote the store");
     }
 
-    /** Releases without feature support can then open any store that needs no features. */
+    /** Older versions can then still open any store that needs no new features. */
     @Test
     void features_areStoredInTheOldestFormatThatSupportsThem() throws IOException {
         MetaFile old = new MetaFile(1, UUID.fromString(STORE_ID), 8, 2, 1 << 20);

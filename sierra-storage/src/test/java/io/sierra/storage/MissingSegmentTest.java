@@ -156,7 +156,7 @@ final class MissingSegmentTest {
         assertThat(disk.payloads(2)).containsExactly("in 2");
     }
 
-    /** In this case the number of missing segments is unknown. */
+    /** Startup cannot tell how many segments are missing before the empty directory. */
     @Test
     void missingDirectoriesBeforeAnEmptyDirectory_failStartup() throws IOException {
         disk.disk().createDirectories("buckets/00000/segments/0000000005");
@@ -201,7 +201,7 @@ final class MissingSegmentTest {
 
     /** Later entries or the next checkpoint give the positions after the missing segment. */
     @Test
-    void missingSegmentWithCorruptSuccessor_usesLaterPositions() throws IOException {
+    void missingSegment_withCorruptSuccessor_keepsOtherPartitionsOnline() throws IOException {
         disk.disk().delete(TestStore.dataFile(1));
         disk.flip(2, 80);
 
@@ -210,7 +210,7 @@ final class MissingSegmentTest {
 
     /** Nothing records the partitions' positions after the missing segment. */
     @Test
-    void missingSegmentWithoutLaterPositions_takesAllPartitionsOffline() throws IOException {
+    void missingSegment_withNoValidLaterCheckpoint_takesAllOffline() throws IOException {
         disk.disk().delete(TestStore.dataFile(1));
         disk.flip(2, 80);
         disk.flip(3, 80);

@@ -365,7 +365,7 @@ final class ModelChecker {
                 .containsExactlyElementsOf(ordered.subList(shown, ordered.size()));
     }
 
-    /** Checks a partition that is online despite flipped bits. */
+    /** Checks a partition that has injected corruption but is still online. */
     private void checkConcerned(int partitionId) throws IOException {
         List<StoredEvent> expected = model.eventsIn(partitionId);
         List<StoredEvent> found = new ArrayList<>();

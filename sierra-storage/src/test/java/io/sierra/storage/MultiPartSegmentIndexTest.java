@@ -146,7 +146,7 @@ final class MultiPartSegmentIndexTest {
     }
 
     @Test
-    void segmentsCoveredByAnIndexRun_keepOnlyTheirDataFile() throws IOException {
+    void segmentsCoveredByAMergedIndex_keepOnlyTheirDataFile() throws IOException {
         appendAndSettle(4 * SEGMENT_EVENTS + 1);
 
         assertThat(disk.list(FIRST_SEGMENT)).containsExactly("data.evts");
@@ -192,7 +192,7 @@ final class MultiPartSegmentIndexTest {
     }
 
     @Test
-    void missingLastSegment_isDetectedFromThePrecedingIndexRun() throws IOException {
+    void missingLastSegment_isDetectedFromThePrecedingMergedIndex() throws IOException {
         appendAndSettle(4 * SEGMENT_EVENTS + 1);
         kill();
         disk.delete(TestStore.dataFile(4));
@@ -244,7 +244,7 @@ final class MultiPartSegmentIndexTest {
     }
 
     @Test
-    void lostVersionKnownToAnIndexPart_isNotReused() throws IOException {
+    void lostVersionRecordedInAPartialIndex_isNotReused() throws IOException {
         appendAndSettle(3 * PART_EVENTS + 5);
         kill();
         disk.flipBits(TestStore.dataFile(0), offsetOf("event 13"), 1);
@@ -281,7 +281,7 @@ final class MultiPartSegmentIndexTest {
     }
 
     @Test
-    void indexPartRebuiltDuringCorruption_isDiscardedByRepair() throws IOException {
+    void repair_discardsAnIndexPartBuiltFromCorruptData() throws IOException {
         lengths = new SegmentLengths(Long.MAX_VALUE, Long.MAX_VALUE, 3_000, PARTS);
         kill();
         start();
@@ -425,7 +425,7 @@ final class MultiPartSegmentIndexTest {
     }
 
     @Test
-    void indexThatCannotBeWrittenAtStartup_staysInMemoryWithLaterParts() throws IOException {
+    void unwritableIndexAtStartup_keepsItAndLaterPartsInMemory() throws IOException {
         appendAndSettle(SEGMENT_EVENTS + 3 * PART_EVENTS + 5);
         kill();
         disk.delete(FIRST_SEGMENT + "/stream.sidx");
@@ -457,7 +457,7 @@ final class MultiPartSegmentIndexTest {
 
     /** Such a segment comes from a backup, or from a release without index parts. */
     @Test
-    void longOpenSegmentWithoutIndexParts_getsThemAtStartup() throws IOException {
+    void startup_buildsMissingIndexPartsOfALongOpenSegment() throws IOException {
         appendAndSettle(SEGMENT_EVENTS - 1);
         kill();
         IndexCorrupter.deleteAll(disk);

@@ -101,7 +101,7 @@ final class RepairSourceSelectionTest {
     /** The backup has a durable-end marker where the store has the filler of an accepted loss. */
     @ParameterizedTest
     @ValueSource(ints = {1, 100})
-    void corruptionStartingInAnAcceptedLoss_isRestoredAroundTheLoss(int lostLength)
+    void corruptionOverlappingAnAcceptedLoss_restoresOnlyTheRest(int lostLength)
             throws IOException {
         append("a", "x".repeat(lostLength));
         disk.bucket().noteDurableEnd();
@@ -125,7 +125,7 @@ final class RepairSourceSelectionTest {
     }
 
     @Test
-    void backupThatEndsBeforeAnAcceptedLoss_isUsedUpToItsEnd() throws IOException {
+    void repair_usesAllOfABackupThatEndsBeforeAnAcceptedLoss() throws IOException {
         append("a", "b");
         stopAndBackUp(disk);
         disk.start();

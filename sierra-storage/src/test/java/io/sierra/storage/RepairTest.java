@@ -446,7 +446,7 @@ final class RepairTest {
 
     /** A small store has one segment and no index. */
     @Test
-    void missingOnlySegment_isRestoredFromBackup() throws IOException {
+    void missingSoleSegment_isRestoredFromBackup() throws IOException {
         disk.close();
         disk = new TestStore(PARTITIONS);
         append(0, "a");
@@ -552,7 +552,7 @@ final class RepairTest {
     @EnumSource(
             value = CorruptionKind.class,
             names = {"SEVERAL_FRAMES", "MISSING"})
-    void onlyBackupHasAnAcceptedLoss_isUsedAndTheLossIsReported(CorruptionKind corruption)
+    void soleBackupContainingALoss_isUsedAndTheLossIsReported(CorruptionKind corruption)
             throws IOException {
         backUpACopyWithAnAcceptedLoss(CorruptionKind.SEVERAL_FRAMES);
         corrupt(corruption);

@@ -143,7 +143,7 @@ final class ReplicatedLogsTest {
 
     /** Later entries prove that no entry is lost, but say nothing about lost promises. */
     @Test
-    void corruptPromise_takesTheReplicaOffline() throws IOException {
+    void corruptElectionPromise_takesTheReplicaOffline() throws IOException {
         for (long term : List.of(FIRST_TERM, LATER_TERM)) {
             assertThat(follower.logs().promise(PARTITION, term)).isTrue();
             follower.makeDurable();
@@ -242,7 +242,7 @@ final class ReplicatedLogsTest {
     }
 
     @Test
-    void unsyncedPromise_isLostInAPowerLoss() throws IOException {
+    void unsyncedElectionPromise_isLostInAPowerLoss() throws IOException {
         assertThat(follower.logs().promise(PARTITION, LATER_TERM)).isTrue();
         follower.bucket().write();
         MemoryDevice before = follower.disk;
@@ -312,7 +312,7 @@ final class ReplicatedLogsTest {
     }
 
     @Test
-    void replacedEntry_isReadableOnlyOnceItsReplacementIsScanned() throws IOException {
+    void readOfAReplacedEntry_waitsUntilTheScanFindsItsReplacement() throws IOException {
         follower.append("wrong");
         for (int i = 0; i < 80; i++) {
             follower.append(/* partitionId= */ 0, "x".repeat(1_000));
@@ -355,7 +355,7 @@ final class ReplicatedLogsTest {
     }
 
     @Test
-    void promise_atTheUncommittedLimit_isStillStored() throws IOException {
+    void electionPromise_isStoredDespiteTooManyUncommittedBytes() throws IOException {
         follower.append("kept");
         follower.confirmAll();
         follower.fillUncommittedLimit();
@@ -390,7 +390,7 @@ final class ReplicatedLogsTest {
     }
 
     @Test
-    void append_atTheUncommittedLimit_replacesDivergedEntries() throws IOException {
+    void divergedEntries_areReplacedDespiteTooManyUncommittedBytes() throws IOException {
         follower.fillUncommittedLimit();
         String payload = "x".repeat(20_000);
         for (int i = 0; i < 6; i++) {

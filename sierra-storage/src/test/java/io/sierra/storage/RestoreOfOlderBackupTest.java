@@ -109,7 +109,7 @@ final class RestoreOfOlderBackupTest {
     }
 
     @Test
-    void appliesTheLargestTrimWhoseFirstKeptEventIsInTheBackup() throws IOException {
+    void restore_appliesTheLargestTrimThatLeavesARestoredEvent() throws IOException {
         BackupManifest monday = backUp();
         store.trim(STREAM, 2);
         store.trim(STREAM, 5);
@@ -127,7 +127,7 @@ final class RestoreOfOlderBackupTest {
     }
 
     @Test
-    void appliesATrimOfAnApplicationStreamThatBeginsWithADollarSign() throws IOException {
+    void restore_appliesATrimOfADollarPrefixedApplicationStream() throws IOException {
         store.append("$price", "$price");
         BackupManifest monday = backUp();
         store.trim("$price", 1);
@@ -138,7 +138,7 @@ final class RestoreOfOlderBackupTest {
     }
 
     @Test
-    void warnsIfASkippedTrimKeepsEventsOfAStreamThatWasErasedLater() throws IOException {
+    void restore_warnsIfASkippedTrimRevivesEventsOfAnErasedStream() throws IOException {
         BackupManifest monday = backUp();
         append(1);
         store.trim(STREAM, 6);
@@ -150,7 +150,7 @@ final class RestoreOfOlderBackupTest {
     }
 
     @Test
-    void skipsATrimThatKeptNoEvents() throws IOException {
+    void restore_skipsALaterTrimThatRemovedAllEvents() throws IOException {
         BackupManifest monday = backUp();
         store.trim(STREAM, 6);
 
@@ -160,7 +160,7 @@ final class RestoreOfOlderBackupTest {
     }
 
     @Test
-    void appliesATrimOnlyIfEverySnapshotKindCoversIt() throws IOException {
+    void restore_appliesATrimOnlyIfEverySnapshotKindCoversIt() throws IOException {
         snapshot(1, 2);
         snapshot(2, 4);
         BackupManifest monday = backUp();
@@ -175,7 +175,7 @@ final class RestoreOfOlderBackupTest {
     }
 
     @Test
-    void skipsATrimIfOnlyALaterBackupHasSnapshots() throws IOException {
+    void restore_skipsATrimIfOnlyALaterBackupHasSnapshots() throws IOException {
         BackupManifest monday = backUp();
         snapshot(1, 3);
         store.trim(STREAM, 4);
@@ -186,7 +186,7 @@ final class RestoreOfOlderBackupTest {
     }
 
     @Test
-    void erasedSnapshotDoesNotJustifyATrim() throws IOException {
+    void restore_skipsATrimThatReliesOnAnErasedSnapshot() throws IOException {
         snapshot(1, 3);
         BackupManifest monday = backUp();
         store.trim(STREAM, 4);
@@ -198,7 +198,7 @@ final class RestoreOfOlderBackupTest {
     }
 
     @Test
-    void deletedSnapshotDoesNotJustifyATrim() throws IOException {
+    void restore_skipsATrimThatReliesOnADeletedSnapshot() throws IOException {
         snapshot(1, 3);
         BackupManifest monday = backUp();
         store.trim(STREAM, 4);
@@ -211,7 +211,7 @@ final class RestoreOfOlderBackupTest {
     }
 
     @Test
-    void keepsTheNewestSnapshotOfEveryKind() throws IOException {
+    void restore_keepsTheNewestSnapshotOfEveryKind() throws IOException {
         snapshot(1, 1);
         snapshot(1, 2);
         snapshot(2, 3);
@@ -226,7 +226,7 @@ final class RestoreOfOlderBackupTest {
     }
 
     @Test
-    void alwaysAppliesExpiryByAge_andKeepsTheByAgeFlag() throws IOException {
+    void restore_alwaysAppliesAgeBasedExpiry() throws IOException {
         snapshot(1, 1);
         BackupManifest monday = backUp();
         append(2);
@@ -300,7 +300,7 @@ final class RestoreOfOlderBackupTest {
     }
 
     @Test
-    void erasesFromTheIntactFramesOfACorruptCopy() throws IOException {
+    void restoreOfACorruptSegment_stillErasesItsIntactFrames() throws IOException {
         restore(backUpWithCorruptFrame(2));
 
         assertThat(DiskContentSearcher.in(restored, "of secret")).isEmpty();
@@ -309,7 +309,7 @@ final class RestoreOfOlderBackupTest {
     }
 
     @Test
-    void reportsACopyThatCannotBeRewritten_andHidesItsErasedEvents() throws IOException {
+    void restore_reportsAnUnrewritableSegmentAndHidesItsErasedEvents() throws IOException {
         restore(backUpWithCorruptFrame(0));
 
         assertThat(skipped).singleElement().asString().contains("0000000000/data.evts");

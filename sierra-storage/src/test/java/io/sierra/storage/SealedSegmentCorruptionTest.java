@@ -138,7 +138,7 @@ final class SealedSegmentCorruptionTest {
 
     /** The old index predates the loss and is valid, so the next startup would not scan again. */
     @Test
-    void lossThatCannotBeRecorded_isDetectedAgainDespiteAnOldIndex() throws IOException {
+    void unrecordedLoss_isDetectedAgainDespiteAnOldIndex() throws IOException {
         disk.flip(0, lost.start() + LENGTH_OFFSET); // restored
         disk.start();
         disk.awaitIndexes();

@@ -43,7 +43,7 @@ final class SimulationTest {
     /** Seeds in which compaction rewrites a segment with a corrupt {@code GONE} frame. */
     @ParameterizedTest
     @ValueSource(longs = {1885708984375053633L, 1885708984375054391L})
-    void streamList_reflectsDeletions_despiteACorruptExpiredRun(long seed) throws IOException {
+    void streamList_reflectsDeletionsDespiteACorruptExpiryMarker(long seed) throws IOException {
         new StoreSimulation(seed, SimulationTrace.to(_ -> {})).withExpiry().run();
     }
 

@@ -93,7 +93,7 @@ final class SpareSegmentTest {
         }
     }
 
-    /** A second spare is prepared while the first is written, and used only once that is full. */
+    /** A segment that was preallocated is filled before the next spare file is used. */
     @Test
     void preallocatedSegment_isFilledCompletely() throws IOException {
         try (TestStore disk = new TestStore(OPTIONS)) {
@@ -109,7 +109,7 @@ final class SpareSegmentTest {
         }
     }
 
-    /** Otherwise each restart would waste most of the preallocated segment. */
+    /** An early roll would waste most of the preallocated segment at each restart. */
     @Test
     void preallocatedSegment_isNotRolledEarlyAfterARestart() throws IOException {
         try (TestStore disk = new TestStore(OPTIONS)) {
@@ -177,7 +177,7 @@ final class SpareSegmentTest {
     /** A spare file must not take space that the open segments of any bucket may still need. */
     @ParameterizedTest
     @ValueSource(ints = {12, 26})
-    void lowDiskSpace_isLeftForTheOpenSegments(int moreMebibytes) throws IOException {
+    void spareFile_isNotPreparedWhenDiskSpaceIsLow(int moreMebibytes) throws IOException {
         try (TestStore disk = new TestStore(OPTIONS)) {
             disk.faults().setUsableBytes((32L + 30 + moreMebibytes) << 20);
             long creates = disk.faults().count(Operation.CREATE);

@@ -393,7 +393,7 @@ final class StoreModel {
         return stored.getOrDefault(partitionId, List.of());
     }
 
-    /** Records flipped bits: concerned partitions may fail from now on, and rotten ones must. */
+    /** Records corruption: the first partitions may fail from now on, and the second must. */
     void rot(Collection<Integer> concernedPartitions, Collection<Integer> rottenPartitions) {
         concerned.addAll(concernedPartitions);
         concerned.addAll(rottenPartitions);
@@ -416,7 +416,7 @@ final class StoreModel {
         return !lost.isEmpty();
     }
 
-    /** Records that a concerned partition has gone offline. */
+    /** Records that a partition affected by corruption has gone offline. */
     void lose(int partitionId) {
         assertThat(concerned).as("partitions that corruption affects").contains(partitionId);
         if (!lost.containsKey(partitionId)) {
@@ -431,12 +431,12 @@ final class StoreModel {
         }
     }
 
-    /** Returns the events of which a lost partition may return a prefix. */
+    /** Returns an offline partition's events; reads may return any prefix of them. */
     List<StoredEvent> possibleIn(int lostPartitionId) {
         return Objects.requireNonNull(lost.get(lostPartitionId));
     }
 
-    /** Returns true if a client-supplied id is, or may be, in a concerned partition. */
+    /** Returns true if a client-supplied id may be in a partition affected by corruption. */
     boolean isInConcerned(EventId id) {
         return concerned.stream()
                 .anyMatch(partition -> ids.containsKey(new IdInPartition(partition, id)));

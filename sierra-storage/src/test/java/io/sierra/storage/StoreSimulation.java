@@ -65,7 +65,7 @@ final class StoreSimulation {
     private final int fanOut;
     private final SyncPolicy syncPolicy;
 
-    /** Each threshold is either a fraction of a segment, or unreachable. */
+    /** Segment thresholds, each either a fraction of a segment or too high to be reached. */
     private final SegmentLengths lengths;
 
     private final SimulationTrace trace;
@@ -128,7 +128,7 @@ final class StoreSimulation {
         return this;
     }
 
-    /** Half of the seeds open the store before its missing indexes are rebuilt. */
+    /** Returns true for even seeds, which open the store before its indexes are rebuilt. */
     private static boolean isEven(long seed) {
         return (seed & 1) == 0;
     }
@@ -259,7 +259,7 @@ final class StoreSimulation {
         }
     }
 
-    /** Recovery treats a read that fails twice as a bad sector, until the next startup. */
+    /** Returns true if injected read errors have taken a partition offline until a restart. */
     private boolean isOfflineAfterReadErrors(EventStore store) {
         Partitioning partitioning = options.partitioning();
         return !disk.isDown()

@@ -110,7 +110,7 @@ final class StoreVerificationTest {
         assertThat(scrub().findings).isEmpty();
     }
 
-    /** Uncached reads there must be block-aligned, and an alignment error is not corruption. */
+    /** Direct reads must be block-aligned, and an alignment error is not corruption. */
     @Test
     void scrubOnADiskWithLargeBlocks_reportsOnlyRealCorruption() throws IOException {
         FaultyDevice large = new FaultyDevice(disk.disk());
@@ -241,7 +241,7 @@ final class StoreVerificationTest {
 
     /** The index run has valid checksums, but was built from the frames of a diverged log. */
     @Test
-    void indexRunFromADivergedLog_isFound() throws IOException {
+    void mergedIndexFromADivergedLog_isReported() throws IOException {
         try (TestStore other = new TestStore(3)) {
             while (other.bucket().status().segments() < 5) {
                 other.append(0, "x".repeat(9_000));
@@ -267,9 +267,9 @@ final class StoreVerificationTest {
         assertThat(finding.problem()).endsWith("0000000003/index.eidx is missing");
     }
 
-    /** A killed server leaves this state, which is harmless. */
+    /** A killed server may leave its newest segments without an index, which is harmless. */
     @Test
-    void missingIndexOfTheNewestSegments_isNotAFinding() throws IOException {
+    void missingIndexOfTheNewestSegments_isNotReported() throws IOException {
         for (String name : List.of("index.eidx", "partition.pidx", "stream.sidx")) {
             disk.disk().delete("buckets/00000/segments/0000000008/" + name);
         }
@@ -282,9 +282,9 @@ final class StoreVerificationTest {
                 .contains("0000000008 has not been written yet");
     }
 
-    /** A server that is stopped during an index merge leaves this state. */
+    /** A server that is stopped during an index merge leaves an incomplete merged index. */
     @Test
-    void incompleteIndexRun_isNotAFinding() throws IOException {
+    void incompleteMergedIndex_isNotReported() throws IOException {
         String run = "buckets/00000/runs/0000000000-0000000003/";
         disk.disk().delete(run + "partition.pidx");
         disk.disk().delete(run + "stream.sidx");
@@ -344,7 +344,7 @@ final class StoreVerificationTest {
 
     @ParameterizedTest
     @ValueSource(ints = {0, 40, 64, 20_000})
-    void truncatedSegment_isOneFinding(int length) throws IOException {
+    void truncatedSegment_isReportedOnce(int length) throws IOException {
         write(TestStore.dataFile(5), Arrays.copyOf(disk.bytesOf(5), length));
         Finding finding = theLoss(verify());
 
@@ -355,7 +355,7 @@ final class StoreVerificationTest {
 
     @Test
     @ScaledTest
-    void flippedByteOfASegment_isOneFinding() throws IOException {
+    void flippedByteOfASegment_isReportedOnce() throws IOException {
         long end = disk.frames(4).getLast().end();
         for (long offset = 0; offset < end; offset += 197 * TestScale.choose(5, 1)) {
             disk.flip(4, offset);
@@ -390,7 +390,7 @@ final class StoreVerificationTest {
 
     /** Corruption before the gap, or in another partition, does not explain the gap. */
     @Test
-    void versionGapThatNoCorruptionExplains_isASeparateFinding() throws IOException {
+    void versionGapUnrelatedToCorruption_isReportedSeparately() throws IOException {
         appendFrame(1, TestEventFactory.id(1), "stream-7", 0);
         appendFrame(2, TestEventFactory.id(2), "stream-8", 0);
         Frame lost = disk.entry(SEGMENTS - 1, disk.entries(SEGMENTS - 1) - 1);
@@ -411,7 +411,7 @@ final class StoreVerificationTest {
 
     /** A corrupt range explains at most as many missing versions as it held events. */
     @Test
-    void versionGapLargerThanTheLoss_isASeparateFinding() throws IOException {
+    void moreMissingVersionsThanLostEvents_isReportedSeparately() throws IOException {
         appendFrame(1, TestEventFactory.id(1), "stream-7", 0);
         appendFrame(1, TestEventFactory.id(2), "stream-7", 1);
         Frame lost = disk.entry(SEGMENTS - 1, disk.entries(SEGMENTS - 1) - 1);
@@ -426,7 +426,7 @@ final class StoreVerificationTest {
 
     /** A larger loss elsewhere in the partition does not explain the gap. */
     @Test
-    void versionGapLargerThanTheLossWithinIt_isASeparateFinding() throws IOException {
+    void versionGap_isNotExplainedByLossesOutsideTheGap() throws IOException {
         int first = disk.entries(SEGMENTS - 1);
         appendFrame(1, TestEventFactory.id(1), "stream-8", 0);
         appendFrame(1, TestEventFactory.id(2), "stream-8", 1);
@@ -443,7 +443,7 @@ final class StoreVerificationTest {
 
     /** Two lost events cannot explain two missing versions in each of two streams. */
     @Test
-    void versionGapsThatTogetherExceedTheLoss_areReported() throws IOException {
+    void versionGapsInTwoStreams_cannotShareTheSameLostEvents() throws IOException {
         appendFrame(1, TestEventFactory.id(1), "stream-7", 0);
         appendFrame(1, TestEventFactory.id(2), "stream-8", 0);
         int first = disk.entries(SEGMENTS - 1);
@@ -472,7 +472,7 @@ final class StoreVerificationTest {
 
     /** The server's records of the corruption in later checkpoints are not separate findings. */
     @Test
-    void corruptionRecordedByAServer_isOneFinding() throws IOException {
+    void corruptionRecordedByAServer_isReportedOnce() throws IOException {
         Frame lost = disk.entry(SEGMENTS - 1, 0);
         disk.flip(SEGMENTS - 1, lost.end() - 12);
         disk.start();
@@ -486,7 +486,7 @@ final class StoreVerificationTest {
     }
 
     @Test
-    void corruptionRecordForADetectedLoss_isNotASecondFinding() throws IOException {
+    void alreadyRecordedLoss_isNotReportedTwice() throws IOException {
         Frame lost = disk.entry(4, 2);
         disk.flip(4, lost.start() + 12);
         write(

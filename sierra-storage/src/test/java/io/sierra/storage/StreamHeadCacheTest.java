@@ -41,7 +41,7 @@ final class StreamHeadCacheTest {
     }
 
     @Test
-    void uncommittedHeads_areNotEvictedFromAFullSet() throws IOException {
+    void uncommittedStreamHeads_areNotEvictedFromAFullCache() throws IOException {
         try (TestStore disk = new TestStore(TINY_CACHE)) {
             BucketStore bucket = disk.bucket();
             for (int batch = 0; batch < 3; batch++) {
@@ -75,7 +75,7 @@ final class StreamHeadCacheTest {
     }
 
     @Test
-    void xaddTimestamps_neverDecrease_whetherOrNotTheHeadIsCached() throws IOException {
+    void xaddTimestamps_neverDecrease_evenAfterCacheEviction() throws IOException {
         try (TestStore disk = new TestStore(TINY_CACHE)) {
             for (int stream = 0; stream < STREAMS; stream++) {
                 assertTime(disk, stream, OrderedTime.at(1_000 + stream), 0, 1_000 + stream);

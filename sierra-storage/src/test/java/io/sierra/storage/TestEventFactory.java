@@ -7,7 +7,6 @@ import io.sierra.protocol.version.ExpectedVersion;
 import java.nio.charset.StandardCharsets;
 import org.jspecify.annotations.Nullable;
 
-/** Factory methods for test events. */
 public final class TestEventFactory {
     private TestEventFactory() {}
 

@@ -2,8 +2,8 @@ package io.sierra.storage;
 
 public final class TestOptions {
     /**
-     * Enough for all events of the smallest segments. The default would make every start allocate
-     * 16 MB of Bloom filters, which dominates tests that open a store thousands of times.
+     * Index heap for all events of the smallest segments. The default would make every start
+     * allocate 16 MB of Bloom filters, which dominates tests that open a store thousands of times.
      */
     private static final long INDEX_BYTES_PER_BUCKET = 2L << 20;
 

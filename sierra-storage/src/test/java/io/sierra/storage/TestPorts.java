@@ -12,7 +12,7 @@ import java.util.stream.IntStream;
 public final class TestPorts {
     private static final int FIRST = 20_000;
 
-    /** Below the operating system's ephemeral port range. */
+    /** Exclusive end of the ports used, below the operating system's ephemeral range. */
     private static final int END = 32_000;
 
     private static final int RANGE = 200;

@@ -156,7 +156,6 @@ final class TestStore implements AutoCloseable {
         return store.recoveryFindings(0);
     }
 
-    /** Closes the store cleanly. */
     void shutDown() throws IOException {
         store.close();
     }
@@ -267,7 +266,6 @@ final class TestStore implements AutoCloseable {
         disk.flipBits(dataFile(segmentNumber), fileOffset, 0x10);
     }
 
-    /** Truncates a segment's file. */
     void cut(int segmentNumber, long lengthBytes) throws IOException {
         try (DeviceFile file = disk.open(dataFile(segmentNumber))) {
             file.setSize(lengthBytes);

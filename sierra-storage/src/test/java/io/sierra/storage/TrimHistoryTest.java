@@ -131,7 +131,7 @@ final class TrimHistoryTest {
     }
 
     @Test
-    void latestTrimmedTime_isTheMaximum_andSurvivesCompactionAndRestart() throws IOException {
+    void latestTrimmedTimestamp_survivesCompactionAndRestart() throws IOException {
         appendAll(1_000, 9_000, 3_000, 4_000, 9_500);
         assertThat(latestTrimmed()).isEqualTo(TrimTombstoneMetadata.UNKNOWN);
         store(trim(3).event());

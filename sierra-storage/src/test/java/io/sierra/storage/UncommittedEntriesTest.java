@@ -139,7 +139,7 @@ final class UncommittedEntriesTest {
     }
 
     @Test
-    void restart_commitsEntriesBelowTheWatermarkOfALaterFrame() throws IOException {
+    void restart_commitsEntriesThatALaterFrameProvesCommitted() throws IOException {
         append(CUT_OFF, "first");
         append(CUT_OFF, "second");
         bucket().confirm(CUT_OFF, 1);
@@ -151,7 +151,7 @@ final class UncommittedEntriesTest {
     }
 
     @Test
-    void segmentRoll_carriesUncommittedEntriesOverWithoutBlockingIndexes() throws IOException {
+    void segmentRoll_copiesUncommittedEntriesWithoutBlockingIndexes() throws IOException {
         append(CUT_OFF, "first");
         append(CUT_OFF, "second");
         appendUntilSegments(8);
@@ -194,7 +194,7 @@ final class UncommittedEntriesTest {
 
     /** Cuts the power after each I/O operation of a segment roll in turn. */
     @Test
-    void powerLossWhileCarryingEntriesOver_losesNoEntry() throws IOException {
+    void powerLossDuringSegmentRoll_losesNoUncommittedEntry() throws IOException {
         append(CUT_OFF, "first");
         append(CUT_OFF, "second");
         appendUntilSegments(2);

@@ -68,7 +68,7 @@ final class UnmountedArchiveTest {
     }
 
     @Test
-    void startup_servesLocalSegments_andArchivedOnesAfterRemount() throws IOException {
+    void localSegmentsAreServedAtOnce_archivedSegmentsAfterRemount() throws IOException {
         try (EventStore store = open()) {
             assertThat(store.recoveryFindings(0)).isEmpty();
             assertThat(store.append(TestEventFactory.event("größe", "more")))

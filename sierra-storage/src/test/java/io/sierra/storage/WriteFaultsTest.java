@@ -91,7 +91,7 @@ final class WriteFaultsTest {
         }
     }
 
-    /** Otherwise the next startup would find the new segment but not its predecessor. */
+    /** After a roll, the next startup would find the new segment but not its predecessor. */
     @Test
     void deletedOpenSegment_stopsWritesAndIsNotRolled() throws IOException {
         try (TestStore disk = new TestStore(1)) {

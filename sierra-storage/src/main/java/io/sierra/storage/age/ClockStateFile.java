@@ -103,7 +103,7 @@ record ClockStateFile(
         return numbers.stream().map(String::valueOf).collect(Collectors.joining(","));
     }
 
-    /** Returns a segment's creation time: its header's, unless the clock was untrusted. */
+    /** Returns a segment's creation time, or the confirmation time if the clock was untrusted. */
     long beginOf(int bucketId, int segmentNumber, long headerMillis) {
         for (UntrustedRange doubt : untrusted.reversed()) {
             if (doubt.contains(bucketId, segmentNumber)) {

@@ -33,13 +33,13 @@ public final class ClockWatch {
     private final InstantSource clock;
     private final Supplier<List<Integer>> segments;
 
-    /** Null until the first check, because most stores have no time-based retention policy. */
+    /** The saved clock state; null until the first check, as few stores retain by age. */
     private @Nullable ClockStateFile notes;
 
     private long savedMillis;
     @Published private volatile long shownJumpMillis;
 
-    /** Reads no file yet. {@code segments} supplies the segment count of each bucket. */
+    /** Creates a watch without any I/O. {@code segments} supplies each bucket's segment count. */
     ClockWatch(Device device, InstantSource clock, Supplier<List<Integer>> segments) {
         this.device = device;
         this.clock = clock;
@@ -116,7 +116,7 @@ public final class ClockWatch {
         return known;
     }
 
-    /** Only logs a failure. A stale saved time just makes startup suspect a jump sooner. */
+    /** Saves the clock state, only logging a failure: startup may then suspect a jump sooner. */
     private void trySave(ClockStateFile changed) {
         try {
             changed.write(device);

@@ -52,7 +52,7 @@ public final class SegmentAges {
 
     private record SegmentStart(SegmentId segment, long millis) {}
 
-    /** Reads no file yet. The device and the clock must be those of the store. */
+    /** Creates an instance without any I/O, given the store's own device and clock. */
     public SegmentAges(EventStore store, Device device, InstantSource clock) {
         this.store = store;
         this.device = device;

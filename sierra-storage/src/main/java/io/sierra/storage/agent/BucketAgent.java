@@ -159,7 +159,7 @@ public final class BucketAgent implements Runnable {
         mailbox.execute(() -> {}); // keeps the thread from parking after the wake-up
     }
 
-    /** Processes batches until {@link #close}. */
+    /** Processes batches of appends until {@link #close} is called. */
     @Override
     public void run() {
         while (true) {
@@ -175,13 +175,13 @@ public final class BucketAgent implements Runnable {
                     linger();
                 }
             } catch (RuntimeException | Error e) {
-                onError.accept(e); // waiting callers get their results in the next round
+                onError.accept(e); // waiting callers get results in the next iteration
             }
         }
     }
 
     /** Spins briefly, so that a single caller's next append need not wake this thread. */
-    @SuppressWarnings("ThreadPriorityCheck") // Nothing relies on the yield.
+    @SuppressWarnings("ThreadPriorityCheck") // correctness does not rely on yield()
     private void linger() {
         long start = System.nanoTime();
         while (mailbox.isEmpty() && System.nanoTime() - start < LINGER_NANOS) {
@@ -195,7 +195,7 @@ public final class BucketAgent implements Runnable {
         int tasks = mailbox.runTasks(TASK_LIMIT);
         int appends = archiveWaits.isEmpty() ? 0 : retryArchiveWaits();
         appends += drainMailbox();
-        for (int i = 0; i < batches.size(); i++) { // indexed loop: an idle round must not allocate
+        for (int i = 0; i < batches.size(); i++) { // an iterator would allocate
             BucketWriteBatch batch = batches.get(i);
             if (!batch.isEmpty()) {
                 commit(batch);
@@ -224,7 +224,7 @@ public final class BucketAgent implements Runnable {
         return drained;
     }
 
-    /** Does not allocate, so that a dequeued request always gets a result. */
+    /** Adds a request to its batch without allocating, so that a full heap cannot drop it. */
     private void take(AppendRequest request) {
         batchOf(request).add(request);
         group.add(request);
@@ -346,14 +346,14 @@ public final class BucketAgent implements Runnable {
         }
     }
 
-    /** An embedded store skips maintenance unless it has tombstones, as the heap may be full. */
+    /** Runs maintenance. To spare the heap, embedded stores do so only with tombstones. */
     private void maintain(BucketStore store) throws IOException {
         if (!options.isEmbedded || store.hasErasures()) {
             store.runMaintenance();
         }
     }
 
-    /** Returns true if an optional write may start. Running out of memory would fail the bucket. */
+    /** Returns true if there is heap for an optional write; running out would fail the bucket. */
     private boolean hasSpareMemory() {
         try {
             spareMemory = options.isEmbedded ? new byte[SPARE_BYTES] : null;

@@ -59,7 +59,7 @@ public final class Archiver implements AutoCloseable {
     private final InstantSource clock;
     private final ArchiveTiming timing;
 
-    /** Watches the archiver's own calls; each bucket watches its copies and compactions. */
+    /** Detects hangs in the archiver's own cold storage calls. */
     private final StallDetector stalls;
 
     private final PeriodicTask task =
@@ -68,7 +68,7 @@ public final class Archiver implements AutoCloseable {
     /** Caches segment ends, which are read from the next segment, possibly in cold storage. */
     private final Map<SegmentId, SegmentEnd> ends = new HashMap<>();
 
-    /** The first corruption found in each segment that therefore stays local. */
+    /** The first corruption found in each segment. Corrupt segments are not archived. */
     private final Map<SegmentId, String> corruptions = new LinkedHashMap<>();
 
     private boolean wasUnavailable;

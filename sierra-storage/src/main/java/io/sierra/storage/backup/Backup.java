@@ -67,10 +67,10 @@ public final class Backup {
     /** Copies of segments that are not the last of their bucket, by path in the store. */
     private final Map<String, SegmentCopy> sealed = new HashMap<>();
 
-    /** Time of each segment's last compaction before the first cut. */
+    /** Time of each segment's last compaction before the backup's first snapshot. */
     private final Map<SegmentId, Long> generations = new HashMap<>();
 
-    /** True if a segment was compacted after the first cut. */
+    /** True if a segment was compacted after the backup's first snapshot. */
     private boolean isCutOutdated;
 
     private long copiedBytes;
@@ -171,12 +171,12 @@ public final class Backup {
         isCutOutdated |= generation != 0 && generation != generations.getOrDefault(id, 0L);
     }
 
-    /** Rereads {@code meta.json}, since a running server may have added features to it. */
+    /** Rereads {@code meta.json}, because a running server may have added features to it. */
     private MetaFile currentMeta() throws IOException {
         return MetaFile.readIfUndamaged(store.device()).orElse(store.meta());
     }
 
-    /** Copies the remaining segments of the final cut, and writes the manifest. */
+    /** Copies the remaining segments of the final snapshot, and writes the manifest. */
     private Result finish(StoreFiles pinned, BackupSnapshotPosition cut, Instant start)
             throws IOException {
         List<SegmentCopy> copies = new ArrayList<>();
@@ -241,7 +241,7 @@ public final class Backup {
         }
     }
 
-    /** A bucket's last segment is never kept packed, because a restored store appends to it. */
+    /** Returns true if the copy can stay packed. The last segment cannot: it takes appends. */
     private static boolean staysPacked(CutSegment segment, DeviceFile source) throws IOException {
         return source.isPacked()
                 && BackupTarget.logBytes(source) == segment.end()

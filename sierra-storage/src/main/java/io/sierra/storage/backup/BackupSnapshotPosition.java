@@ -51,7 +51,7 @@ record BackupSnapshotPosition(
     private static final long DOUBLE_COLLECT_TIMEOUT_NANOS = TimeUnit.SECONDS.toNanos(2);
 
     /**
-     * The part of a segment within the cut; {@code isLast} marks the last one of its bucket. The
+     * The part of a segment within the snapshot; {@code isLast} marks its bucket's last one. The
      * {@code identity} hash is equal for segments with the same log and end, sealed or not.
      */
     record CutSegment(SegmentFile file, LogEnd logEnd, String identity, boolean isLast) {
@@ -71,7 +71,6 @@ record BackupSnapshotPosition(
             return file.id();
         }
 
-        /** Exclusive end of the bytes to copy. */
         long end() {
             return logEnd.fileOffset();
         }

@@ -50,7 +50,7 @@ public final class BackupTarget implements AutoCloseable {
     private static final String MANIFESTS = "manifests";
     private static final String MANIFEST_SUFFIX = ".json";
 
-    /** The suffix of packed copies, which keeps releases without packing from reusing them. */
+    /** The file name suffix of packed copies, which keeps older versions from reusing them. */
     static final String PACKED_SUFFIX = "-packed.evts";
 
     private static final Pattern ID =
@@ -330,7 +330,6 @@ public final class BackupTarget implements AutoCloseable {
         return MANIFESTS + "/" + id + MANIFEST_SUFFIX;
     }
 
-    /** Closes the device, which releases the lock if it is held. */
     @Override
     public void close() throws IOException {
         device.close();

@@ -66,7 +66,6 @@ final class BucketBackupWriter implements AutoCloseable {
     /** The tombstones among the new events. */
     private final Erasures tombstones = new Erasures();
 
-    /** The completed segments. */
     private final List<SegmentCopy> copies;
 
     private final Map<Integer, Position> positions = new TreeMap<>();
@@ -361,7 +360,7 @@ final class BucketBackupWriter implements AutoCloseable {
         }
     }
 
-    /** Rewrites a copy without deleted data. The last segment takes appends, so is not packed. */
+    /** Rewrites a segment copy without deleted data; {@code packs} also omits the gaps. */
     private SegmentCopy compact(SegmentCopy copy, SegmentId id, SegmentEraser eraser, boolean packs)
             throws IOException {
         String path = temporaryPath();

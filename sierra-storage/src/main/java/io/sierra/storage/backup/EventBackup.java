@@ -43,7 +43,7 @@ import org.jspecify.annotations.Nullable;
  * backup fails if one never catches up.
  */
 public final class EventBackup {
-    /** Bounds the number of cuts in a store whose events expire as soon as they are stored. */
+    /** Maximum number of snapshots per backup, in case events expire as fast as they arrive. */
     private static final int MAX_CUTS = 5;
 
     /** Bounds how often a single partition is extended to catch up with its tombstones. */
@@ -96,7 +96,7 @@ public final class EventBackup {
         default void readOrders(int partitionId, long first, Receiver receiver)
                 throws IOException {}
 
-        /** Returns a new cut after all events acknowledged so far, or null if unsupported. */
+        /** Returns a new snapshot of all events acknowledged so far, or null if unsupported. */
         default @Nullable Cut cutAgain() throws IOException {
             return null;
         }
@@ -222,7 +222,7 @@ public final class EventBackup {
         }
     }
 
-    /** Copies all partitions and returns the final cut, which may be later than {@code first}. */
+    /** Copies all partitions; returns the final snapshot, which may follow {@code first}. */
     private Cut copyAll(Cut first, List<BucketBackupWriter> buckets) throws IOException {
         Cut cut = first;
         for (int cuts = 1; ; cuts++) {
@@ -241,7 +241,7 @@ public final class EventBackup {
         }
     }
 
-    /** Extends each incomplete partition beyond the cut, until no later tombstone affects it. */
+    /** Extends each incomplete partition past the snapshot, until no tombstone affects it. */
     private Cut catchUp(
             Cut cut, List<OvertakenPartition> overtaken, List<BucketBackupWriter> buckets)
             throws IOException {
@@ -256,7 +256,7 @@ public final class EventBackup {
                                             + " them: try again, or back up the files with --dir")
                                     .formatted(id));
                 }
-                // A new cut right before the read leaves a trim the least time to overtake it.
+                // A snapshot right before the read leaves a trim the least time to overtake it.
                 Cut now = source.cutAgain();
                 if (now != null) {
                     requiredFeatures.addAll(now.features());

@@ -50,7 +50,7 @@ final class LaterTombstoneScanner {
     /** Sequence of the last event in the restored backup, by partition id. */
     private final Map<Integer, Long> lastSequences = new HashMap<>();
 
-    /** Caches the scan results by file name, since backups share most files. */
+    /** Caches the scan results by file name, because backups share most files. */
     private final Map<String, ScanResult> byFile = new HashMap<>();
 
     private record EventPosition(int partitionId, long sequence) {
@@ -87,7 +87,7 @@ final class LaterTombstoneScanner {
                     new HashSet<>());
         }
 
-        /** On a replica, an entry replaces the uncommitted ones from its sequence on. */
+        /** Discards the data of uncommitted entries that a replica's new entry replaces. */
         void onEntry(int partitionId, long sequence) {
             firstSequences.merge(partitionId, sequence, Math::min);
             tombstones

@@ -51,7 +51,7 @@ final class PinnedSegmentDevice implements Device {
         return new BorrowedFile(file);
     }
 
-    /** A server may delete and recreate a segment that has no frame yet. */
+    /** Returns true if the segment has no frame yet, so a server may still recreate it. */
     private static boolean isBlank(DeviceFile file) {
         ByteBuffer firstFrame = ByteBuffer.allocate(Long.BYTES);
         try {

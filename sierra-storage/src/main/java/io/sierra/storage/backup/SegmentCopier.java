@@ -23,7 +23,7 @@ public final class SegmentCopier {
     private static final int BLOCK_BYTES = 4_096;
     private static final int CHUNK_BYTES = 1 << 20;
 
-    /** Further corrupt ranges in one file would add no information. */
+    /** Maximum number of corrupt ranges reported for one file. */
     private static final int MAX_REPORTED_PROBLEMS = 20;
 
     private final LongConsumer bytesRead;

@@ -8,7 +8,7 @@ import java.util.stream.Stream;
 
 /** The ranges of sequences that were found to be expired while reading a partition. */
 final class SequenceGapSet {
-    /** Beyond this number the oldest gaps are merged, along with the events between them. */
+    /** Maximum number of gaps; beyond it, the oldest gaps are merged into one. */
     private static final int MAX_GAPS = 10_000;
 
     /** The exclusive end of each gap, by its first sequence. */

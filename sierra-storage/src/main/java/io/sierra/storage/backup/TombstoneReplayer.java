@@ -79,7 +79,7 @@ final class TombstoneReplayer {
     private final List<Tombstone> erasures = new ArrayList<>();
     private final List<CompletableFuture<AppendResult>> inFlight = new ArrayList<>();
 
-    /** A prefix has tombstones in many partitions, and is reported once. */
+    /** The prefixes already reported, because each has tombstones in many partitions. */
     private final Set<String> reportedPrefixes = new HashSet<>();
 
     private final BackupListener listener;
@@ -110,7 +110,7 @@ final class TombstoneReplayer {
         }
     }
 
-    /** Returns true for a stream whose trims rely on newer checkpoints, which are not restored. */
+    /** Returns true if the stream holds consumer checkpoints, so later trims are unsafe. */
     private static boolean holdsCheckpoints(RestoredStream stream) {
         return CheckpointStreamNaming.contains(stream.id().toString())
                 || StreamTrimOperation.isReserved(stream.id(), stream.key());

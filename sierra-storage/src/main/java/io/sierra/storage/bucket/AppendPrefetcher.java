@@ -30,7 +30,7 @@ final class AppendPrefetcher {
     private final List<StreamKey> streams = new ArrayList<>();
     private boolean fetched;
 
-    /** Where the next search for a hint starts. Hints are requested in append order. */
+    /** Index at which the next search for a prefetched stream starts, in append order. */
     private int nextStream;
 
     private int nextEvent;

@@ -103,8 +103,8 @@ final class AppendValidator {
     }
 
     /**
-     * Marks the store so that older releases refuse to open it: they stop reading a system stream
-     * at events with a client's key, and would miss the tombstones and users that follow.
+     * Enables the takeover feature, so that older releases refuse to open the store. They stop
+     * reading a system stream at a client's event, and would miss later tombstones and users.
      */
     private @Nullable Failure enableTakeovers() {
         try {

@@ -62,7 +62,7 @@ final class ArchiveFrameFetcher implements ArchivedFrames {
 
     private final AtomicInteger readsInFlight = new AtomicInteger();
 
-    /** When a read last completed, or began while none was in flight. */
+    /** Time of the last progress: a read completed, or started while none was in flight. */
     @Published private volatile long lastProgressNanos;
 
     /** Completion time of a read, and its exception if it failed. */

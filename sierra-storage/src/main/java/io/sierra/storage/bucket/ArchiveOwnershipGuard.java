@@ -47,7 +47,7 @@ final class ArchiveOwnershipGuard {
         }
     }
 
-    /** Returns null if the owner file is missing or was truncated by a crash. */
+    /** Reads the owner file; returns null if it is missing or was truncated by a crash. */
     private static @Nullable String read(Device directory) throws IOException {
         if (!directory.exists(ArchiveOwnerFile.NAME)) {
             return null;

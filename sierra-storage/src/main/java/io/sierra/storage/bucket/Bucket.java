@@ -38,7 +38,7 @@ public final class Bucket implements AutoCloseable {
     private final Map<Integer, PartitionLog> logs;
     private final DamageNotes notes;
 
-    /** Null if recovery failed with an unexpected exception. */
+    /** The result of recovery, or null if recovery failed with an unexpected exception. */
     private final @Nullable RecoveredBucket recovered;
 
     private final BackgroundTask loading;
@@ -102,7 +102,7 @@ public final class Bucket implements AutoCloseable {
             return (int) Math.min(percent, ALL_PERCENT - 1);
         }
 
-        /** Completes the count. The estimate is too high if files are longer than their data. */
+        /** Marks loading as complete, even if fewer bytes were read than planned. */
         private void onDone() {
             readBytes.add(plannedBytes - readBytes.get());
         }

@@ -64,7 +64,7 @@ public final class BucketArchive {
     /** Copies in their grace period, by segment number. Guarded by that segment's lock. */
     private final Map<Integer, PendingCopy> pending = new ConcurrentHashMap<>();
 
-    /** Watches the holder of a {@link SegmentLock}, once it accesses cold storage. */
+    /** Detects a {@link SegmentLock} holder that hangs while accessing cold storage. */
     private final StallDetector stalls = new StallDetector(() -> timing().nowNanos());
 
     /** The segment at which {@link #probeNext} continues. Confined to the probing thread. */
@@ -319,7 +319,7 @@ public final class BucketArchive {
         }
     }
 
-    /** Verifies or deletes each noted file of a segment, even during its grace period. */
+    /** Verifies or deletes the segment's archived files that have {@link ArchiveNotes}. */
     private void settle(SegmentId segment, BooleanSupplier isCancelled) throws IOException {
         refreshLink(segment);
         if (!device.exists(segment.dataFile())) {
@@ -447,7 +447,7 @@ public final class BucketArchive {
         hasReplaced.set(true);
     }
 
-    /** Returns true if a data file was replaced since the last call, so open handles are stale. */
+    /** Returns true if a data file was replaced after the previous call; clears that flag. */
     boolean takeReplaced() {
         return hasReplaced.get() && hasReplaced.getAndSet(false);
     }

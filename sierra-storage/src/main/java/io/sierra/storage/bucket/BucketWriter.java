@@ -47,7 +47,10 @@ final class BucketWriter implements AutoCloseable {
      */
     private static final int UNCOMMITTED_DIVISOR = 2;
 
-    /** Limit for a partition's only pending entry, in quarters of the maximum frame size. */
+    /**
+     * Limit on uncommitted bytes for a partition with no other uncommitted entry, in quarters of
+     * the maximum frame size.
+     */
     private static final int SOLE_ENTRY_QUARTERS = 3;
 
     /** Partitions share 1/8 of the maximum frame size as a guaranteed uncommitted quota. */
@@ -76,7 +79,7 @@ final class BucketWriter implements AutoCloseable {
 
     private final long maxFrameBytes;
 
-    /** End of the log when a frame last recorded that the whole log was durable; 0 if none has. */
+    /** Log end offset as of the last durable-end marker; 0 if there is no marker. */
     private long markedDurableEnd;
 
     /**
@@ -156,7 +159,7 @@ final class BucketWriter implements AutoCloseable {
 
     /**
      * Like {@link #ensureSpace}, for a local append that must await a quorum. Entries from remote
-     * leaders have a higher limit, because those leaders are waiting for this node.
+     * leaders may use more uncommitted bytes, because those leaders are waiting for this node.
      */
     @Nullable Failure ensureSpaceForAppend(PartitionLog log, int lengthBytes) throws IOException {
         return fitsUncommittedLimit(
@@ -177,7 +180,10 @@ final class BucketWriter implements AutoCloseable {
                         log, lengthBytes, replacedBytes, maxFrameBytes / UNCOMMITTED_DIVISOR);
     }
 
-    /** Applies per-partition quotas, so that a partition without a quorum cannot block the rest. */
+    /**
+     * Returns true if the entry fits the bucket's limit or its partition's own quota. The quotas
+     * keep a partition without a quorum from blocking the others.
+     */
     private boolean fitsUncommittedLimit(
             PartitionLog log, int lengthBytes, long replacedBytes, long limit) {
         long all = uncommittedBytes - replacedBytes + lengthBytes;
@@ -269,7 +275,7 @@ final class BucketWriter implements AutoCloseable {
         return openIndex().itemCount() >= files.lengths().maxEvents();
     }
 
-    /** Returns true if another index part may start. Recovery must not skip past corruption. */
+    /** Returns true if another index part may start; false at the cap or after corruption. */
     private boolean canStartPart() {
         return openIndex().part().number() + 1 < files.lengths().maxParts() && isHealthy();
     }
@@ -483,7 +489,7 @@ final class BucketWriter implements AutoCloseable {
         }
     }
 
-    /** Converts a shortage to a failure. Null means that a full disk has just been freed. */
+    /** Converts a disk space shortage to a failure. A null shortage counts as a full disk. */
     private Failure toFailure(@Nullable Shortage shortage) {
         return shortage instanceof Shortage.Refused(String reason)
                 ? new Failure.AllocationFailed(bucketId, reason)
@@ -661,7 +667,7 @@ final class BucketWriter implements AutoCloseable {
         }
     }
 
-    /** Throws after any earlier error, because a retried sync would skip the failed pages. */
+    /** Throws after any earlier write error, as a retried sync would skip failed pages. */
     private void requireNotFailed() throws IOException {
         if (failure != null) {
             throw new IOException("bucket %d has failed: %s".formatted(bucketId, failure));
@@ -690,7 +696,6 @@ final class BucketWriter implements AutoCloseable {
         return failure;
     }
 
-    /** Number of segments in the bucket. Any thread. */
     int segments() {
         return segmentWriter.segment().segmentNumber() + 1;
     }
@@ -700,7 +705,6 @@ final class BucketWriter implements AutoCloseable {
         return segmentWriter.writtenEnd();
     }
 
-    /** Number of syncs of the log. Any thread. */
     long syncs() {
         return syncs.get();
     }
@@ -710,7 +714,6 @@ final class BucketWriter implements AutoCloseable {
         return syncTimes;
     }
 
-    /** Number of bytes written. Any thread. */
     long writtenBytes() {
         return writtenBytes.get();
     }
@@ -744,7 +747,7 @@ final class BucketWriter implements AutoCloseable {
         }
     }
 
-    /** Returns true if there is no failure or corruption, which must be preserved for repair. */
+    /** Returns true if the bucket has no failure or corruption to preserve for repair. */
     private boolean isHealthy() {
         return failure == null
                 && !rollingOver

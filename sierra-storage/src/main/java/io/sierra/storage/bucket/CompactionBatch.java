@@ -61,7 +61,6 @@ final class CompactionBatch {
         return segments.size();
     }
 
-    /** Returns the number of the oldest segment that remains to be compacted. */
     int nextSegment() {
         return segments.first();
     }
@@ -75,7 +74,7 @@ final class CompactionBatch {
         return tombstones.size();
     }
 
-    /** Sizes that segments will have after compaction, as far as they were measured. */
+    /** Returns the chooser that tracks the segments' measured sizes after compaction. */
     SmallestSegmentChooser sizes() {
         return sizes;
     }

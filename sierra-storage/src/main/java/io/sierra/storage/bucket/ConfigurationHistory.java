@@ -28,7 +28,7 @@ final class ConfigurationHistory {
         }
     }
 
-    /** Discards the configurations that are superseded by one committed up to this log index. */
+    /** Discards configurations superseded by a later one that is committed at this index. */
     void confirmUpTo(long logIndex) {
         while (entries.size() > 1) {
             Entry first = entries.removeFirst();

@@ -54,7 +54,7 @@ public final class DamageNotes {
     }
 
     /**
-     * An unreadable offset in the then newest segment, which no later frame proves to be durable. A
+     * An unreadable offset in the segment that was newest at the time. It is recorded because a
      * copy of the disk may have zeros there, which recovery would mistake for the end of the log.
      */
     public record Unread(

@@ -29,10 +29,10 @@ final class DeadEntryFinder implements LogWalk.Listener {
     private boolean hasDamage;
 
     /**
-     * The result of a search.
+     * The result of a search for dead entries.
      *
      * @param offsets file offsets of the dead entries
-     * @param unsure partitions that may have more dead entries, which corruption hides
+     * @param unsure partitions in which corruption may hide more dead entries
      * @param unproven the unsure partitions and those with inconsistent logs; none of their entries
      *     is reported as dead
      */

@@ -21,7 +21,7 @@ final class EntryOffsetIndex {
 
     private final IntArrayList pages = new IntArrayList();
 
-    /** Position in {@link #pageOffsets} of the first entry of each of the {@link #pages}. */
+    /** For each of the {@link #pages}, the index of its first entry in {@link #pageOffsets}. */
     private final IntArrayList pageStarts = new IntArrayList();
 
     private char[] pageOffsets = {};

@@ -61,13 +61,13 @@ final class LastSegmentRecovery implements LogWalk.Listener {
     /** Offset of the last loss of acknowledged data, or -1. */
     private long lastCorruption = -1;
 
-    /** True if the bucket is replicated, so that a lost frame may have held a promise. */
+    /** True if the bucket is replicated; a lost frame may then have held an election vote. */
     private boolean isReplicated;
 
     /** Exclusive end of the last valid log entry in the last segment. */
     private long entriesEnd;
 
-    /** False after corruption, which a new bookmark would hide from the next startup. */
+    /** True if the index may be split at a bookmark, which would hide earlier corruption. */
     private boolean mayCutIndex = true;
 
     /** Describes the first corrupt range whose contents are unknown. */

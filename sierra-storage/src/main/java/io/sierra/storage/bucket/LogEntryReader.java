@@ -31,7 +31,7 @@ final class LogEntryReader implements AutoCloseable {
     /** Heap limit of the cache. A segment with a million entries takes 2 to 3 MB. */
     private static final long MAX_HEAP_BYTES = 14 << 20;
 
-    /** Maximum bytes per scan step; more than one round of appends adds. */
+    /** Maximum bytes per scan step; large enough for the scan to outpace new appends. */
     private static final long MAX_STEP_BYTES = 4 << 20;
 
     /** Minimum scan steps per segment, so that small segments behave like large ones. */
@@ -269,7 +269,7 @@ final class LogEntryReader implements AutoCloseable {
         return low;
     }
 
-    /** Returns false if the segment was sealed after its scan, which moves uncommitted entries. */
+    /** Returns true if the cached index is valid; false if its segment was sealed later. */
     private static boolean isCurrent(SegmentEntryIndex segment, int lastSegment) {
         return segment.isSealed() == segment.number() < lastSegment;
     }
@@ -290,7 +290,7 @@ final class LogEntryReader implements AutoCloseable {
     private void add(SegmentEntryIndex segment) throws IOException {
         SegmentEntryIndex known = segments.get(segment.number());
         if (known != null) {
-            evict(known); // it may have been sealed since
+            evict(known); // the segment may have been sealed after its scan
         }
         segments.put(segment.number(), segment);
         if (segments.size() > MAX_SEGMENTS) {

@@ -32,7 +32,7 @@ final class PartitionLog {
     private final LogFollower<UnconfirmedEntry> entries;
     private final ConfigurationHistory configurations = new ConfigurationHistory();
 
-    /** The highest promised term, or 0. Leaders of earlier terms are rejected. */
+    /** The highest term voted for (promised), or 0. Leaders of earlier terms are rejected. */
     private long promised;
 
     /** The last watermark that was written in a frame other than a log entry. */
@@ -43,7 +43,7 @@ final class PartitionLog {
     /** True if an entry with events was ever appended, even if that entry was later replaced. */
     @Published private volatile boolean hasHadEvents;
 
-    /** {@code onFailure} receives the id when the partition goes offline, maybe more than once. */
+    /** Creates an empty log. {@code onFailure} gets the partition id when it goes offline. */
     PartitionLog(int partitionId, IntConsumer onFailure) {
         this.entries = new LogFollower<>(partitionId);
         this.onFailure = onFailure;
@@ -57,7 +57,7 @@ final class PartitionLog {
                 .toList();
     }
 
-    /** Returns the promises and configurations of the logs that have any. */
+    /** Returns the election promises and replica configurations of the logs that have any. */
     static List<ReplicaState> replicaStates(Collection<PartitionLog> logs) {
         return logs.stream().map(PartitionLog::replicaState).filter(Objects::nonNull).toList();
     }
@@ -179,7 +179,6 @@ final class PartitionLog {
                 : ReplicaState.of(partitionId(), promised, end);
     }
 
-    /** Records that the current watermark has been written to disk. */
     void onWatermarkPersisted() {
         persistedWatermark = watermark.end();
     }

@@ -27,7 +27,7 @@ final class PendingTombstones {
     /** Maximum number of pending tombstones, which bounds their heap usage. */
     private static final int MAX_PENDING = 100_000;
 
-    /** Lower limit for expiries, so that retention policies cannot crowd out erasures. */
+    /** Maximum pending expiries; lower than the overall cap, to leave space for erasures. */
     private static final int MAX_PENDING_EXPIRIES = MAX_PENDING / 10 * 9;
 
     /** How long an applied tombstone stays in effect, for readers that still use the old file. */
@@ -43,12 +43,12 @@ final class PendingTombstones {
     private static final int MANY_EXPIRIES = 10_000;
 
     /**
-     * Startup loads this many tombstones without checking whether they are already applied. The
-     * tombstones of a batch that a crash interrupted are among the first.
+     * Number of tombstones that startup loads without checking whether they are already applied.
+     * The tombstones of a compaction that a crash interrupted are among the first loaded.
      */
     private static final int MAX_UNCHECKED = 1_000;
 
-    /** Minimum duration after which a batch counts as late, however short the delay is. */
+    /** Minimum duration after which a compaction batch counts as late. */
     private static final long MIN_BATCH_MILLIS = 60_000;
 
     private static final int NUMBER_BITS = 48;
@@ -115,7 +115,7 @@ final class PendingTombstones {
         return confirmed.isEmpty();
     }
 
-    /** Returns true if startup should check the files before loading further tombstones. */
+    /** Returns true if startup has loaded so many tombstones that it should skip applied ones. */
     boolean shouldCheckFilesAtStartup() {
         return confirmed.count() >= MAX_UNCHECKED;
     }
@@ -202,8 +202,8 @@ final class PendingTombstones {
     }
 
     /**
-     * Returns, by partition, the number up to which no tombstone remains pending after the given
-     * ones are applied. {@link EraseNotes} stores only that number, so startup repeats the rest.
+     * Returns, by partition, the highest tombstone number up to which all are applied once this
+     * batch is. {@link EraseNotes} stores only that number, so startup reapplies later tombstones.
      */
     Map<Integer, Long> lastNumbersAfter(List<Erasure> carriedOut) {
         Set<Long> ended =

@@ -120,12 +120,12 @@ public final class ReplicatedLogs implements AutoCloseable {
         return true;
     }
 
-    /** Returns true if there is space to {@link #add} the first entry of a term. */
+    /** Returns true if there is disk space to {@link #add} the first entry of a new term. */
     public boolean hasRoomToLead() {
         return hasSpace((int) FrameEncoder.lengthOfEntry(0), /* isVote= */ true);
     }
 
-    /** Returns true if there is space for events. Lets an idle bucket notice freed disk space. */
+    /** Returns true if there is disk space for events. Rechecks a disk that was full. */
     public boolean hasRoomForEvents() {
         return hasSpace((int) FrameEncoder.lengthOfEntry(0), /* isVote= */ false);
     }
@@ -211,7 +211,7 @@ public final class ReplicatedLogs implements AutoCloseable {
         return true;
     }
 
-    /** Links the remainder of an expired run to this log's sequence and digest (rule X5). */
+    /** Chains a partial expired range to this log's last sequence and digest (invariant X5). */
     private static EncodedEntry chained(EncodedEntry cut, PartitionLog log) {
         long sequence = log.nextSequence();
         int chain = log.digest();
@@ -366,7 +366,7 @@ public final class ReplicatedLogs implements AutoCloseable {
 
     /**
      * Strips erased and expired events from an entry before it is sent to another node. Only
-     * committed tombstones apply, because stripped contents cannot be restored (rule X2).
+     * committed tombstones apply, because stripped contents cannot be restored (invariant X2).
      */
     public EncodedEntry withoutErased(EncodedEntry entry) {
         if (!entry.kind().hasEvents()) {

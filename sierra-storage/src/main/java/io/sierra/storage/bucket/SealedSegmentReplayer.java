@@ -141,7 +141,7 @@ final class SealedSegmentReplayer implements SegmentEvents {
         return header.isOfStore(files.storeId()) ? header.previousDataEnd() : 0;
     }
 
-    /** Startup does not open archived segments, because cold storage may be slow or hang. */
+    /** Returns true if the segment is in cold storage, which startup must not wait for. */
     private boolean isArchived(int segmentNumber) throws IOException {
         return files.device()
                 .linkTarget(files.segment(bucketId, segmentNumber).dataFile())
@@ -305,9 +305,8 @@ final class SealedSegmentReplayer implements SegmentEvents {
         }
 
         /**
-         * Reports a partition unless a gapless read up to a known end, or a later position, proves
-         * that it has lost nothing. If the next segment is missing, positions are compared across
-         * it.
+         * Reports a possible loss in a partition, unless its log is proven complete: it was read
+         * without gaps up to the segment's known end, or it matches a position in a later segment.
          */
         private void reportLoss(int id, @Nullable SegmentEnd end, String file) {
             String loss = walk.lossOf(id);

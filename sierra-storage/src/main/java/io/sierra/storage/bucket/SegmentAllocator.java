@@ -54,7 +54,7 @@ final class SegmentAllocator implements AutoCloseable {
     private final MappingCache mappings;
     private final String path;
 
-    /** A separate handle, so that a sync error reported here is still reported to the writer. */
+    /** The allocator's own file handle, so that it cannot consume the writer's sync error. */
     private final DeviceFile file;
 
     private final long capacity;
@@ -167,7 +167,7 @@ final class SegmentAllocator implements AutoCloseable {
         return end <= allocatedEnd || extendTo(end);
     }
 
-    /** Returns true if space for votes remains after {@code end}, allocated or on the disk. */
+    /** Returns true if disk space for election votes remains after offset {@code end}. */
     boolean leavesSpaceForVotes(long end) {
         try {
             return end + VOTES_BYTES <= allocatedEnd
@@ -178,7 +178,7 @@ final class SegmentAllocator implements AutoCloseable {
         }
     }
 
-    /** Like {@link #allocate}, for a vote, which may use the last free space on the disk. */
+    /** Like {@link #allocate}, for an election vote, which may use the last free space. */
     boolean allocateForVote(long end) {
         try {
             if (!device.overwritesInPlace() && device.usableBytes() < STEP_BYTES) {
@@ -233,7 +233,7 @@ final class SegmentAllocator implements AutoCloseable {
 
     /**
      * Returns true if already allocated bytes can be overwritten, which needs free space on a
-     * copy-on-write file system. Call this before each batch. If false, see {@link #shortage}.
+     * copy-on-write file system. Call this before each batch. {@link #shortage} explains a failure.
      */
     boolean isWritable(long end, long lengthBytes) {
         return device.overwritesInPlace() || hasSpaceToOverwrite(end, lengthBytes);

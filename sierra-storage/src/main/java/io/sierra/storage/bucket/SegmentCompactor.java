@@ -86,14 +86,14 @@ final class SegmentCompactor implements AutoCloseable {
     /** The batch in progress, or null. Background thread only. */
     private @Nullable CompactionBatch currentBatch;
 
-    /** Bucket's thread only. */
+    /** Time of the last check for due tombstones. Bucket thread only. */
     private long lastCheckMillis;
 
     @Published private volatile @Nullable EraseNotes notes;
     @Published private volatile int segmentsLeft;
     @Published private volatile int segmentToRoll = NO_SEGMENT;
 
-    /** Bucket's thread only. */
+    /** Limits how often trims are compacted. Bucket thread only. */
     private final CompactionThrottle throttle = new CompactionThrottle();
 
     /** Free space on the disk at the last check. */
@@ -157,7 +157,7 @@ final class SegmentCompactor implements AutoCloseable {
         if (hasTombstones) {
             replacer.deleteLeftOver();
         } else if (!files.features().has(Features.REPLICAS)) {
-            return; // only an older release's replica stores a tombstone without the feature
+            return; // only replicas of older releases write tombstones without the feature
         }
         for (PartitionLog log : logs) {
             try {
@@ -408,7 +408,7 @@ final class SegmentCompactor implements AutoCloseable {
         return true;
     }
 
-    /** Returns null if no tombstone is due. */
+    /** Starts compacting the due tombstones; returns null if none is due. */
     private @Nullable CompactionBatch beginBatch() throws IOException {
         long now = files.clock().millis();
         List<Erasure> tombstones = waiting.nextBatch(now, isUrgent());

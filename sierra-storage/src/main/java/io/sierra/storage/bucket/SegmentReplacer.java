@@ -83,7 +83,7 @@ final class SegmentReplacer {
         }
     }
 
-    /** Returns true if a file was replaced since the last call. Any thread. */
+    /** Returns true, once, after a segment file has been replaced. Any thread. */
     boolean takeReplaced() {
         boolean result = hasReplaced;
         if (result) {
@@ -158,7 +158,7 @@ final class SegmentReplacer {
         }
     }
 
-    /** The result of reading a segment once, before it is written. */
+    /** What compaction will remove from a segment, as found by a read-only pass. */
     private record CompactionPlan(
             SegmentEraser eraser, boolean isNeeded, boolean hasRuns, Set<Integer> unsure) {}
 

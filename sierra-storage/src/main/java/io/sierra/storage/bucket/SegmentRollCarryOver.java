@@ -19,7 +19,7 @@ import java.util.Collection;
 import java.util.List;
 
 /**
- * The frames that are copied to a new segment after its checkpoint: replica promises and
+ * The frames that are copied to a new segment after its checkpoint: election promises and
  * uncommitted entries. Recovery then needs only the last segment, and the index of a sealed segment
  * need not wait for a quorum.
  */

@@ -48,7 +48,7 @@ final class SegmentWriter implements AutoCloseable {
 
     @Published private volatile boolean waitsForRoom;
 
-    /** Continues at {@code end}, which is durable. {@code buffer} comes from {@link #newBatch}. */
+    /** Appends at durable offset {@code end}; {@code buffer} is from {@link #newBatch}. */
     SegmentWriter(
             SegmentId segment,
             DeviceFile file,
@@ -96,19 +96,19 @@ final class SegmentWriter implements AutoCloseable {
         return stagedEnd() + lengthBytes <= capacity;
     }
 
-    /** Preallocates space for {@code lengthBytes} more. If false, see {@link #shortage}. */
+    /** Preallocates {@code lengthBytes} more; returns false on a {@link #shortage}. */
     boolean allocate(long lengthBytes) {
         long end = stagedEnd() + lengthBytes;
         boolean beginsBatch = batch.position() == 0;
         return (!beginsBatch || allocator.isWritable(end, lengthBytes)) && allocator.allocate(end);
     }
 
-    /** Returns true if space for votes remains after appending {@code lengthBytes}. */
+    /** Returns true if space for election votes remains after {@code lengthBytes} more. */
     boolean leavesSpaceForVotes(long lengthBytes) {
         return allocator.leavesSpaceForVotes(stagedEnd() + lengthBytes);
     }
 
-    /** Like {@link #allocate}, for a vote. */
+    /** Like {@link #allocate}, for an election vote, which may use the last free space. */
     boolean allocateForVote(long lengthBytes) {
         return allocator.allocateForVote(stagedEnd() + lengthBytes);
     }
@@ -151,7 +151,10 @@ final class SegmentWriter implements AutoCloseable {
         return batch;
     }
 
-    /** Uses an arena, because connections may have exhausted the JVM's direct buffer limit. */
+    /**
+     * Allocates an oversized frame's buffer, bypassing the JVM's direct buffer limit, which
+     * connections may have exhausted.
+     */
     private void beginLongFrame(int lengthBytes) {
         Arena arena = Arena.ofShared();
         longFrame = arena;
@@ -250,7 +253,7 @@ final class SegmentWriter implements AutoCloseable {
         }
     }
 
-    /** Releases unused space. A failure is harmless: the next startup only has more to read. */
+    /** Truncates preallocated space. A failure only leaves the next startup more to read. */
     private void truncate() {
         try {
             file.setSize(writtenEnd);

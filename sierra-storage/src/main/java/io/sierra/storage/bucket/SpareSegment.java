@@ -54,7 +54,7 @@ final class SpareSegment implements AutoCloseable {
     private final long maxSizeBytes;
     private final Executor background;
 
-    /** Changed only by the background task while PREPARING, otherwise only by the bucket thread. */
+    /** Written by the background task while PREPARING, and otherwise by the bucket thread. */
     @Published private volatile State state = State.NONE;
 
     /** The file being prepared. Guarded by {@code this}, like {@link #filledEnd}. */
@@ -62,7 +62,6 @@ final class SpareSegment implements AutoCloseable {
 
     private long filledEnd;
 
-    /** Target size of the file. */
     private long sizeBytes;
 
     /** Bytes that had been appended to the open segment when the preparation started. */

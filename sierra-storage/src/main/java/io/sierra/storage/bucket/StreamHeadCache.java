@@ -56,7 +56,7 @@ final class StreamHeadCache {
     private static final int PARTITION_KEY = 3;
     private static final int SEQUENCE = 5;
 
-    /** Holds the partition id in the low 16 bits, and its cache generation above them. */
+    /** Offset of the slot field with the partition id (low 16 bits) and cache generation. */
     private static final int PARTITION = 6;
 
     private static final int ID_BITS = 16;
@@ -117,7 +117,7 @@ final class StreamHeadCache {
 
     private record PendingDeletion(int partitionId, long lastVersion, long tombstoneSequence) {}
 
-    /** {@code capacityBytes} is rounded down to a power of two, but to at least one set. */
+    /** Creates a cache of {@code capacityBytes}, rounded down to a power of two. */
     StreamHeadCache(
             BucketReader reader,
             AppendPrefetcher prefetch,
@@ -132,12 +132,10 @@ final class StreamHeadCache {
         this.setMask = sets - 1;
     }
 
-    /** Number of lookups that hit the cache. */
     long hits() {
         return hits.get();
     }
 
-    /** Number of lookups that went to the indexes. */
     long misses() {
         return misses.get();
     }

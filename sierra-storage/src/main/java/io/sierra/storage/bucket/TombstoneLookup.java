@@ -2,7 +2,6 @@ package io.sierra.storage.bucket;
 
 import io.sierra.storage.erase.Erasure;
 import io.sierra.storage.erase.Expiry;
-import io.sierra.storage.erase.GoneRuns;
 import io.sierra.storage.index.BucketIndex;
 import io.sierra.storage.index.FoundEvent;
 import io.sierra.storage.index.FrameLocation;
@@ -20,7 +19,7 @@ final class TombstoneLookup {
     private final BucketIndex index;
     private final IntFunction<@Nullable String> damage;
 
-    /** {@code damage} returns why a partition is offline, or null. */
+    /** Creates a lookup; {@code damage} returns why a partition is offline, or null. */
     TombstoneLookup(BucketIndex index, IntFunction<@Nullable String> damage) {
         this.index = index;
         this.damage = damage;
@@ -105,7 +104,7 @@ final class TombstoneLookup {
                 : FrameLocation.segmentNumber(found.location());
     }
 
-    /** See {@link GoneRuns.LastVersions}. Ignores later versions that a power loss could drop. */
+    /** Returns true unless a later version of the stream is durably stored. */
     boolean isLastVersion(long keyHigh, long keyLow, long version) throws IOException {
         FoundEvent found = new FoundEvent();
         long later = index.lastStreamVersionUpTo(keyHigh, keyLow, version + 1, found);

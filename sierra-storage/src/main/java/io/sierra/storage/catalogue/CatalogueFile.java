@@ -208,7 +208,7 @@ final class CatalogueFile extends RefCounted {
         return row;
     }
 
-    /** Releases a reference, and closes the file with the last one. */
+    /** Drops a reference, and closes the file if it was the last. */
     void release() {
         if (!releaseReference()) return;
         try {

@@ -41,7 +41,7 @@ final class CatalogueFileSet implements AutoCloseable {
     private final BucketIndex index;
     private final SegmentTimes times;
 
-    /** Oldest first, without overlaps; null until the directory has been read. */
+    /** The files, oldest first and without overlaps; null until the directory is read. */
     @Published private volatile @Nullable List<CatalogueFile> files;
 
     /** Incremented whenever files are dropped or compacted. */
@@ -181,7 +181,7 @@ final class CatalogueFileSet implements AutoCloseable {
                 : Math.min(segment, dropped.getFirst().id().firstSegment());
     }
 
-    /** Drops a corrupt file and its sibling parts, since rebuilt parts could end elsewhere. */
+    /** Drops a corrupt file and its segment's other parts, whose boundaries may change. */
     synchronized void drop(CorruptCatalogueException e) throws IOException {
         if (closed || loadedFiles().stream().noneMatch(file -> file.id().equals(e.id()))) return;
         LOG.warn("rebuilding a file of the stream list: {}", e.getMessage());

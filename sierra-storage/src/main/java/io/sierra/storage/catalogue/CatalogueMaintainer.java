@@ -37,10 +37,10 @@ final class CatalogueMaintainer implements AutoCloseable {
     /** Above this many pending frames, a file is written without throttling. */
     private static final int MAX_WAITING_FRAMES = 100_000;
 
-    /** Maximum number of frames per file, since their rows are buffered on the heap. */
+    /** Maximum number of frames per file, because their rows are buffered on the heap. */
     private static final int MAX_FRAMES = 200_000;
 
-    /** Caps the parts per segment, because corrupt frames stay pending and would repeat forever. */
+    /** Maximum parts per segment, because corrupt frames would otherwise add parts forever. */
     private static final int MAX_PARTS = 100;
 
     private static final BucketIndex.TablesEnd NOTHING = new BucketIndex.TablesEnd(0, 0);

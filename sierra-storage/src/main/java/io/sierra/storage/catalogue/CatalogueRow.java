@@ -106,7 +106,7 @@ final class CatalogueRow implements Comparable<CatalogueRow> {
         return streamVersion == 0 ? 2 + 1 : 2;
     }
 
-    /** Returns 1 if the stream starts in this stream row, and 0 otherwise. */
+    /** Returns 1 if this is the stream's first row in any file, and 0 otherwise. */
     long streams() {
         return value(CatalogueRowKind.WEIGHT) & 1;
     }

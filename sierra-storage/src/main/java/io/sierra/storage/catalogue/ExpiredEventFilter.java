@@ -19,7 +19,7 @@ import java.util.function.Predicate;
 
 /** Adjusts query results for events that have expired but that the files still count. */
 final class ExpiredEventFilter {
-    /** Maximum number of trimmed streams that a count adjusts for, since each needs a search. */
+    /** Maximum number of trimmed streams that a count adjusts for; each needs a search. */
     static final int MAX_STREAMS = 250;
 
     private final BucketReader reader;

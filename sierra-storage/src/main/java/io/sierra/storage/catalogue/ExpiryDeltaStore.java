@@ -23,7 +23,7 @@ import java.util.regex.Pattern;
  * Catalogue files record the same number, so no delta is subtracted twice.
  */
 final class ExpiryDeltaStore {
-    /** Maximum number of frames per file, since their rows are buffered on the heap. */
+    /** Maximum number of frames per file, because their rows are buffered on the heap. */
     private static final int MAX_FRAMES = 200_000;
 
     private static final Pattern NAME = Pattern.compile("(\\d{10})\\.expired-(\\d{1,18})\\.cidx");

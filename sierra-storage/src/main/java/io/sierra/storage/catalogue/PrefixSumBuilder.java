@@ -12,7 +12,7 @@ final class PrefixSumBuilder {
     /** Number of blocks per group, for up to {@link #PARTITIONS} partitions. */
     private static final int GROUP_BLOCKS = 16;
 
-    /** Groups grow with each multiple of this many partitions, to keep the sums small. */
+    /** Block groups grow for every this many partitions, which keeps the sum rows few. */
     private static final int PARTITIONS = 32;
 
     /** Running totals of streams and events, by partition. */

@@ -151,7 +151,7 @@ final class BucketCheck implements LogWalk.Listener {
                 });
     }
 
-    /** Reports an offline partition: as a finding unless the check has seen its corruption. */
+    /** Reports an offline partition: as a note if its corruption was found, else a finding. */
     private void reportOfflinePartition(int partitionId, String damage) {
         String file = files.describe(SegmentId.bucketDirectory(bucketId) + "/damage.json");
         String text = "%s: partition %d is offline: %s".formatted(file, partitionId, damage);

@@ -23,7 +23,7 @@ final class ExpiryTracker {
     /** The sequence of each partition's last expiry tombstone. */
     private final Map<Integer, Long> lastTombstones = new HashMap<>();
 
-    /** Segments with GONE frames or trims. */
+    /** Segments whose indexes may have extra entries for expired events or trims. */
     private final BitSet withSurplusEntries = new BitSet();
 
     /** Segments whose index has stream keys without a live event. */
@@ -100,7 +100,7 @@ final class ExpiryTracker {
         return sequence < lastTombstones.getOrDefault(partitionId, 0L);
     }
 
-    /** Returns true if a server has compacted the segment since it was read. */
+    /** Returns true if a server compacted the segment after this check read it. */
     boolean isRewritten(StoreFiles files, SegmentId segment) throws IOException {
         Long read = rewriteNanos.get(segment.segmentNumber());
         return read != null && files.erasedNanos(segment) != read;

@@ -16,7 +16,7 @@ import java.nio.file.NoSuchFileException;
  */
 public final class LogTail {
 
-    /** Enough for a few batches, since a poll reads only what was added since the last one. */
+    /** Read size per poll: enough for a few batches, because a poll reads only new data. */
     private static final int READ_BYTES = 64 << 10;
 
     private final StoreFiles files;

@@ -18,7 +18,7 @@ import java.util.stream.Stream;
 
 /** Compares a bucket's runs (merged indexes) with its frames, using {@link SegmentDigests}. */
 final class MergedIndexVerifier {
-    /** Attempts to open a run that seems corrupt, as a server may be replacing its files. */
+    /** Attempts to open a merged index that seems corrupt, as a server may be replacing it. */
     private static final int ATTEMPTS = 3;
 
     private final StoreFiles files;
@@ -32,10 +32,10 @@ final class MergedIndexVerifier {
     /** The digests of the segments that have lost no entries. */
     private final Map<Integer, Long> digests = new HashMap<>();
 
-    /** The runs opened so far; empty for a corrupt or incomplete run. */
+    /** The merged indexes opened so far; the value is empty if corrupt or incomplete. */
     private final Map<IndexCheck.Run, Optional<CheckedRun>> seen = new HashMap<>();
 
-    /** The runs that were reported as corrupt. */
+    /** The merged indexes that were reported as corrupt. */
     private final Set<IndexCheck.Run> bad = new HashSet<>();
 
     /** Adds valid runs to {@code sources}. A {@code running} server may merge and delete runs. */

@@ -58,7 +58,7 @@ final class SegmentIndexVerifier implements AutoCloseable {
 
     private record BadIndex(Problem problem, Run segments) {}
 
-    /** Temporary indexes use up to {@code heapBytes} each, and otherwise {@code scratch}. */
+    /** Creates a verifier whose temporary indexes spill to disk beyond {@code heapBytes}. */
     SegmentIndexVerifier(
             StoreFiles files,
             int bucketId,
@@ -154,7 +154,7 @@ final class SegmentIndexVerifier implements AutoCloseable {
         }
     }
 
-    /** Reports the missing indexes, unless they exist as partial indexes or were merged since. */
+    /** Reports the missing indexes, unless they exist in parts or have just been merged. */
     private void reportMissing() throws IOException {
         String bucketDirectory = SegmentId.bucketDirectory(bucketId);
         for (BadIndex index : missing) {
@@ -237,7 +237,7 @@ final class SegmentIndexVerifier implements AutoCloseable {
         return gaps.streams;
     }
 
-    /** Indexes are written oldest first, so missing ones at the end are only worth a note. */
+    /** Notes the newest segments' missing indexes, which may simply not be written yet. */
     private void noteUnwrittenIndexes() {
         missing.stream()
                 .map(index -> index.problem().path())

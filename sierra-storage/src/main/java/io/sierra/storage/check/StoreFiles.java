@@ -220,7 +220,7 @@ public final class StoreFiles implements AutoCloseable {
                 && IndexFiles.exist(device, SegmentId.bucketDirectory(bucketId), segmentNumber);
     }
 
-    /** Uses recovery's test: a crash during a rollover leaves nothing that could be a frame. */
+    /** Returns true if the segment holds more than an interrupted segment roll would leave. */
     private boolean hasBegun(SegmentId id, long length) throws IOException {
         if (length < SegmentHeader.LENGTH_BYTES) {
             return false;

@@ -13,8 +13,8 @@ public final class LowPriority {
     private static final Logger LOG = LoggerFactory.getLogger(LowPriority.class);
 
     /**
-     * Gives a third of the normal CPU share under load. A thread cannot raise its priority again,
-     * and index merges must keep up with appends, so the share must not be lower.
+     * Nice value that gives a third of the normal CPU share under load. A thread cannot raise its
+     * priority again, and index merges must keep up with appends, so the share must not be lower.
      */
     private static final int NICENESS = 5;
 

@@ -6,7 +6,7 @@ import org.jspecify.annotations.Nullable;
 public final class Owner {
     @Published private volatile @Nullable Thread thread;
 
-    /** Returns true if the caller is the owner: the first caller since {@link #handOver}. */
+    /** Returns true on the owning thread, which is the first caller after {@link #handOver}. */
     public boolean isCurrentThread() {
         Thread current = Thread.currentThread();
         if (thread == null) {
@@ -15,7 +15,7 @@ public final class Owner {
         return thread == current;
     }
 
-    /** Releases ownership to the next thread that calls {@link #isCurrentThread}. */
+    /** Transfers ownership to the next thread that calls {@link #isCurrentThread}. */
     public void handOver() {
         thread = null;
     }

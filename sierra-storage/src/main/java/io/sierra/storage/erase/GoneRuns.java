@@ -43,7 +43,7 @@ public final class GoneRuns {
     private static final int DIGEST = 4;
     private static final int FIELDS = 5;
 
-    /** The {@link #LAST_INDEX} value that marks a filler. */
+    /** The {@link #LAST_INDEX} value that marks a planned frame as padding. */
     private static final long NO_RUN = 0;
 
     private static final int NONE = -1;
@@ -51,7 +51,7 @@ public final class GoneRuns {
     /** Identifies the stream versions that would be reused unless a frame recorded them. */
     @FunctionalInterface
     public interface LastVersions {
-        /** Returns false only if a later version of the stream is durably stored or recorded. */
+        /** Returns true unless a later version of the stream is durably stored or recorded. */
         boolean isLast(long keyHigh, long keyLow, long version) throws IOException;
     }
 
@@ -62,7 +62,7 @@ public final class GoneRuns {
     /** Numbers of the planned frames that record stream versions. */
     private final BitSet naming = new BitSet();
 
-    /** The run that each partition's next expired entry can extend. */
+    /** By partition, the range of expired entries that the next expired entry can extend. */
     private final Map<Integer, OpenRun> open = new HashMap<>();
 
     /** Number of the planned frame at or after the current write position. */
@@ -85,7 +85,7 @@ public final class GoneRuns {
         return IntStream.range(0, count()).anyMatch(number -> get(number, LAST_INDEX) != NO_RUN);
     }
 
-    /** Returns true if the partition's entries may be replaced by runs. */
+    /** Returns true if the partition's expired entries may be replaced by marker frames. */
     boolean isFor(int partitionId) {
         return partitions.test(partitionId);
     }

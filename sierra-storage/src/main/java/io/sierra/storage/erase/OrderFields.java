@@ -113,7 +113,7 @@ public final class OrderFields {
         return Long.parseLong(text(name));
     }
 
-    /** Returns null if the tombstone erases events instead of expiring them. */
+    /** Returns the tombstone's expiry, or null if the tombstone erases events instead. */
     @Nullable Expiry expiry() {
         if (values.containsKey(PREFIX)) {
             return new Expiry.Prefix(text(PREFIX), except);

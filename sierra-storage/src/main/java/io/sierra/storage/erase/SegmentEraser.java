@@ -150,7 +150,10 @@ public final class SegmentEraser {
         return false;
     }
 
-    /** Needs a matching tombstone: a replica may get marked events before the delay has passed. */
+    /**
+     * Returns true if all events of the frame have expired, at least one through a matching
+     * tombstone. A replica may receive events marked as expired before their delay has passed.
+     */
     private boolean isAllExpired(FrameReader frame) {
         boolean hasTombstone = false;
         frame.rewindEvents();

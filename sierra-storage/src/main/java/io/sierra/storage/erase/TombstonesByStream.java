@@ -82,7 +82,7 @@ final class TombstonesByStream {
         return isFound;
     }
 
-    /** Compares the versions too, because a new leader may reuse a dropped tombstone's number. */
+    /** Returns true if number and versions match; a new leader may reuse a dropped number. */
     private static boolean isSame(Erasure a, Erasure b) {
         return a.partitionId() == b.partitionId()
                 && a.number() == b.number()

@@ -11,7 +11,7 @@ public final class CheckedRun {
     private final Map<IndexKind, IndexFile> files;
     private final SegmentDigests digests;
 
-    /** The segments whose entries {@link Sources} reads from this run. */
+    /** The segments whose entries are read from this merged index. */
     private final BitSet used = new BitSet();
 
     CheckedRun(SegmentRange segments, Map<IndexKind, IndexFile> files) throws IOException {
@@ -24,7 +24,7 @@ public final class CheckedRun {
         return segments;
     }
 
-    /** Returns true if the run's entries for a segment match the digest of its frames. */
+    /** Returns true if this index's entries for a segment match the digest of its frames. */
     public boolean has(int segment, long digest) {
         return digests.of(segment) == digest;
     }

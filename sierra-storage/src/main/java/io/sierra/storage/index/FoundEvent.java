@@ -29,12 +29,12 @@ public final class FoundEvent {
         return isSealed;
     }
 
-    /** Returns the first number of the gapless range, within one segment, around the event. */
+    /** Returns the first version or sequence of the event's gapless range in its segment. */
     public long firstInSegment() {
         return firstInSegment;
     }
 
-    /** Returns the last number, inclusive, of the range that {@link #firstInSegment} starts. */
+    /** Returns the last version or sequence of the event's gapless range in its segment. */
     public long lastInSegment() {
         return lastInSegment;
     }

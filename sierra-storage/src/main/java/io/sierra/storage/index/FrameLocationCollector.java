@@ -11,7 +11,7 @@ final class FrameLocationCollector {
     private long[] locations = {};
     private int count;
 
-    /** {@code firstSequence} maps a partition id to the first sequence to include. */
+    /** Creates a collector; {@code firstSequence} gives each partition's start sequence. */
     FrameLocationCollector(int segment, IntToLongFunction firstSequence) {
         this.segment = segment;
         this.firstSequence = firstSequence;

@@ -47,7 +47,7 @@ public final class IndexCheck {
     public static final long FITS = -1;
 
     /**
-     * Adds an event to an index, even after a gap that no accepted loss explains.
+     * Adds an event to an index, even if earlier versions are missing without a recorded loss.
      *
      * @return {@link #FITS}, or else the expected stream version; a duplicate version is not added
      */
@@ -302,7 +302,7 @@ public final class IndexCheck {
     /** Receives the entries of a partition or stream index. */
     @FunctionalInterface
     public interface NumberVisitor {
-        /** Receives a sequence or version and its frame offset. A partition id is in keyLow. */
+        /** Receives a sequence or version and its frame offset; keyLow may be a partition id. */
         void number(long keyHigh, long keyLow, long number, long fileOffset);
     }
 

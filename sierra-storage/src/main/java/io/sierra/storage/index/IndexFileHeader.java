@@ -40,17 +40,14 @@ record IndexFileHeader(
         return new IndexFileHeader(id, dataLengthBytes, entryCount, lines, postingCount);
     }
 
-    /** Offset of the first filter line in the payload. */
     long filterOffset() {
         return LENGTH;
     }
 
-    /** Offset of the first entry in the payload. */
     long entriesOffset() {
         return IndexBlock.aligned(LENGTH + filterLineCount * BloomFilterLine.LENGTH);
     }
 
-    /** Offset of the first posting in the payload. */
     long postingsOffset() {
         return entriesOffset() + IndexBlock.aligned(entryCount * id.kind().entryLength());
     }

@@ -63,7 +63,7 @@ record IndexFileId(
         }
     }
 
-    /** Checks the whole cause chain, because a failure in another thread's mapping is wrapped. */
+    /** Returns true if the file is missing, even if another thread's error was wrapped. */
     private static boolean isMissing(IOException failure) {
         for (Throwable cause = failure; cause != null; cause = cause.getCause()) {
             if (cause instanceof NoSuchFileException) return true;

@@ -31,7 +31,7 @@ final class IndexMerger implements AutoCloseable {
     /** Time without a new table before an idle merge. Written only by {@link #mergeIfIdle}. */
     @Published private volatile long quietMillis;
 
-    /** End of the flushed tables at the previous call of {@link #mergeIfIdle}, its only user. */
+    /** Where the flushed tables ended at the previous call of {@link #mergeIfIdle}. */
     private long lastTablesEnd;
 
     IndexMerger(
@@ -119,7 +119,7 @@ final class IndexMerger implements AutoCloseable {
         if (quietMillis > 0) idleMergeTask.requestAfter(quietMillis);
     }
 
-    /** Runs an optional merge if no table has been added since the previous call. */
+    /** Runs an optional merge if no table was added after the previous call. */
     private boolean mergeIfIdle() throws IOException {
         long end = snapshots.peek().tablesEnd();
         if (end != lastTablesEnd) {

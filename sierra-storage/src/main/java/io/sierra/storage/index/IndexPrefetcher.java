@@ -47,7 +47,7 @@ final class IndexPrefetcher {
         }
     }
 
-    /** Touches the on-heap indexes, where a lookup misses on a reference, a page and a slot. */
+    /** Loads the hash slots of the in-memory indexes into the CPU cache. */
     private long touchOpen() {
         long sum = 0;
         for (int n = 0; n < wanted.count(); n++) {

@@ -6,10 +6,10 @@ import org.jspecify.annotations.Nullable;
 
 /** Runs lookups against an {@link IndexSnapshot}, searching the newest segments first. */
 final class IndexSearcher {
-    /** Null except in tests: a counter shared by all threads would cost more than a lookup. */
+    /** Lookup counters; null except in tests, because contention would slow down lookups. */
     private @Nullable IndexLookupCounters cost;
 
-    /** Returns the last number of a series, or -1 if the series is empty. */
+    /** Returns a stream's last version or a partition's last sequence, or -1 if none. */
     long last(IndexSnapshot snapshot, IndexKind kind, long keyHigh, long keyLow)
             throws IOException {
         for (OpenIndex index : snapshot.open()) {
@@ -25,7 +25,7 @@ final class IndexSearcher {
         return -1;
     }
 
-    /** Locates up to {@code max} consecutive numbers from {@code first}; returns the count. */
+    /** Locates up to {@code max} consecutive events from {@code first}; returns the count. */
     int locate(
             IndexSnapshot snapshot,
             IndexKind kind,
@@ -57,7 +57,7 @@ final class IndexSearcher {
         return count;
     }
 
-    /** Returns the highest number at or below {@code number}, or -1, and fills {@code found}. */
+    /** Returns the last version or sequence up to {@code number}, or -1; fills {@code found}. */
     long lastUpTo(
             IndexSnapshot snapshot,
             IndexKind kind,
@@ -70,7 +70,7 @@ final class IndexSearcher {
         return lastUpTo(snapshot, kind, keyHigh, keyLow, number, found, candidates);
     }
 
-    /** Returns the highest number at or below {@code number}, searching only candidate tables. */
+    /** Returns the highest version or sequence up to {@code number} in candidate tables. */
     long lastUpTo(
             IndexSnapshot snapshot,
             IndexKind kind,
@@ -94,7 +94,7 @@ final class IndexSearcher {
         return -1;
     }
 
-    /** Returns the lowest number at or above {@code number}, or -1. Searches all tables. */
+    /** Returns the lowest version or sequence from {@code number} on, or -1. */
     long firstFrom(IndexSnapshot snapshot, IndexKind kind, long keyHigh, long keyLow, long number)
             throws IOException {
         long first = -1;

@@ -21,7 +21,7 @@ final class IndexSnapshot extends RefCounted {
     /** Number of newest tables that can be skipped if {@link #recent} excludes a stream. */
     private final int recentTables;
 
-    /** Creates a snapshot. Both lists are newest first, without gaps; {@code open} is newer. */
+    /** Creates a snapshot from in-memory indexes and older tables, both newest first. */
     IndexSnapshot(List<OpenIndex> open, List<IndexTable> tables, RecentStreamFilter recent) {
         super(1);
         this.open = List.copyOf(open);
@@ -73,7 +73,7 @@ final class IndexSnapshot extends RefCounted {
         return tables;
     }
 
-    /** Returns the number after the newest segment in this snapshot. */
+    /** Returns the newest segment number in this snapshot, plus one. */
     int segmentEnd() {
         if (!open.isEmpty()) return open.getFirst().segmentNumber() + 1;
         return tables.isEmpty() ? 0 : tables.getFirst().segments().last() + 1;

@@ -54,7 +54,7 @@ final class IndexSnapshotManager {
         replace(open, current.tables(), List.of());
     }
 
-    /** Replaces an in-memory index with its flushed table, whose streams are in {@code half}. */
+    /** Replaces an in-memory index with its flushed table, and updates the stream filter. */
     synchronized void seal(OpenIndex index, IndexTable table, RecentStreamFilter.FilterHalf half) {
         List<OpenIndex> open = new ArrayList<>(current.open());
         open.remove(index);
@@ -106,7 +106,7 @@ final class IndexSnapshotManager {
                 areMergesLate);
     }
 
-    /** Rejects further readers and releases the current snapshot. */
+    /** Rejects further readers and drops the reference to the current snapshot. */
     synchronized void close() {
         if (closed) return;
         closed = true;

@@ -120,7 +120,7 @@ final class IndexTable {
         }
     }
 
-    /** Adds a reference for a snapshot. Must not be called after the last release. */
+    /** Adds a snapshot's reference. Must not be called once the count has reached zero. */
     void retain() {
         references.incrementAndGet();
     }
@@ -129,7 +129,7 @@ final class IndexTable {
         if (references.decrementAndGet() == 0) returnLeases();
     }
 
-    /** Releases the files of a table that was never added to a snapshot. */
+    /** Closes the files of a table that was never added to a snapshot. */
     void discard() {
         assert references.get() == 0;
         returnLeases();

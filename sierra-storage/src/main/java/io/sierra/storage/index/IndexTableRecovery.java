@@ -35,7 +35,7 @@ final class IndexTableRecovery {
     /** The remainder of the open segment, after its flushed parts. */
     private Part openPart = Part.WHOLE;
 
-    /** Runs that cover a missing last segment, kept as evidence until other indexes are rebuilt. */
+    /** Merged indexes that prove a missing last segment existed; kept until rebuilds end. */
     private final List<SegmentRange> runsOfLostSegments = new ArrayList<>();
 
     /** A segment, or part of a segment, that has no index table. */
@@ -246,7 +246,7 @@ final class IndexTableRecovery {
         return rest;
     }
 
-    /** Logs at info level, because a missing index is normal after a crash. */
+    /** Logs a missing index at info level, because that is normal after a crash. */
     private static void logMissing(IOException e) {
         log.info("the index of a segment must be rebuilt: {}", e.getMessage());
     }

@@ -72,7 +72,7 @@ final class IndexTableStore {
         }
     }
 
-    /** Opens a segment's leading part tables, up to the last valid part a scan can resume after. */
+    /** Opens a segment's part tables in order, up to the last one at which a scan can resume. */
     List<IndexTable> openParts(int segment) throws IOException {
         List<IndexTable> tables = new ArrayList<>();
         try {
@@ -214,7 +214,7 @@ final class IndexTableStore {
         return table.isPart() ? marked(table) : withoutParts(table);
     }
 
-    /** Flushes an index as a part, without its bookmark; startup ignores it until marked. */
+    /** Flushes an index part without its bookmark; startup ignores parts that lack one. */
     IndexTable writeUnmarked(OpenIndex index, Bookmark end) throws IOException {
         deleteBookmarksFrom(index.segmentNumber(), index.part());
         return write(index, index.part().endingAt(end), end.fileOffset(), () -> WritePace.PROMPT);

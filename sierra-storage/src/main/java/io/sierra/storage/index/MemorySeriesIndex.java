@@ -113,7 +113,7 @@ final class MemorySeriesIndex {
         return page == null ? 0 : page.state(page.firstSlot(keyHigh));
     }
 
-    /** Returns the last number of a series, or -1 if this index does not contain the series. */
+    /** Returns a stream's last version or a partition's last sequence, or -1 if absent. */
     long lastNumber(long keyHigh, long keyLow) {
         Page page = (Page) PAGE.getAcquire(pages, pageOf(keyHigh));
         if (page == null) return -1;
@@ -147,7 +147,7 @@ final class MemorySeriesIndex {
         return oldest;
     }
 
-    /** Returns the highest number at or below {@code number}, or -1, and fills {@code found}. */
+    /** Returns the last version or sequence up to {@code number}, or -1; fills {@code found}. */
     long lastNumberUpTo(
             long keyHigh, long keyLow, long number, int segmentNumber, FoundEvent found) {
         Page page = (Page) PAGE.getAcquire(pages, pageOf(keyHigh));
@@ -167,7 +167,7 @@ final class MemorySeriesIndex {
         return first + index;
     }
 
-    /** Returns the lowest number of a series at or above {@code number}, or -1. */
+    /** Returns the lowest version or sequence from {@code number} on, or -1. */
     long firstNumberFrom(long keyHigh, long keyLow, long number) {
         Page page = (Page) PAGE.getAcquire(pages, pageOf(keyHigh));
         if (page == null) return -1;

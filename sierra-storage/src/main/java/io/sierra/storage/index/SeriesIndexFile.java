@@ -23,13 +23,13 @@ final class SeriesIndexFile {
         return search;
     }
 
-    /** Returns the last number of a series, or -1 if this file does not contain the series. */
+    /** Returns a stream's last version or a partition's last sequence, or -1 if absent. */
     long lastNumber(long keyHigh, long keyLow) throws CorruptIndexException {
         long at = find(keyHigh, keyLow, Long.MAX_VALUE);
         return at == NONE ? -1 : firstNumber(at) + count(at) - 1;
     }
 
-    /** Returns the highest number at or below {@code number}, or -1, and fills {@code found}. */
+    /** Returns the last version or sequence up to {@code number}, or -1; fills {@code found}. */
     long lastNumberUpTo(long keyHigh, long keyLow, long number, FoundEvent found)
             throws CorruptIndexException {
         long at = find(keyHigh, keyLow, number);
@@ -43,7 +43,7 @@ final class SeriesIndexFile {
         return first + index;
     }
 
-    /** Returns the lowest number of a series at or above {@code number}, or -1. */
+    /** Returns the lowest version or sequence from {@code number} on, or -1. */
     long firstNumberFrom(long keyHigh, long keyLow, long number) throws CorruptIndexException {
         long entry = search.floor(keyHigh, keyLow, number);
         long at = positionOf(entry, keyHigh, keyLow);

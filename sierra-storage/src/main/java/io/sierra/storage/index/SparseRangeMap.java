@@ -7,7 +7,7 @@ import java.util.concurrent.ConcurrentSkipListMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The ranges with which the series of a {@link MemorySeriesIndex} continue after gaps. The map is
+ * Stores the version or sequence ranges that follow gaps in a {@link MemorySeriesIndex}. The map is
  * sorted, because a partition may have one range per unexpired event. One writer, many readers.
  */
 final class SparseRangeMap {

@@ -53,7 +53,7 @@ public final class TouchList {
         runEnds[runCount - 1] = count;
     }
 
-    /** Compares by identity: another object for the same memory merely starts a new group. */
+    /** Returns true if the last added range is in the same memory segment object. */
     @SuppressWarnings({"MemorySegmentReferenceEquality", "ReferenceEquality"})
     private boolean isLastSegment(MemorySegment segment) {
         return runSegments[runCount - 1] == segment;

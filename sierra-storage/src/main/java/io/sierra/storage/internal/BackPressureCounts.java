@@ -32,7 +32,6 @@ public final class BackPressureCounts {
         }
     }
 
-    /** Counts one rejection. */
     public void increment(Cause cause) {
         counter(cause).incrementAndGet();
     }

@@ -59,7 +59,7 @@ public final class PeriodicTask {
         finalStep.run();
     }
 
-    /** Like {@link #sleep}, for as long as the task has worked since its last pause. */
+    /** Sleeps as long as the task has just worked; returns false if the task must stop. */
     public boolean throttle() {
         return sleep(
                 Duration.ofNanos(Math.min(System.nanoTime() - busySinceNanos, MAX_THROTTLE_NANOS)));
@@ -77,7 +77,6 @@ public final class PeriodicTask {
         }
     }
 
-    /** Returns true once {@link #stop} has been called. */
     public boolean isStopped() {
         return stopRequested.getCount() == 0;
     }

@@ -26,7 +26,7 @@ public interface Device extends AutoCloseable {
     /**
      * Checks that this process, if it took the lock, has not silently lost it.
      *
-     * @throws IOException if another process has locked the store since
+     * @throws IOException if another process has taken the lock
      */
     default void requireLock() throws IOException {}
 

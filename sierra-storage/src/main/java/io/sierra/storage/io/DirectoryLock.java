@@ -40,8 +40,8 @@ final class DirectoryLock {
     private static final long LOCKED_OFFSET = Long.MAX_VALUE - 1;
 
     /**
-     * Length of the PID field, which is all that older releases use and all that remains after
-     * close. They put the line break last, so their text differs from ours even for an equal PID.
+     * Length of the lock file's PID field, the only field that older versions write. They end it
+     * with the line break, so their text differs from this version's even for an equal PID.
      */
     private static final int PID_BYTES = 20;
 
@@ -53,7 +53,7 @@ final class DirectoryLock {
     private final Path directory;
     private final Closeable jvmLock;
 
-    /** Not a FileChannel, because an interrupt would close the channel and release the lock. */
+    /** The lock file. Not a FileChannel, which an interrupt would close and so unlock. */
     private final RandomAccessFile file;
 
     /** The contents of the lock file, which change only if another process takes the lock. */
@@ -218,7 +218,7 @@ final class DirectoryLock {
         }
     }
 
-    /** Truncates the text to the PID, so that this still running process blocks nobody. */
+    /** Truncates the lock file to the PID, so that other processes see it as unlocked. */
     private void clearOwnerToken() {
         try {
             if (read(file).equals(text)) {

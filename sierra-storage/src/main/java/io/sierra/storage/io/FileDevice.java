@@ -252,7 +252,7 @@ public final class FileDevice implements Device {
         Files.createSymbolicLink(resolve(path), Path.of(target));
     }
 
-    /** Does not resolve the path, so that links through it stay valid if it is redirected. */
+    /** Opens another directory without resolving symbolic links, which may be redirected. */
     @Override
     public Device outside(String other) throws IOException {
         Path path = Path.of(other).toAbsolutePath();
@@ -268,7 +268,7 @@ public final class FileDevice implements Device {
         return new FileDevice(path, blockSize);
     }
 
-    /** Omits the device number, which may change when the machine reboots. */
+    /** Identifies a directory without its device number, which may change at a reboot. */
     @Override
     public String identityOf(String path) throws IOException {
         Path found = resolveDirectory(path);

@@ -17,7 +17,7 @@ final class FileMapping extends RefCounted {
     private final Arena arena = Arena.ofShared();
     @Published private volatile @Nullable MemorySegment segment;
 
-    /** Published by the later write to {@link #segment}. */
+    /** The extent table of a packed file; published by the later write to {@link #segment}. */
     private @Nullable PackedTable pieces;
 
     @Published private volatile @Nullable SlowPages slowPages;
@@ -75,7 +75,7 @@ final class FileMapping extends RefCounted {
         return known;
     }
 
-    /** Releases a reference; returns true if it was the last. */
+    /** Drops a reference; returns true if it was the last. */
     boolean release() {
         return releaseReference();
     }

@@ -31,7 +31,7 @@ public final class FileWindow implements AutoCloseable {
     private final int blockBytes;
     private final List<UnreadableRange> unreadable = new ArrayList<>();
 
-    /** Created on first read, because closing a shared arena briefly pauses all threads. */
+    /** The buffer's memory; allocated lazily, as closing a shared arena pauses all threads. */
     private @Nullable Arena arena;
 
     private MemorySegment memory = MemorySegment.NULL;

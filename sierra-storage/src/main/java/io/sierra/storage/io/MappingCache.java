@@ -22,7 +22,7 @@ import org.jspecify.annotations.Nullable;
  * choose an eviction victim.
  */
 public final class MappingCache implements AutoCloseable {
-    /** Number of full scans for eviction candidates while the whole cache is replaced once. */
+    /** Number of scans for eviction candidates per complete turnover of the cache. */
     private static final int SEARCHES_PER_TURNOVER = 16;
 
     private final Device device;
@@ -244,7 +244,7 @@ public final class MappingCache implements AutoCloseable {
             return mapping.slowPages();
         }
 
-        /** Returns true if the file has been {@linkplain #invalidate invalidated} since. */
+        /** Returns true if the file was {@linkplain #invalidate invalidated} after being mapped. */
         public boolean isOutdated() {
             return mapping.isOutdated();
         }

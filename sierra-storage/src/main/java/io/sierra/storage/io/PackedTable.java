@@ -119,7 +119,7 @@ public final class PackedTable {
         try {
             ByteBuffer first = read(file, 0, HEAD_BYTES);
             if (first == null || first.getInt(0) == PLAIN_MAGIC) {
-                return null; // read no further, since startup opens every segment
+                return null; // read no further, because startup opens every segment
             }
             if (isHead(first)) {
                 return first;
@@ -199,7 +199,7 @@ public final class PackedTable {
         return count;
     }
 
-    /** Returns the last piece that starts at or before a logical offset, or -1. */
+    /** Returns the index of the last extent that starts at or before a logical offset, or -1. */
     public int pieceAt(long fileOffset) {
         int low = 0;
         int high = count - 1;
@@ -214,17 +214,17 @@ public final class PackedTable {
         return high;
     }
 
-    /** Returns the logical offset at which a piece starts. */
+    /** Returns the logical offset at which an extent starts. */
     public long startOf(int piece) {
         return bytes((long) piece * ENTRY_BYTES);
     }
 
-    /** Returns the physical offset at which a piece starts. */
+    /** Returns the physical offset at which an extent starts. */
     public long placeOf(int piece) {
         return bytes((long) piece * ENTRY_BYTES + Integer.BYTES);
     }
 
-    /** Returns the physical offset at which a piece ends, exclusive. */
+    /** Returns the physical offset at which an extent ends, exclusive. */
     public long endOf(int piece) {
         return piece == count - 1 ? piecesEnd : placeOf(piece + 1);
     }

@@ -190,7 +190,7 @@ public final class LogFollower<E extends LogFollower.Entry> {
         advancePast(entry, entryDigest);
     }
 
-    /** Continues after an entry even if it does not fit, treating all so far as committed. */
+    /** Appends an entry even after a gap, and treats all earlier entries as committed. */
     public void skipPast(E entry, int entryDigest) {
         unconfirmed.clear();
         advancePast(entry, entryDigest);

@@ -40,7 +40,7 @@ public final class LogWalk {
             return false;
         }
 
-        /** Returns true if a log ends at its first loss, as in a server; false to skip gaps. */
+        /** Returns true to stop reading a log at its first lost entry; false to skip gaps. */
         default boolean stopsAtLosses() {
             return false;
         }
@@ -280,7 +280,7 @@ public final class LogWalk {
         return logOf(partitionId).loss;
     }
 
-    /** Returns the corrupt ranges after the partition's last entry that may have held more. */
+    /** Returns the corrupt ranges that may hide entries after the partition's last entry. */
     public List<DamagedRange> doubtsOf(int partitionId) {
         return damages.subList(logOf(partitionId).passedDamages, damages.size()).stream()
                 .filter(damage -> damage.mayHold(partitionId))

@@ -77,8 +77,8 @@ public final class BucketReader {
     }
 
     /**
-     * Returns true if a stream version is stored below a sequence and has not been compacted away,
-     * regardless of tombstones. Returns false if its frame is corrupt or in cold storage.
+     * Returns true if the event with this stream version is still on disk and precedes {@code
+     * endSequence}, ignoring tombstones. Returns false if its frame is corrupt or in cold storage.
      */
     public boolean isStoredBefore(
             FrameCursor cursor, int partitionId, StreamId streamId, long version, long endSequence)

@@ -13,7 +13,7 @@ import org.jspecify.annotations.Nullable;
 final class DataFileCache {
     private static final int FIRST_CAPACITY = 16;
 
-    /** Cache limit, enough for about 40 billion events. A higher number means a corrupt index. */
+    /** Maximum cached segments, about 40 billion events. More implies a corrupt index. */
     private static final int MAX_CACHED = 1 << 20;
 
     private final Device device;

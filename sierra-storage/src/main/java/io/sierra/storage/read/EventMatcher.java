@@ -11,7 +11,7 @@ final class EventMatcher {
     private final boolean isEverything;
     private final long fromNanos;
 
-    /** Inclusive, so that the maximum timestamp can be matched without overflow. */
+    /** Latest matching timestamp; inclusive, so that the maximum needs no overflow. */
     private final long lastNanos;
 
     private final @Nullable EventNames names;

@@ -7,7 +7,7 @@ import java.util.List;
 
 /** A set of event names to filter by, which matches without allocating. Not thread-safe. */
 public final class EventNames {
-    /** Sorted by {@link Arrays#compare(byte[], byte[])}. */
+    /** The UTF-8 names, sorted by {@link Arrays#compare(byte[], byte[])}. */
     private final byte[][] names;
 
     private final ByteBuffer name = ByteBuffer.allocate(NewEvent.MAX_NAME_LENGTH_BYTES);

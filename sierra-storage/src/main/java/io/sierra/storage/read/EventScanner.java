@@ -9,7 +9,7 @@ import java.io.IOException;
  * locations are looked up in batches. A <i>number</i> is a version or a sequence. Not thread-safe.
  */
 abstract class EventScanner {
-    /** A number outside every range, which ends the scan. */
+    /** A sentinel version or sequence that ends the scan. */
     static final long END = -1;
 
     private static final int MAX_BATCH = 128;
@@ -130,8 +130,8 @@ abstract class EventScanner {
     }
 
     /**
-     * Returns true if the scan must read one event past a full page to know whether more exist.
-     * Otherwise the range alone decides, and a corrupt event cannot fail the page before it.
+     * Returns true if the scan reads one event past a full page to know whether more exist. If
+     * false, the range's bounds decide that, so a corrupt event cannot fail the preceding page.
      */
     final boolean looksAhead() {
         return looksAhead;

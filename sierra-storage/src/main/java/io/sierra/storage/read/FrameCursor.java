@@ -39,7 +39,7 @@ public final class FrameCursor implements EventView, AutoCloseable {
     private final ArchivedFrames archived;
     private final boolean isWriter;
 
-    /** Trims at or above this sequence are ignored. */
+    /** The read's watermark: trims at or above this sequence are ignored. */
     private long watermark = Long.MAX_VALUE;
 
     private MappingCache.@Nullable Lease lease;
@@ -51,7 +51,7 @@ public final class FrameCursor implements EventView, AutoCloseable {
     /** The extent table of the current segment, if its file is packed. */
     private @Nullable PackedTable pieces;
 
-    /** Index of the packed piece that the frame reader currently wraps. */
+    /** Index of the packed file's extent that the frame reader currently wraps. */
     private int piece;
 
     /**
@@ -155,7 +155,7 @@ public final class FrameCursor implements EventView, AutoCloseable {
         }
     }
 
-    /** Selects the piece that holds an offset; returns false if the packed file omits it. */
+    /** Selects the extent that holds an offset; returns false if the packed file omits it. */
     private boolean moveToPiece(FrameReader reader, long fileOffset) {
         PackedTable table = pieces;
         if (table == null) {

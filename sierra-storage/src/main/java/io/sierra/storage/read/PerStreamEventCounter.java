@@ -14,7 +14,7 @@ final class PerStreamEventCounter {
     /** Maximum number of events that a grouped count reads. */
     private static final long MAX_READ = 1_000_000;
 
-    /** Events read before honouring a cancellation: a half-closed client may still listen. */
+    /** Events to read before honouring a cancellation; a half-closed client may still read. */
     private static final long MIN_READ_BEFORE_CANCEL = 1_000;
 
     private static final byte[] FROM_START = {};

@@ -14,7 +14,7 @@ import org.jspecify.annotations.Nullable;
 public final class SegmentTimes {
     private static final int FIRST_CAPACITY = 16;
 
-    /** Indexed by segment number. The ranges are immutable, and so safely published. */
+    /** The time ranges by segment number. They are immutable, and so safely published. */
     @Published private volatile @Nullable Range[] ranges = {};
 
     /** An inclusive range of timestamps since the Unix epoch; empty if last is below first. */

@@ -114,7 +114,7 @@ public final class StoreReader implements EventReader {
         return false;
     }
 
-    /** Throws if any partition is offline, since that partition may have lost the missing item. */
+    /** Throws if any partition is offline, because it may have lost the event looked for. */
     private void requireAllOnline(int firstPartitionId) throws PartitionFailedException {
         if (!anyOffline.getAsBoolean()) {
             return;
@@ -375,7 +375,7 @@ public final class StoreReader implements EventReader {
         return StreamPage.merge(pages, count);
     }
 
-    /** Throws if a requested partition is offline, since its stream list may be incomplete. */
+    /** Throws if a requested partition is offline, as its stream list may be incomplete. */
     private void requireOnline(long[] watermarks) throws PartitionFailedException {
         for (int id = 0; id < watermarks.length; id++) {
             String found = watermarks[id] > 0 ? offlineReason.apply(id) : null;

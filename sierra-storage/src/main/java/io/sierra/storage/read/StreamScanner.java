@@ -25,7 +25,7 @@ final class StreamScanner extends EventScanner {
     private final ScanTarget stream;
     private final StreamKey key;
 
-    /** The version last found missing. It is retried once, as it may just have been indexed. */
+    /** The last version not found in the index. It is retried once, as indexing may lag. */
     private long lastMissing = END;
 
     /** Creates a scanner; {@code offlineReason} returns why a partition is offline, or null. */

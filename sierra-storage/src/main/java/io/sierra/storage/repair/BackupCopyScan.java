@@ -48,7 +48,7 @@ final class BackupCopyScan implements LogWalk.Listener {
 
     boolean hasExpired;
 
-    /** True if the last frame is a log entry, not a durable end, so that more may have followed. */
+    /** True if the copy ends with a log entry, so that more entries may have followed. */
     boolean endsWithEntry;
 
     /** The contents of the copy in one corrupt range of the segment. */
@@ -56,7 +56,7 @@ final class BackupCopyScan implements LogWalk.Listener {
         final ByteRange range;
         final List<Loss> events = new ArrayList<>();
 
-        /** The events that LOST frames in the range stand for. */
+        /** The events that loss markers in the range record as lost. */
         final List<Loss> lost = new ArrayList<>();
 
         /** The byte ranges of entries that the store has since accepted as lost. */

@@ -27,7 +27,7 @@ final class CheckpointPatcher implements LogWalk.Listener {
     private final List<Integer> partitionIds;
     private final LogWalk walk;
 
-    /** Partitions that a checkpoint rightly marks as corrupt; their later logs are unknown. */
+    /** Partitions that are really corrupt, whose later log positions are unknown. */
     private final Set<Integer> marked = new HashSet<>();
 
     private final Map<SegmentId, SegmentPatch> patches = new HashMap<>();

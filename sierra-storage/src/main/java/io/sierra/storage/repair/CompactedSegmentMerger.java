@@ -40,7 +40,7 @@ final class CompactedSegmentMerger {
     /** The segment's frames to keep because the copy may lack an erasure: start to end offset. */
     private final NavigableMap<Long, Long> kept = new TreeMap<>();
 
-    /** By partition, the offset of the last entry before {@link #end} that both have. */
+    /** By partition, the offset of the last entry that the segment and the copy share. */
     private final Map<Integer, Long> lastCommon = new HashMap<>();
 
     /** By partition, the position after the segment's last GONE frame before {@link #end}. */

@@ -31,9 +31,9 @@ import java.util.function.LongConsumer;
 import java.util.stream.Stream;
 
 /**
- * Finds the permanently lost entries of a bucket, and assigns their LOST frames to holes. Valid
- * frames keep their offsets, so the indexes of all other partitions stay correct even if the repair
- * is killed.
+ * Finds the permanently lost entries of a bucket, and assigns their LOST frames to holes, the
+ * corrupt ranges that no backup can fill. Valid frames keep their offsets, so the indexes of all
+ * other partitions stay correct even if the repair is killed.
  *
  * <p>If a log continues after a gap, the missing entries were in holes after its last entry, and
  * the next entry shows exactly how many there were. Losses are processed in the order of those next
@@ -45,10 +45,9 @@ import java.util.stream.Stream;
  * frame goes at the end of the bucket's log, because a hole may be too small for one per partition.
  */
 final class DataLossPlanner implements LogWalk.Listener {
-    /** All segments of the bucket, in order. */
     final List<UnrecoverableSegmentRange.Segment> segments = new ArrayList<>();
 
-    /** The upper-bound losses to record at the end of the bucket's log. */
+    /** Losses of unknown size, recorded by their upper bound at the end of the log. */
     final List<UnrecoverableSegmentRange.Loss> endLosses = new ArrayList<>();
 
     final LostVersionLookup lostVersions = new LostVersionLookup();
@@ -58,10 +57,10 @@ final class DataLossPlanner implements LogWalk.Listener {
     private final LogWalk walk;
     private final Map<DamagedRange, UnrecoverableSegmentRange> holes = new HashMap<>();
 
-    /** The holes that contained their segment's checkpoint. */
+    /** The corrupt ranges that contained their segment's checkpoint. */
     private final List<UnrecoverableSegmentRange> checkpointHoles = new ArrayList<>();
 
-    /** The losses assigned to holes, each with all its candidate holes. */
+    /** The placed losses, each with all corrupt ranges that could hold its marker. */
     private final Map<UnrecoverableSegmentRange.Loss, List<UnrecoverableSegmentRange>> placed =
             new LinkedHashMap<>();
 
@@ -220,7 +219,7 @@ final class DataLossPlanner implements LogWalk.Listener {
         }
     }
 
-    /** Returns an upper bound of the bytes that the frames lost in a hole may have covered. */
+    /** Returns an upper bound of the original size of the frames lost in a corrupt range. */
     private long maxLostBytes(UnrecoverableSegmentRange hole) {
         // A GONE frame stands for entries whose original bytes may lie anywhere after it.
         boolean mayBeGone =
@@ -234,8 +233,8 @@ final class DataLossPlanner implements LogWalk.Listener {
     }
 
     /**
-     * Returns an upper bound of the sequences that earlier LOST frames in a hole stood for. Without
-     * a segment header, the bound is the capacity of all segments, where those events once were.
+     * Returns an upper bound of the sequences that earlier loss markers in a corrupt range covered.
+     * Without a segment header, the bound is the capacity of all segments.
      */
     private long lostNumbers(UnrecoverableSegmentRange hole) {
         SegmentHeader header = hole.segment.header;
@@ -263,7 +262,7 @@ final class DataLossPlanner implements LogWalk.Listener {
         return first.isPresent();
     }
 
-    /** Returns true if the loss fits in the hole, and the checkpoints it enlarges still fit. */
+    /** Returns true if the loss marker fits in the range, and all checkpoints still fit. */
     private boolean hasSpace(UnrecoverableSegmentRange hole, UnrecoverableSegmentRange.Loss loss) {
         hole.losses.add(loss);
         boolean fits =
@@ -296,7 +295,7 @@ final class DataLossPlanner implements LogWalk.Listener {
         return partitions;
     }
 
-    /** Adds the lost versions once all losses are placed; the frame may move to a larger hole. */
+    /** Adds the lost stream versions to a marker, which may move it to a larger range. */
     private void addVersions(
             UnrecoverableSegmentRange.Loss loss, List<UnrecoverableSegmentRange> candidates) {
         List<Versions> versions = lostVersions.of(loss.entries);

@@ -30,7 +30,7 @@ final class LostVersionLookup {
             long fileOffset,
             List<Versions> versions) {}
 
-    /** Reads the index entries that point into a segment's holes. */
+    /** Reads the index entries that point into a segment's corrupt ranges. */
     void read(IndexCheck indexes, UnrecoverableSegmentRange.Segment damaged) throws IOException {
         int segment = damaged.file.id().segmentNumber();
         NavigableMap<Long, ByteRange> holes = new TreeMap<>();
@@ -69,7 +69,7 @@ final class LostVersionLookup {
                 .values();
     }
 
-    /** Returns true if the index places some of the lost entries in this hole. */
+    /** Returns true if the index places some of the lost entries in this corrupt range. */
     boolean isIn(UnrecoverableSegmentRange hole, LostEntries lost) {
         return framesOf(lost).stream()
                 .anyMatch(frame ->

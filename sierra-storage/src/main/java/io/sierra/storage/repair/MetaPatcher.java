@@ -92,7 +92,7 @@ public final class MetaPatcher {
                         : inBackup);
     }
 
-    /** Returns true if a long stream id, which old releases misread, is newer than the backup. */
+    /** Returns true if a segment written after the backup contains a long stream id. */
     private boolean hasNewLongId(BackupManifest backup) throws IOException {
         StoreFiles store = StoreFiles.of(device, backup.store());
         for (int bucketId = 0; bucketId < backup.store().bucketCount(); bucketId++) {
@@ -125,7 +125,7 @@ public final class MetaPatcher {
         }
     }
 
-    /** Returns true if the file equals the backup's copy, except for features added since. */
+    /** Returns true if the file equals the backup's copy, except for features added later. */
     private static boolean matchesBackup(MetaFile meta, MetaFile inBackup) {
         return meta.features().containsAll(inBackup.features())
                 && meta.with(inBackup.features()).equals(inBackup);

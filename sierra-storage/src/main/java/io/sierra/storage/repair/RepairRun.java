@@ -245,7 +245,7 @@ public final class RepairRun {
         return segments;
     }
 
-    /** Adds the segments with accepted losses, whose old indexes are wrong even if they pass. */
+    /** Marks segments with accepted losses for reindexing, even if their indexes verify. */
     private void addSegmentsWithAcceptedLosses(Map<Integer, NavigableSet<Integer>> segments)
             throws IOException {
         for (SegmentRepair repair : plan.segments()) {
@@ -278,7 +278,7 @@ public final class RepairRun {
         }
     }
 
-    /** Adds the other segments of the affected runs, which lose their index with the run. */
+    /** Marks the other segments of affected merged indexes for reindexing too. */
     private void addRestOfRuns(int bucketId, NavigableSet<Integer> segments) throws IOException {
         for (int number : List.copyOf(segments)) {
             runOf(bucketId, number)

@@ -69,7 +69,7 @@ final class SegmentPatcher {
     private final Consumer<String> problems;
     private final Map<Integer, AcceptedLossIndex> acceptedLossesByBucket = new HashMap<>();
 
-    /** Patches on top of {@code view}, and reports unusable backups to {@code problems}. */
+    /** Creates a patcher over {@code view}; unusable backups are reported to {@code problems}. */
     SegmentPatcher(
             StoreFiles store,
             StoreFiles view,
@@ -91,7 +91,7 @@ final class SegmentPatcher {
         }
     }
 
-    /** A patch from a backup copy; {@code dropped} are its ranges since accepted as lost. */
+    /** A patch from a backup copy; {@code dropped} are its ranges later accepted as lost. */
     private record PatchCandidate(
             SegmentCopy copy,
             SegmentPatch patch,
@@ -303,8 +303,8 @@ final class SegmentPatcher {
     }
 
     /**
-     * Returns the longest copy of the log's open end. All copies must agree, because no later
-     * segment proves which one belongs to this store.
+     * Returns the longest backup copy of the newest segment's lost tail. All copies must agree,
+     * because no later segment proves which one belongs to this store.
      */
     private Optional<PatchCandidate> openEnd(SegmentFile segment, ByteRange range, LogEnd before)
             throws IOException {

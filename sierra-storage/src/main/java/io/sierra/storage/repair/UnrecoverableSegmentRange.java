@@ -20,13 +20,13 @@ final class UnrecoverableSegmentRange {
 
     final Segment segment;
 
-    /** The hole's bytes; open-ended if the repair may choose where the segment ends. */
+    /** The corrupt bytes; open-ended if the repair may choose where the segment ends. */
     final ByteRange range;
 
-    /** The header of the only entry that was in the hole, or null if no header is readable. */
+    /** The header of the only entry that was in this range, or null if none is readable. */
     final DamagedRange.@Nullable Header entry;
 
-    /** The losses whose LOST frames will be written into this hole. */
+    /** The losses whose LOST frames will be written into this range. */
     final List<Loss> losses = new ArrayList<>();
 
     static final class Segment {
@@ -89,7 +89,7 @@ final class UnrecoverableSegmentRange {
         this.entry = entry;
     }
 
-    /** Returns true if the segment's checkpoint was in this hole. */
+    /** Returns true if the segment's checkpoint was in this range. */
     boolean hasCheckpoint() {
         return range.start() == SegmentHeader.LENGTH_BYTES;
     }

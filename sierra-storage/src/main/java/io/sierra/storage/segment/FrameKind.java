@@ -18,7 +18,7 @@ public enum FrameKind {
     FILLER(6),
     /** An entry without events that sets the partition's voters from this log index on. */
     CONFIGURATION(7),
-    /** The promised term and latest configuration of each replica. */
+    /** Each replica's election promise (highest term voted for) and latest configuration. */
     REPLICAS(8),
     /** The events of one transaction, at least one of which is erased. */
     ERASED(9),

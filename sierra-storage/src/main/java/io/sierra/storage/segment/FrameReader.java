@@ -23,10 +23,8 @@ public final class FrameReader {
     static final ValueLayout.OfLong LONG =
             ValueLayout.JAVA_LONG_UNALIGNED.withOrder(ByteOrder.LITTLE_ENDIAN);
 
-    /** Length of a frame header. */
     public static final int HEADER_BYTES = FrameLayout.HEADER_LENGTH;
 
-    /** Initial capacity of {@link #eventOffsets}. */
     private static final int INITIAL_OFFSET_CAPACITY = 16;
 
     /** The result of validating the bytes at an offset where a frame could start. */
@@ -44,10 +42,10 @@ public final class FrameReader {
     /** Buffer for {@link MappedPages#requireReadable}. */
     private final byte[] probe = new byte[1];
 
-    /** Created lazily, because most readers never need it. */
+    /** Cache of decoded stream ids; created lazily, because most readers never need it. */
     private @Nullable StreamIdCache streamIds;
 
-    /** Null unless the file is on slow storage. */
+    /** Loads pages from slow storage before they are read; null for a local file. */
     private @Nullable SlowPages slowPages;
 
     private SegmentId segment;
@@ -105,8 +103,8 @@ public final class FrameReader {
     }
 
     /**
-     * Switches to a stored range of a packed segment. The bytes after the range are implicitly
-     * zero, so a frame that ends in zeros may extend beyond it.
+     * Switches to one extent of a packed segment. The bytes after the extent are implicitly zero,
+     * so a frame that ends in zeros may extend beyond it.
      */
     public void wrapPiece(MemorySegment piece, long fileOffset) {
         wrapPart(piece, fileOffset);

@@ -29,10 +29,10 @@ public final class FrameSearch implements AutoCloseable {
     /** Exclusive end of the most recently validated frame. */
     private long validEnd = -1;
 
-    /** The offset passed to {@link #expectLossFrom}; -1 if no loss is known. */
+    /** Offset up to which invalid frames count as lost; -1 if no loss is known. */
     private long knownLoss = -1;
 
-    /** The offset passed to {@link #expectFramesUpTo}. */
+    /** Offset up to which a bookmark proves that frames were written. */
     private long provenEnd;
 
     /** The window generation that {@link #frame} currently wraps. */
@@ -55,7 +55,7 @@ public final class FrameSearch implements AutoCloseable {
         this(segment, file.name(), new FileWindow(file));
     }
 
-    /** Creates a search that owns a file nobody writes to; trailing zeros are read only once. */
+    /** Creates a search over a file without a writer, so trailing zeros are read only once. */
     public static FrameSearch inQuietFile(SegmentId segment, DeviceFile file) throws IOException {
         FrameSearch search = new FrameSearch(segment, file);
         try {
@@ -263,7 +263,7 @@ public final class FrameSearch implements AutoCloseable {
      */
     private boolean isTruncated(long fileOffset) throws IOException {
         boolean hasHeader = cover(fileOffset, FrameLayout.HEADER_LENGTH);
-        long left = lengthBytes() - fileOffset; // read second, since the file may grow
+        long left = lengthBytes() - fileOffset; // read after the header: the file may grow
         return hasHeader
                 ? frame.lookAtHeader(fileOffset) > left
                 : left < FrameLayout.HEADER_LENGTH && !isZeroFrom(fileOffset);
@@ -275,8 +275,9 @@ public final class FrameSearch implements AutoCloseable {
     }
 
     /**
-     * Returns true if a declared loss still applies to this offset. It does not if the offset holds
-     * zeros in the same sector as the preceding valid frame, since that sector was readable.
+     * Returns true if {@link #expectLossFrom} marks this offset as lost. Returns false if the
+     * offset holds zeros in the same sector as the preceding valid frame, because that sector was
+     * readable.
      */
     public boolean isLossKnownAt(long fileOffset) throws IOException {
         boolean isRead = fileOffset == validEnd && fileOffset % SECTOR_BYTES != 0;

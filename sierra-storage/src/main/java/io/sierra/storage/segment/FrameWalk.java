@@ -17,11 +17,11 @@ public final class FrameWalk implements AutoCloseable {
 
     /** The kind of file being scanned, which determines how its frames may legally end. */
     private enum FileKind {
-        /** Ends with a complete frame, because it was synced before the next segment started. */
+        /** A sealed segment, which ends with a complete frame because it was synced. */
         SEALED,
-        /** May end in a torn write, but never right after a log entry; see {@link Interruption}. */
+        /** The newest segment, which may end in a torn write but never right after an entry. */
         NEWEST,
-        /** May end in a torn write, or between any two frames. */
+        /** A copy of a segment, which may end in a torn write or between any two frames. */
         COPY
     }
 
@@ -135,8 +135,8 @@ public final class FrameWalk implements AutoCloseable {
             return reportCorruption(verdict == Verdict.DAMAGED_BODY ? after : knownValid);
         }
         if (search.isZeroFrom(offset) && !search.isFrameExpectedAt(offset)) {
-            // The rest was zeros when read. A writer may have appended since, but rereading would
-            // only chase the writer.
+            // The rest of the file was zeros when read. A writer may have appended in the meantime,
+            // but rereading would only chase the writer.
             return endsWithEntry() ? reportCorruptTail() : end();
         }
         long next = search.nextValid(after);

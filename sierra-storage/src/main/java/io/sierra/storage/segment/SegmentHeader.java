@@ -49,7 +49,7 @@ public record SegmentHeader(
                 /* lostNumbers= */ 0);
     }
 
-    /** Returns a copy that records a newly accepted loss of {@link LostEntries#numbers} numbers. */
+    /** Returns a copy that records the accepted loss of {@code numbers} sequences or entries. */
     public SegmentHeader withLossAcceptedAt(long nowNanos, long numbers) {
         return new SegmentHeader(
                 segment,
@@ -125,7 +125,7 @@ public record SegmentHeader(
         }
     }
 
-    /** Retries once, so that a transient error does not take the whole bucket offline. */
+    /** Rereads the header once, so that a transient error does not take the bucket offline. */
     private static void readAgain(DeviceFile file, ByteBuffer head) throws CorruptSegmentException {
         try {
             file.read(head, 0);

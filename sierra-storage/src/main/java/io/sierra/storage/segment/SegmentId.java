@@ -71,7 +71,7 @@ public record SegmentId(int bucketId, int segmentNumber, long storeSalt) {
         return directory() + "/data.evts";
     }
 
-    /** Avoids {@code String.format}, which would take half the time of a read. */
+    /** Pads a number with zeros, without the slow {@code String.format}. */
     private static String padded(int number, int digits) {
         String text = Integer.toString(number);
         return "0".repeat(digits - text.length()) + text;

@@ -9,7 +9,7 @@ import org.jspecify.annotations.Nullable;
  * and a log scan sees the same streams repeatedly. Not thread-safe.
  */
 final class StreamIdCache {
-    /** Must be a power of two. At about 100 bytes per id, the cache stays small. */
+    /** Number of cache slots, a power of two. Each cached id takes about 100 bytes. */
     private static final int CAPACITY = 1024;
 
     private final @Nullable StreamId[] slots = new StreamId[CAPACITY];

@@ -149,7 +149,7 @@ final class BucketAgentTest {
 
     /** Waking a caller may need memory, and so may fail. */
     @Test
-    void errorInOneReply_leavesOtherRepliesForTheNextRound() {
+    void errorInOneReply_doesNotLoseTheOtherReplies() {
         AppendSink failing =
                 new AppendSink() {
                     @Override

@@ -18,7 +18,7 @@ import org.junit.jupiter.api.Test;
 
 final class DeadEntryFinderTest {
     @Test
-    void entriesCommittedByLaterFrames_areNotRetainedAsCandidates() throws IOException {
+    void committedEntries_areNotKeptInMemoryDuringTheScan() throws IOException {
         MemoryDevice disk = new MemoryDevice();
         byte[] text = {'E'};
         NewEvent event =

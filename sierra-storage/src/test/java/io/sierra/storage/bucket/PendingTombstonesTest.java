@@ -48,7 +48,7 @@ final class PendingTombstonesTest {
     }
 
     @Test
-    void fewExpiries_startAtMostOneBatchPerDelay() {
+    void fewExpiries_areCompactedAtMostOncePerEraseDelay() {
         trim(NOW - HOUR);
         Erasure later = trim(NOW - HOUR / 2);
         assertThat(runBatch(NOW)).hasSize(1);
@@ -66,7 +66,7 @@ final class PendingTombstonesTest {
     }
 
     @Test
-    void trims_afterASegmentFilledUp_areNotLimitedToOnceADay() {
+    void dailyCompactionLimit_isLiftedWhenASegmentFills() {
         int many = CompactionThrottle.MANY_SEGMENTS;
 
         assertThat(hoursUntilNextBatch(/* rolled= */ many, /* open= */ many + 2)).isEqualTo(1);
@@ -89,7 +89,7 @@ final class PendingTombstonesTest {
 
     /** A replica that catches up receives every tombstone ever written, without any limit. */
     @Test
-    void manyOverdueExpiries_startABatchImmediately() {
+    void manyOverdueExpiries_startCompactionImmediately() {
         trim(NOW - HOUR);
         runBatch(NOW);
         for (int i = 0; i < 20_000; i++) {
@@ -103,7 +103,7 @@ final class PendingTombstonesTest {
     }
 
     @Test
-    void batchLongerThanTheDelay_isLateOnceMoreExpiriesAreDue() {
+    void slowCompaction_isReportedAsLateWhenMoreExpiriesAreDue() {
         trim(NOW - HOUR);
         waiting.onDurable();
         List<Erasure> batch = waiting.nextBatch(NOW, /* isUrgent= */ false);
@@ -119,7 +119,7 @@ final class PendingTombstonesTest {
     }
 
     @Test
-    void expiryWithAFutureTimestamp_waitsOnlyOneDelay() {
+    void expiryWithAFutureTimestamp_isDueAfterTheNormalDelay() {
         Erasure ahead = trim(NOW + 1_000 * HOUR);
 
         assertThat(waiting.hasDue(NOW + HOUR - 1, HOUR, /* isUrgent= */ false)).isFalse();

@@ -20,7 +20,7 @@ final class IndexCheckTest {
     private final MemoryDevice device = new MemoryDevice();
 
     @Test
-    void verifyChecksums_runDeletedConcurrently_reportsMissingNotCorrupt() throws IOException {
+    void concurrentlyDeletedIndex_isReportedAsMissingNotCorrupt() throws IOException {
         IndexModel model = new IndexModel(new Random(1), 20);
         try (IndexFixture fixture = IndexFixture.open(device, model, 2)) {
             fixture.addSegments(2, 5_000);

@@ -171,7 +171,8 @@ class IndexCorruptionTest {
     /** Older releases keep the index files of merged segments, and a run's rebuild reuses them. */
     @ParameterizedTest
     @EnumSource
-    void corruptIndexOfMergedSegment_isRebuiltWithItsRun(Corruption corruption) throws IOException {
+    void corruptSegmentIndex_isRebuiltAlongWithItsMergedIndex(Corruption corruption)
+            throws IOException {
         for (String name : List.of("index.eidx", "stream.sidx", "partition.pidx")) {
             IndexModel model = model();
             MemoryDevice device = settledDevice(model);
@@ -271,7 +272,8 @@ class IndexCorruptionTest {
 
     @ParameterizedTest
     @EnumSource(names = {"EVENT", "STREAM"})
-    void corruptRun_isReplacedBySegmentIndexesAndMergedAgain(IndexKind kind) throws IOException {
+    void corruptMergedIndex_isReplacedBySegmentIndexesAndMergedAgain(IndexKind kind)
+            throws IOException {
         IndexModel model = new IndexModel(new Random(3), 10_000);
         FaultyDevice device = new FaultyDevice(new MemoryDevice());
         try (IndexFixture fixture = IndexFixture.open(device, model, FAN_OUT)) {
@@ -335,7 +337,7 @@ class IndexCorruptionTest {
 
     /** The first lookup fails with an I/O error, after the run's files have been deleted. */
     @Test
-    void corruptRunWhoseDeletionFails_isReplacedByNextLookup() throws IOException {
+    void corruptMergedIndex_afterFailedDeletion_isReplacedByNextLookup() throws IOException {
         IndexModel model = new IndexModel(new Random(3), 10_000);
         FaultyDevice device = new FaultyDevice(new MemoryDevice());
         try (IndexFixture fixture = IndexFixture.open(device, model, FAN_OUT)) {
@@ -353,7 +355,7 @@ class IndexCorruptionTest {
 
     /** Simulates a bad inode or a transient I/O error; the segments get their own indexes. */
     @Test
-    void runThatFailsToOpen_isSkippedAndUsedAgainAfterRestart() throws IOException {
+    void mergedIndexThatFailsToOpen_isSkippedUntilTheNextRestart() throws IOException {
         IndexModel model = model();
         MemoryDevice memory = settledDevice(model);
         FaultyDevice device = new FaultyDevice(memory);

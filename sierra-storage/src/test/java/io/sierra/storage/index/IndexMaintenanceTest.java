@@ -57,7 +57,7 @@ class IndexMaintenanceTest {
     }
 
     @Test
-    void isWaitedFor_isTrueOnlyWhenQueuedTaskIsDue() throws InterruptedException {
+    void executor_reportsAWaitingTaskOnlyOnceThatTaskIsDue() throws InterruptedException {
         try (IndexMaintenance maintenance = new IndexMaintenance()) {
             BackgroundExecutor merging = maintenance.merging();
             CountDownLatch running = new CountDownLatch(1);

@@ -63,9 +63,9 @@ class IndexPrefetchTest {
         assertThat(prefetch.count()).isZero();
     }
 
-    /** Any other stream needs its frame, to read the partition key or check the watermark. */
+    /** Other streams need their frame, to read the partition key or check the watermark. */
     @Test
-    void sealedStreamEndWithDefaultPartitionKey_needsNoFrame() throws IOException {
+    void lastVersionOfASealedDefaultKeyStream_needsNoFrameRead() throws IOException {
         try (IndexFixture fixture = IndexFixture.open(device, model, FAN_OUT)) {
             fixture.addSegments(2, 500);
             fixture.addEvents(100);

@@ -9,7 +9,7 @@ class IndexWriteThrottlingTest {
     private static final int QUARTER_MEBIBYTE = 256 << 10;
 
     @Test
-    void slowDisk_pausesInProportionToWorkUpToLimit() {
+    void slowDisk_pauseIsProportionalToWriteTimeAndCapped() {
         assertThat(WritePace.PROMPT.pauseNanos(1, 30 * MILLISECOND)).isZero();
         assertThat(WritePace.STEADY.pauseNanos(1, 3 * MILLISECOND)).isEqualTo(6 * MILLISECOND);
         assertThat(WritePace.STEADY.pauseNanos(1, 30 * MILLISECOND)).isEqualTo(20 * MILLISECOND);

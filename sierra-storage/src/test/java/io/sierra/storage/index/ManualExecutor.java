@@ -48,12 +48,10 @@ public final class ManualExecutor implements BackgroundExecutor, Executor {
         return done;
     }
 
-    /** Returns true if no task is queued. */
     public synchronized boolean isIdle() {
         return tasks.isEmpty();
     }
 
-    /** Discards all queued tasks. */
     public synchronized void clear() {
         tasks.clear();
     }

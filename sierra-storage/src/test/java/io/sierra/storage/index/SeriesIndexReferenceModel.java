@@ -6,7 +6,7 @@ import java.util.NavigableMap;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
-/** The reference model of one stream or partition: its numbers and locations, with gaps. */
+/** The reference model of one stream's versions or one partition's sequences. */
 final class SeriesIndexReferenceModel {
     private final NavigableMap<Long, Long> locations = new TreeMap<>();
     private long end;

@@ -59,7 +59,7 @@ class StaleIndexTest {
     }
 
     @Test
-    void segmentIsReindexedImmediately_runOnlyWhenHalfStale() throws IOException {
+    void mergedIndex_isRewrittenOnlyOnceHalfOfItIsStale() throws IOException {
         try (IndexFixture fixture = IndexFixture.open(disk, model, FAN_OUT)) {
             fixture.addSegments(5, EVENTS);
             expire(fixture, 1, 4);
@@ -92,7 +92,7 @@ class StaleIndexTest {
     }
 
     @Test
-    void segmentReindexedDuringMerge_stillTriggersRunRewrite() throws IOException {
+    void segmentReindexedDuringMerge_stillRewritesTheMergedIndex() throws IOException {
         List<IndexFixture> toDisturb = new ArrayList<>();
         Device device =
                 (Device)
@@ -182,7 +182,7 @@ class StaleIndexTest {
     }
 
     @Test
-    void compareStale_missingLiveEntry_isReported() throws IOException {
+    void staleIndexMissingALiveEvent_isReported() throws IOException {
         try (IndexFixture fixture = IndexFixture.open(disk, model, FAN_OUT)) {
             fixture.addSegments(1, EVENTS);
         }

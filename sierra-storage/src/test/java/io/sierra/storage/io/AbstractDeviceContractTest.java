@@ -157,7 +157,7 @@ abstract class AbstractDeviceContractTest {
     }
 
     @Test
-    void map_outlivesTheFileAndEndsWithItsArena() throws IOException {
+    void mapping_survivesFileCloseUntilItsArenaIsClosed() throws IOException {
         AsciiFileHelper.createFile(device, "a", "hello");
         MemorySegment map;
         try (Arena arena = Arena.ofShared()) {

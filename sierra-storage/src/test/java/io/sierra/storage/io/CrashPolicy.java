@@ -13,7 +13,6 @@ sealed interface CrashPolicy {
     /** Chooses the surviving length of a file. */
     long size(long synced, long unsynced);
 
-    /** Loses every unsynced change. */
     record LoseAll() implements CrashPolicy {
         @Override
         public boolean survives() {
@@ -31,7 +30,6 @@ sealed interface CrashPolicy {
         }
     }
 
-    /** Keeps every unsynced change. */
     record KeepAll() implements CrashPolicy {
         @Override
         public boolean survives() {

@@ -129,7 +129,7 @@ class DirectoryLockTest {
     }
 
     @Test
-    void lockHolder_afterHolderReadLockFile_isStillReported() throws Exception {
+    void lockHolder_isStillReportedAfterItReadsItsOwnLockFile() throws Exception {
         Process other = start(directory, "copy");
         try (BufferedReader output = other.inputReader();
                 Device device = FileDevice.open(directory)) {
@@ -142,7 +142,7 @@ class DirectoryLockTest {
 
     /** Processes in different containers often have the same PID. */
     @Test
-    void requireLock_takenByOlderReleaseWithSamePid_throws() throws IOException {
+    void requireLock_throwsIfAnOlderVersionWithTheSamePidTookTheLock() throws IOException {
         try (Device device = FileDevice.open(directory)) {
             device.requireLock();
             device.lock();

@@ -6,7 +6,7 @@ import java.nio.ByteBuffer;
 import java.util.List;
 import java.util.Optional;
 
-/** A device wrapper that injects the {@link DiskFaultInjector} that a test requests. */
+/** A device wrapper that injects the faults configured in a {@link DiskFaultInjector}. */
 public final class FaultyDevice implements Device {
     private final Device device;
     private final DiskFaultInjector faults;
@@ -123,7 +123,7 @@ public final class FaultyDevice implements Device {
         device.createLink(path, target);
     }
 
-    /** Shares this device's faults, because one simulated process uses both devices. */
+    /** Opens an outside directory, which shares this device's injected faults. */
     @Override
     public Device outside(String directory) throws IOException {
         faults.requireRunning();

@@ -77,7 +77,7 @@ class FaultyDeviceTest extends AbstractDeviceContractTest {
     }
 
     @Test
-    void crashAfter_failsEverythingFromThenOn() throws IOException {
+    void crashAfter_failsAllLaterOperations() throws IOException {
         DeviceFile file = device.create("a");
         faults.crashAfter(1);
         file.write(AsciiFileHelper.of("1"), 0);

@@ -38,7 +38,7 @@ class FileDeviceTest extends AbstractDeviceContractTest {
         }
     }
 
-    /** ZFS and network file systems report such large blocks. */
+    /** ZFS and network file systems report block sizes too large for direct I/O. */
     @Test
     void directIo_hugeBlockSize_fallsBackToBufferedIo() throws IOException {
         try (Device device = FileDevice.open(directory, _ -> 2 * Device.MAX_BLOCK_BYTES)) {

@@ -84,7 +84,7 @@ class MappingCacheTest {
     }
 
     @Test
-    void tryRetain_afterLastRelease_returnsFalse() {
+    void tryRetain_afterLastReferenceIsDropped_returnsFalse() {
         FileMapping mapping = new FileMapping("a");
         assertThat(mapping.release()).isFalse();
         assertThat(mapping.tryRetain()).isTrue();
@@ -118,7 +118,7 @@ class MappingCacheTest {
     }
 
     @Test
-    void invalidate_leased_unmapsWithTheLastLease() throws IOException {
+    void invalidate_leasedMapping_unmapsWhenTheLastLeaseCloses() throws IOException {
         Lease old = cache.acquire("a");
         MemorySegment segment = old.segment();
         cache.invalidate("a");
@@ -217,7 +217,7 @@ class MappingCacheTest {
     }
 
     @Test
-    void close_unmapsIdleMappingsNowAndLeasedOnesOnRelease() throws IOException {
+    void close_unmapsIdleMappingsAndDefersLeasedMappings() throws IOException {
         MemorySegment idle = use("a");
         Lease lease = cache.acquire("b");
         MemorySegment leased = lease.segment();

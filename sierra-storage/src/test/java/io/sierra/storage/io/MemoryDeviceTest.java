@@ -77,7 +77,7 @@ class MemoryDeviceTest extends AbstractDeviceContractTest {
     }
 
     @Test
-    void crash_survivingTruncation_exposesNoTruncatedBytes() throws IOException {
+    void crash_afterAPersistedTruncation_exposesNoTruncatedBytes() throws IOException {
         for (MemoryDevice after : allCrashesOf(MemoryDeviceTest::truncatedAndRewritten)) {
             String text = AsciiFileHelper.readFile(after, "a");
             if (text.length() == 2000 && text.substring(700).equals("o".repeat(1300))) continue;

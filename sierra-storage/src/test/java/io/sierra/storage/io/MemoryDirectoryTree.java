@@ -179,7 +179,7 @@ final class MemoryDirectoryTree {
         visible.putAll(durable);
     }
 
-    /** Throws if the disk is full, since a new entry may need another directory block. */
+    /** Throws if the disk is full, because a new entry may need another directory block. */
     private void requireSpace(String path) throws IOException {
         if (space.usableBytes() == 0) throw new IOException(path + ": No space left on device");
     }

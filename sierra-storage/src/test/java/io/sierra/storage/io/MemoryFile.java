@@ -60,7 +60,7 @@ public final class MemoryFile implements DeviceFile {
         return image.read(target, fileOffset);
     }
 
-    /** Also fails once after a sync through another handle has failed, like Linux since 4.13. */
+    /** Syncs the file. As on Linux, it fails once after another handle's sync has failed. */
     @Override
     public void sync() throws IOException {
         requireOpen();

@@ -43,7 +43,7 @@ final class MemoryFileImage {
     /** The units of {@link MemoryDiskSpace#UNIT_BYTES} for which disk space is allocated. */
     private final BitSet occupied = new BitSet();
 
-    /** The units written since the last sync, which copy-on-write can rewrite without new space. */
+    /** The units written after the last sync; copy-on-write rewrites them without new space. */
     private final BitSet written = new BitSet();
 
     /** Number of units that were replaced by copy-on-write, and that the next sync frees. */

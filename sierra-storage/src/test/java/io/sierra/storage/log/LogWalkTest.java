@@ -66,7 +66,7 @@ final class LogWalkTest {
         "chain, 2, 2, 1, 1",
         "term, 2, 1, 1, 0"
     })
-    void entryThatDoesNotContinueTheLog_isALoss(
+    void entryThatDoesNotContinueTheLog_isReportedAsDataLoss(
             String what, long logIndex, long term, long firstSequence, int chainOff) {
         walk.follow(entry(logIndex, term, firstSequence, digest() + chainOff));
 
@@ -76,7 +76,7 @@ final class LogWalkTest {
     }
 
     @Test
-    void corruptHeader_putsPartitionsWithoutALaterEntryInDoubt() {
+    void corruptHeader_marksPartitionsWithoutLaterEntriesAsSuspect() {
         DamagedRange damage = new DamagedRange(0, 1_024, 2_048, "bad", null);
         walk.noteDamage(damage);
         walk.follow(entry(2, TERM, 1, digest()));

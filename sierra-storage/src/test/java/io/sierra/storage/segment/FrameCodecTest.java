@@ -205,7 +205,7 @@ final class FrameCodecTest {
     }
 
     @Test
-    void look_anyBitFlipped_isDetected() {
+    void frameValidation_detectsAnyFlippedBit() {
         EncodedSegment encoded = encodeEvents(4_000, 39);
         int length =
                 ByteBuffer.wrap(encoded.file()).order(ByteOrder.LITTLE_ENDIAN).getInt(START + 12);
@@ -224,7 +224,7 @@ final class FrameCodecTest {
     }
 
     @Test
-    void look_misplacedFrame_failsVerification() {
+    void frameValidation_rejectsAMisplacedFrame() {
         EncodedSegment encoded = encodeEvents(4_000, 39);
         assertThat(reader(SEGMENT, encoded.file()).look(START)).isEqualTo(Verdict.VALID);
         assertThat(reader(new SegmentId(3, 8), encoded.file()).look(START))
@@ -242,7 +242,7 @@ final class FrameCodecTest {
     }
 
     @Test
-    void look_truncatedFrame_findsNoFrame() {
+    void frameValidation_rejectsATruncatedFrame() {
         EncodedSegment encoded = encodeEvents(4_000, 39);
         FrameReader whole = reader(SEGMENT, encoded.file());
         whole.look(START);

@@ -29,7 +29,7 @@ public record StreamTrimOperation(StreamId streamId, PartitionKey key, @Nullable
     /** Part of the message for a deletion that would remove the latest checkpoint. */
     public static final String CHECKPOINT_STAYS = " has its latest positions and stays";
 
-    /** Number of conditional deletion attempts, bounded so that appends cannot starve it. */
+    /** Maximum conditional attempts to delete a stream, so that appends cannot starve it. */
     private static final int CHECKED_ATTEMPTS = 32;
 
     /** Creates a tombstone for the current log; returns null if there is nothing to remove. */
@@ -84,8 +84,8 @@ public record StreamTrimOperation(StreamId streamId, PartitionKey key, @Nullable
 
     /**
      * Appends a tombstone; returns null if the factory creates none. A deletion is conditional on
-     * the stream's version, and is recreated after a conflict. Otherwise an event that was decided
-     * on the old state could start the next stream generation.
+     * the stream's version, and is retried after a conflict. Otherwise an append that was based on
+     * the deleted events could survive as the start of the next stream generation.
      */
     public static @Nullable Outcome append(
             TombstoneFactory factory, BiFunction<EraseOrder, List<StreamCheck>, AppendResult> log)
