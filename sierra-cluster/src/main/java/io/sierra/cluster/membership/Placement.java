@@ -225,9 +225,7 @@ public final class Placement {
             return -1;
         }
 
-        /**
-         * Hashes a partition id and node index with the SplitMix64 finalizer (Steele et al., 2014).
-         */
+        /** Hashes both numbers with the SplitMix64 finalizer (Steele et al., 2014). */
         private static long mix(int partitionId, int node) {
             long z = ((long) partitionId << Integer.SIZE | node) + 0x9E37_79B9_7F4A_7C15L;
             z = (z ^ (z >>> 30)) * 0xBF58_476D_1CE4_E5B9L;

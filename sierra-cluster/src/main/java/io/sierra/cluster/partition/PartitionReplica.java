@@ -671,9 +671,7 @@ public final class PartitionReplica {
         });
     }
 
-    /**
-     * Returns true if this heartbeat round was already acknowledged, and so needs no second ACK.
-     */
+    /** Returns true if this heartbeat round was already acknowledged and needs no new ACK. */
     private boolean isLastAnswered(long term, Message.Round round) {
         return lastAnsweredTerm == term && round.equals(lastAnswered);
     }
@@ -749,9 +747,7 @@ public final class PartitionReplica {
         return known < 0 ? term > log.termAt(settled) : term != known;
     }
 
-    /**
-     * Abandons the candidacy, because the log being fetched lacks locally committed entries (A9).
-     */
+    /** Abandons the candidacy because the fetched log lacks locally committed entries (A9). */
     private void rejectDonor(Member donor) {
         divergedMembers.add(donor);
         follow(null, times.election());
@@ -1191,9 +1187,7 @@ public final class PartitionReplica {
         return some.size() + others.size() - 2 * some.stream().filter(others::contains).count();
     }
 
-    /**
-     * Transfers leadership before this replica is removed (M2d); rate-limited, as appends stall.
-     */
+    /** Transfers leadership before the leader's removal (M2d); rate-limited, as appends stall. */
     private void leave(LeaderState leading) {
         if (leading.successor != null || now < nextLeave) {
             return;

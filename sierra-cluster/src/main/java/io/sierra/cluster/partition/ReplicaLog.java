@@ -23,9 +23,7 @@ public interface ReplicaLog {
         /** Returns the encoded size of this entry in a message. */
         int lengthBytes();
 
-        /**
-         * Returns the number of log indexes that this entry covers: 1, except for an expired range.
-         */
+        /** Returns how many log indexes this entry covers: 1, except for an expired range. */
         default long span() {
             return 1;
         }
@@ -44,9 +42,7 @@ public interface ReplicaLog {
     /** Returns the term and index of the last entry. */
     LogPoint end();
 
-    /**
-     * Returns the last index covered by any expired range, even of length 1; 0 if there is none.
-     */
+    /** Returns the last index of any expired range, even of length 1; 0 if there is none. */
     default long lastGoneIndex() {
         return 0;
     }

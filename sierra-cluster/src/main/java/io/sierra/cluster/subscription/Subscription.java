@@ -328,9 +328,7 @@ public final class Subscription implements Feed {
             fail(new Failure.ReadFailed(String.valueOf(problem.getMessage())));
         }
 
-        /**
-         * Delivers an event that another thread read; returns false if it could not be delivered.
-         */
+        /** Tries to deliver an event that another thread read; returns true on success. */
         @Override
         public boolean take(EventSource source, EventView event) {
             if (!tryEnter()) {
@@ -529,9 +527,7 @@ public final class Subscription implements Feed {
             return !full && budget > 0;
         }
 
-        /**
-         * Sends a heartbeat if one is due, unless the node is isolated and may be missing events.
-         */
+        /** Sends a due heartbeat, unless the node is isolated and may be missing events. */
         private void checkHeartbeat() {
             if (!heartbeat.needsTimer()) {
                 return;

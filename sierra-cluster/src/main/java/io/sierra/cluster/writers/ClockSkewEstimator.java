@@ -30,9 +30,7 @@ final class ClockSkewEstimator {
     private final InstantSource clock;
     private final LongSupplier nanoTime;
 
-    /**
-     * Random offset of the monotonic clock, so that echoes meant for an old process are ignored.
-     */
+    /** Random monotonic clock offset, so that times echoed to an earlier process are ignored. */
     private final long origin;
 
     private final AtomicReferenceArray<@Nullable ReceivedHeartbeat> lastHeartbeats;

@@ -162,9 +162,7 @@ final class SimulatedLog implements ReplicaLog {
         return found;
     }
 
-    /**
-     * Returns the start of the expired range that contains {@code index}, or else {@code index}.
-     */
+    /** Returns the start of the expired range that contains the index, or else the index. */
     long runStartOf(long index) {
         long first = index;
         while (entryAt(first).form() == SimulatedEntry.Form.IN_RUN) {
