@@ -3,6 +3,7 @@ package io.sierra.client;
 import io.sierra.client.internal.connection.RetryingDispatcher;
 import io.sierra.client.internal.projection.CheckpointStore;
 import io.sierra.client.internal.projection.EventSelection;
+import io.sierra.client.internal.projection.EventSelectionRegistrar;
 import io.sierra.client.internal.projection.FileCheckpointStore;
 import io.sierra.client.internal.projection.KeyedExecutor;
 import io.sierra.client.internal.projection.LeasePartitionAssignor;
@@ -10,7 +11,6 @@ import io.sierra.client.internal.projection.PartitionAssignor;
 import io.sierra.client.internal.projection.ProcessorRunner;
 import io.sierra.client.internal.projection.ProcessorWorker;
 import io.sierra.client.internal.projection.ProcessorWorker.RetryPolicy;
-import io.sierra.client.internal.projection.SelectionRegistrar;
 import io.sierra.client.internal.projection.SingleEventWorker;
 import io.sierra.client.internal.projection.SqlBatchWorker;
 import io.sierra.client.internal.projection.SqlCheckpointStore;
@@ -321,7 +321,8 @@ public final class Processor<E> {
         ProcessorRunner processor =
                 new ProcessorRunner(
                         client.context(),
-                        new SelectionRegistrar(client.context(), store, name, selection(), missed),
+                        new EventSelectionRegistrar(
+                                client.context(), store, name, selection(), missed),
                         leases == null
                                 ? share
                                 : new LeasePartitionAssignor(

@@ -223,7 +223,7 @@ class ClientConnectionsTest {
     }
 
     @Test
-    void lagMetrics_trackLatestRun_andAreNaNDuringOutage(@TempDir Path folder) {
+    void processorLagMetrics_followRestartedProcessor_andAreNaNDuringOutage(@TempDir Path folder) {
         MeterRegistry registry = new SimpleMeterRegistry();
         CountDownLatch never = new CountDownLatch(1);
         try (SierraClient client = builder().connect()) {

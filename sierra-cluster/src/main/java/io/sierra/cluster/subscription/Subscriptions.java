@@ -324,7 +324,7 @@ public final class Subscriptions implements AutoCloseable {
                 .mapToInt(stream -> partitioning.partitionOf(stream.partitionKey()));
     }
 
-    /** Returns the number of subscriptions that have at least one source. */
+    /** Returns the number of subscriptions that follow at least one stream or partition. */
     public int count() {
         return (int) open.values().stream().filter(count -> count > 0).count();
     }

@@ -50,7 +50,7 @@ final class HelloMessageTest {
         assertThat(hello.tlsAddress()).isEmpty();
     }
 
-    /** Encodes a handshake as protocol version 1 did, with only one pair of counts. */
+    /** Encodes a handshake as protocol version 1 did. */
     private static byte[] ofFirstVersion(UUID cluster) throws IOException {
         ByteArrayOutputStream bytes = new ByteArrayOutputStream();
         try (DataOutputStream out = new DataOutputStream(bytes)) {

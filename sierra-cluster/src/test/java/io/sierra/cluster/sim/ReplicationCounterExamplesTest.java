@@ -672,7 +672,7 @@ final class ReplicationCounterExamplesTest {
         assertThat(c.log.entryAt(c.log.indexOf(1)).isErased()).isTrue();
     }
 
-    /** A restarted node hides an event for an uncommitted tombstone that the next leader lacks. */
+    /** A restarted node applies an uncommitted tombstone, which the next leader then overwrites. */
     @Test // counterexample z3 in replication.md
     void uncommittedTombstoneThatIsOverwritten_erasesNoEvents() {
         stage.elect(a, b);

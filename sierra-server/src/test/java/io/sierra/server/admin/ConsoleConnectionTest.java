@@ -209,7 +209,7 @@ final class ConsoleConnectionTest {
     }
 
     @Test
-    void tabKey_requiresTheTabIdAndAnAllowedHost() throws IOException {
+    void browserTabCredential_requiresTheTabIdAndAnAllowedHost() throws IOException {
         String id = "0123456789abcdef".repeat(2);
         String tab = BrowserTabKeyStore.HEADER + ": " + id + "\r\n";
         String own = "Host: " + host + "\r\n";

@@ -49,7 +49,7 @@ public final class ProcessorRunner extends SubscriptionTask {
     private static final long REGISTER_MILLIS = 5_000;
 
     private final ClientContext context;
-    private final SelectionRegistrar registration;
+    private final EventSelectionRegistrar registration;
     private final PartitionAssignor share;
     private final ProcessorWorker<?> worker;
     private final Thread thread;
@@ -106,7 +106,7 @@ public final class ProcessorRunner extends SubscriptionTask {
 
     public ProcessorRunner(
             ClientContext context,
-            SelectionRegistrar registration,
+            EventSelectionRegistrar registration,
             PartitionAssignor share,
             ProcessorWorker<?> worker) {
         this.context = context;

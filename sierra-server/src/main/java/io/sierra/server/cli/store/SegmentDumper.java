@@ -91,7 +91,7 @@ final class SegmentDumper {
             }
             if (!tombstones.isEmpty()) {
                 replacedOffsets =
-                        ReplacedEntryFinder.find(
+                        OverwrittenLogEntryFinder.find(
                                 segment.scan(path.toString(), progress), nextCheckpoint);
             }
         }
@@ -262,7 +262,7 @@ final class SegmentDumper {
                         ? store.checkpoint(next)
                         : Optional.empty();
         progress.plan(segment.lengthBytes());
-        return ReplacedEntryFinder.find(
+        return OverwrittenLogEntryFinder.find(
                 store.scan(segment, /* uncached= */ false, progress), nextCheckpoint);
     }
 

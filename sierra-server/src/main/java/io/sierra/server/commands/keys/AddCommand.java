@@ -32,7 +32,7 @@ public final class AddCommand implements ServerCommand {
     @Override
     public Request parse(Words words, Client client) {
         words.requireCount();
-        AddArguments add = new AddArguments(words);
+        XaddArguments add = new XaddArguments(words);
         NewEvent event = add.takeEvent();
         if (words.options().strictVersioning() && add.id().version() == RequestedEntryId.ANY) {
             throw Words.invalidArgument(

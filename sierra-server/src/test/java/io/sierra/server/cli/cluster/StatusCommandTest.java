@@ -216,7 +216,7 @@ final class StatusCommandTest {
     }
 
     @Test
-    void status_movesWaitingForNodes_listsMissingNodes() {
+    void status_partitionMovesAwaitNodes_listsMissingNodes() {
         cluster.wantedNodes = List.of(5, 5, 5);
 
         assertThat(status().out())

@@ -100,7 +100,7 @@ final class ImportAfterTrimTest {
     /** The snapshot covers events a to c. After trimming 3, it precedes all remaining events. */
     @ParameterizedTest
     @ValueSource(ints = {1, 3})
-    void trimmedStreamWithSnapshots_requiresRenumber_andKeepsItsState(int trimmed)
+    void import_trimmedStreamWithSnapshots_requiresRenumberOptionAndAdjustsSnapshots(int trimmed)
             throws IOException {
         appendToSource("a");
         source.snapshot("s", ++clock);

@@ -17,7 +17,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 
 /** Registers a processor's event selection in the checkpoint store, and finds missed events. */
-public final class SelectionRegistrar {
+public final class EventSelectionRegistrar {
     private static final System.Logger LOG = System.getLogger("io.sierra.client");
 
     /** The most missed events that are handled late. Each is parked until it is handled. */
@@ -31,7 +31,7 @@ public final class SelectionRegistrar {
     private final String processor;
     private final MissedEvents policy;
 
-    public SelectionRegistrar(
+    public EventSelectionRegistrar(
             ClientContext context,
             CheckpointStore store,
             String processor,

@@ -19,7 +19,7 @@ import java.util.Set;
  * carried over to the next segment. Such an entry may hold a deleted event at a sequence that its
  * tombstone does not name, so compaction removes them all.
  */
-final class ReplacedEntryFinder {
+final class OverwrittenLogEntryFinder {
     private record Entry(long logIndex, long endSequence, long fileOffset) {}
 
     /** Entries that no watermark has covered yet, by partition, oldest first. */
@@ -27,7 +27,7 @@ final class ReplacedEntryFinder {
 
     private final Set<Long> offsets = new HashSet<>();
 
-    private ReplacedEntryFinder() {}
+    private OverwrittenLogEntryFinder() {}
 
     /**
      * Returns the file offsets of the replaced entries, and closes the scan.
@@ -36,7 +36,7 @@ final class ReplacedEntryFinder {
      */
     static Set<Long> find(FrameScan scan, Optional<List<Position>> nextCheckpoint)
             throws IOException {
-        ReplacedEntryFinder finder = new ReplacedEntryFinder();
+        OverwrittenLogEntryFinder finder = new OverwrittenLogEntryFinder();
         try (scan) {
             for (Step step = scan.next(); step != Step.END; step = scan.next()) {
                 if (step == Step.FRAME && scan.frame().kind().isLogEntry()) {

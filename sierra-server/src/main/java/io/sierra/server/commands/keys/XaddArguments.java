@@ -18,7 +18,7 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /** Parses the arguments of one XADD into an event. */
-final class AddArguments {
+final class XaddArguments {
     /** An entry with exactly these fields is stored as an ordinary event, as by EAPPEND. */
     private static final List<byte[]> EVENT_FIELDS =
             Stream.of("name", "payload", "metadata", "event_id")
@@ -38,7 +38,7 @@ final class AddArguments {
     private @Nullable EventId eventId;
 
     /** Parses the arguments that precede the fields. */
-    AddArguments(Words words) {
+    XaddArguments(Words words) {
         this.words = words;
         this.streamId = words.takeStreamId("stream id");
         this.key = words.keyOf(streamId, /* explicitKey= */ null);
