@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.sierra.client.internal.projection.CheckpointStore;
+import io.sierra.client.internal.projection.DeadLetterQueue;
 import io.sierra.client.internal.projection.ParkedEntryFactory;
 import io.sierra.client.internal.projection.StreamCheckpointStore;
 import io.sierra.client.resp.StoredEvent;
@@ -22,7 +23,7 @@ class StreamCheckpointStoreTest {
     private final SierraClient client = TestStore.open();
     private final TypedEvents<RawEvent> events = client.store(EventTypes.raw());
     private final StreamCheckpointStore store =
-            new StreamCheckpointStore(events, client::trimmer, name, /* saveNanos= */ 0);
+            new StreamCheckpointStore(client.checkpointStreams(), name, /* saveNanos= */ 0);
 
     @AfterEach
     void close() {
@@ -87,7 +88,7 @@ class StreamCheckpointStoreTest {
             }
             return true;
         });
-        assertThat(new ParkedEvents(store).list())
+        assertThat(new DeadLetterQueue(store).list())
                 .extracting(ParkedEvents.Entry::reason)
                 .containsExactly(
                         "java.lang.IllegalStateException: x.Mails$NoUserException",

@@ -1,8 +1,9 @@
 package io.sierra.client;
 
-import io.sierra.client.internal.projection.CheckpointStore;
 import java.util.List;
 import java.util.UUID;
+import java.util.function.Consumer;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -10,11 +11,14 @@ import org.jspecify.annotations.Nullable;
  * events of their streams. Only references are parked; the contents stay in the event store.
  */
 public final class ParkedEvents {
+    private final Supplier<List<Entry>> list;
+    private final Consumer<String> retry;
+    private final Consumer<String> skipFirst;
 
-    private final CheckpointStore store;
-
-    ParkedEvents(CheckpointStore store) {
-        this.store = store;
+    ParkedEvents(Supplier<List<Entry>> list, Consumer<String> retry, Consumer<String> skipFirst) {
+        this.list = list;
+        this.retry = retry;
+        this.skipFirst = skipFirst;
     }
 
     /**
@@ -29,7 +33,7 @@ public final class ParkedEvents {
 
     /** Returns all parked events, ordered by partition and sequence. */
     public List<Entry> list() {
-        return transact(CheckpointStore.Operations::parked);
+        return list.get();
     }
 
     /**
@@ -37,34 +41,11 @@ public final class ParkedEvents {
      * two seconds. If an event fails again, it stays parked together with the later events.
      */
     public void retry(String stream) {
-        retry(stream, /* skipFirst= */ false);
+        retry.accept(stream);
     }
 
     /** Discards the first parked event of a stream, and retries the remaining events. */
     public void skipFirst(String stream) {
-        retry(stream, /* skipFirst= */ true);
-    }
-
-    private void retry(String stream, boolean skipFirst) {
-        transact(changes -> {
-            for (Entry entry : changes.parked()) {
-                if (entry.stream().equals(stream)) {
-                    if (skipFirst) {
-                        var unused = changes.remove(entry);
-                    }
-                    changes.retryFirstOf(entry.partition(), stream);
-                    break;
-                }
-            }
-            return true;
-        });
-    }
-
-    private <T> T transact(CheckpointStore.Transaction<T> transaction) {
-        try {
-            return store.transact(transaction);
-        } catch (Exception e) {
-            throw new IllegalStateException("cannot access the parked events: " + e, e);
-        }
+        skipFirst.accept(stream);
     }
 }

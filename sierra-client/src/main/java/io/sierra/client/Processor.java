@@ -2,6 +2,7 @@ package io.sierra.client;
 
 import io.sierra.client.internal.connection.RetryingDispatcher;
 import io.sierra.client.internal.projection.CheckpointStore;
+import io.sierra.client.internal.projection.DeadLetterQueue;
 import io.sierra.client.internal.projection.EventSelection;
 import io.sierra.client.internal.projection.EventSelectionRegistrar;
 import io.sierra.client.internal.projection.FileCheckpointStore;
@@ -248,7 +249,7 @@ public final class Processor<E> {
                         selection(),
                         new EventLookup(dispatcher),
                         retries,
-                        handler,
+                        handler::handle,
                         /* isParallel= */ parallel > 1,
                         isolation));
     }
@@ -290,10 +291,7 @@ public final class Processor<E> {
 
     private StreamCheckpointStore streamStore() {
         return new StreamCheckpointStore(
-                client.store(EventTypes.raw()),
-                client::trimmer,
-                name,
-                StreamCheckpointStore.SAVE_NANOS);
+                client.checkpointStreams(), name, StreamCheckpointStore.SAVE_NANOS);
     }
 
     private Subscription forEach(CheckpointStore store, EventHandler<E> handler) {
@@ -306,7 +304,7 @@ public final class Processor<E> {
                         selection(),
                         new EventLookup(dispatcher),
                         retries,
-                        handler));
+                        handler::handle));
     }
 
     private KeyedExecutor executor(int defaultCount) {
@@ -336,16 +334,24 @@ public final class Processor<E> {
 
     /** Returns the parked events of a processor that keeps its checkpoints in this database. */
     public ParkedEvents parked(DataSource positions) {
-        return new ParkedEvents(new SqlCheckpointStore(positions, timeLimit, name));
+        return parkedIn(new SqlCheckpointStore(positions, timeLimit, name));
     }
 
     /** Returns the parked events of a processor that keeps its checkpoints in the event store. */
     public ParkedEvents parked() {
-        return new ParkedEvents(streamStore());
+        return parkedIn(streamStore());
     }
 
     /** Returns the parked events of a processor that keeps its checkpoints in this directory. */
     public ParkedEvents parked(Path positions) {
-        return new ParkedEvents(new FileCheckpointStore(positions, name));
+        return parkedIn(new FileCheckpointStore(positions, name));
+    }
+
+    private static ParkedEvents parkedIn(CheckpointStore store) {
+        DeadLetterQueue queue = new DeadLetterQueue(store);
+        return new ParkedEvents(
+                queue::list,
+                stream -> queue.retry(stream, /* skipFirst= */ false),
+                stream -> queue.retry(stream, /* skipFirst= */ true));
     }
 }

@@ -17,6 +17,7 @@ import io.sierra.client.resp.RespConnection;
 import io.sierra.client.resp.RespReader;
 import io.sierra.client.resp.RespValue;
 import io.sierra.protocol.id.PartitionKey;
+import io.sierra.protocol.version.ExpectedVersion;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -153,8 +154,7 @@ public final class SierraClient implements AutoCloseable {
         long last =
                 Math.min(
                         lastVersion,
-                        StreamCheckpointStore.lastErasableVersion(
-                                store(EventTypes.raw()), this::trimmer, stream));
+                        StreamCheckpointStore.lastErasableVersion(checkpointStreams(), stream));
         Erased erased = eraser.erase(stream, firstVersion, last);
         if (SnapshotStore.supports(stream)) {
             var unused = eraser.erase(stream + SnapshotStore.SUFFIX, 0, Long.MAX_VALUE);
@@ -238,6 +238,26 @@ public final class SierraClient implements AutoCloseable {
 
     StreamTrimmer trimmer(String stream) {
         return new StreamTrimmer(dispatcher, stream, AppendRequest.keyOf(stream));
+    }
+
+    StreamCheckpointStore.StreamAccess checkpointStreams() {
+        TypedEvents<RawEvent> events = store(EventTypes.raw());
+        return new StreamCheckpointStore.StreamAccess() {
+            @Override
+            public List<Recorded<RawEvent>> readLast(String stream) {
+                return events.read(stream).backwards().limit(1).stream().toList();
+            }
+
+            @Override
+            public long append(String stream, ExpectedVersion expected, RawEvent event) {
+                return events.append(stream, expected, event).lastVersion();
+            }
+
+            @Override
+            public StreamTrimmer trimmer(String stream) {
+                return SierraClient.this.trimmer(stream);
+            }
+        };
     }
 
     ClientContext context() {

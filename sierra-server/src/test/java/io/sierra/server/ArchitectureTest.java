@@ -33,7 +33,6 @@ import java.nio.file.Path;
 import java.util.Arrays;
 import java.util.Map;
 import java.util.Random;
-import java.util.Set;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
@@ -223,14 +222,14 @@ final class ArchitectureTest {
 
     @ArchTest
     static void dependencyCycles_stayWithinOnePackage(JavaClasses classes) {
-        for (Set<String> cycle : DependencyCycleFinder.of(classes)) {
-            assertThat(
-                            cycle.stream()
-                                    .map(file -> file.substring(0, file.lastIndexOf('.')))
-                                    .distinct())
-                    .as("packages of %s", cycle)
-                    .hasSize(1);
-        }
+        assertThat(DependencyCycleFinder.of(classes))
+                .filteredOn(cycle ->
+                        cycle.stream()
+                                        .map(file -> file.substring(0, file.lastIndexOf('.')))
+                                        .distinct()
+                                        .count()
+                                > 1)
+                .isEmpty();
     }
 
     @ArchTest

@@ -1,7 +1,6 @@
 package io.sierra.client.internal.projection;
 
 import io.sierra.client.ParkedEvents;
-import io.sierra.client.Processor.EventHandler;
 import io.sierra.client.Recorded;
 import io.sierra.client.internal.codec.EventDecoder;
 import io.sierra.client.internal.request.EventLookup;
@@ -13,7 +12,13 @@ import io.sierra.client.resp.StoredEvent;
  */
 public final class SingleEventWorker<E> extends ProcessorWorker<E> {
     private final CheckpointStore store;
-    private final EventHandler<E> handler;
+
+    /** The application's handler of one event. */
+    public interface Handler<E> {
+        void handle(Recorded<E> event) throws Exception;
+    }
+
+    private final Handler<E> handler;
 
     public SingleEventWorker(
             CheckpointStore store,
@@ -22,7 +27,7 @@ public final class SingleEventWorker<E> extends ProcessorWorker<E> {
             EventSelection selection,
             EventLookup lookup,
             RetryPolicy retries,
-            EventHandler<E> handler) {
+            Handler<E> handler) {
         super(store, executor, decoder, selection, lookup, retries);
         this.store = store;
         this.handler = handler;

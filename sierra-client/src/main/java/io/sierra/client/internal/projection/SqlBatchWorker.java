@@ -1,7 +1,6 @@
 package io.sierra.client.internal.projection;
 
 import io.sierra.client.ParkedEvents;
-import io.sierra.client.Processor.SqlHandler;
 import io.sierra.client.Recorded;
 import io.sierra.client.internal.codec.EventDecoder;
 import io.sierra.client.internal.request.EventLookup;
@@ -31,7 +30,7 @@ public final class SqlBatchWorker<E> extends ProcessorWorker<E> {
     private static final long TRANSACTION_NANOS = 50_000_000;
 
     private final SqlCheckpointStore store;
-    private final SqlHandler<E> handler;
+    private final SqlCheckpointStore.Handler<E> handler;
     private final boolean isParallel;
     private final int isolation;
 
@@ -45,7 +44,7 @@ public final class SqlBatchWorker<E> extends ProcessorWorker<E> {
             EventSelection selection,
             EventLookup lookup,
             RetryPolicy retries,
-            SqlHandler<E> handler,
+            SqlCheckpointStore.Handler<E> handler,
             boolean isParallel,
             int isolation) {
         super(store, executor, decoder, selection, lookup, retries);

@@ -1,7 +1,6 @@
 package io.sierra.client.internal.projection;
 
 import io.sierra.client.ParkedEvents;
-import io.sierra.client.Processor.SqlHandler;
 import io.sierra.client.Recorded;
 import io.sierra.client.Transactions;
 import io.sierra.client.internal.sql.AdaptiveTimeout;
@@ -20,6 +19,11 @@ import javax.sql.DataSource;
 
 /** Keeps checkpoints, event selections and parked events in the application's database. */
 public final class SqlCheckpointStore implements CheckpointStore {
+    /** The application's handler of a batch, which runs in the checkpoint's transaction. */
+    public interface Handler<E> {
+        void handle(Connection transaction, List<Recorded<E>> events) throws Exception;
+    }
+
     private static final String WHERE = " WHERE processor = ? AND partition_id = ?";
 
     private static final Table[] TABLES = {
@@ -83,7 +87,7 @@ public final class SqlCheckpointStore implements CheckpointStore {
          *     such as a deadlock. PostgreSQL fails the next statement, but other databases silently
          *     start a new transaction
          */
-        <E> void call(SqlHandler<E> handler, List<Recorded<E>> events) throws Exception {
+        <E> void call(Handler<E> handler, List<Recorded<E>> events) throws Exception {
             if (dialect.hasNoImplicitTransactionEnd()) {
                 handler.handle(connection, events);
                 return;

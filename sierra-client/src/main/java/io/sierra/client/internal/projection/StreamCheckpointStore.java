@@ -6,7 +6,6 @@ import io.sierra.client.ConflictException;
 import io.sierra.client.RawEvent;
 import io.sierra.client.Recorded;
 import io.sierra.client.SierraException;
-import io.sierra.client.TypedEvents;
 import io.sierra.client.internal.request.StreamTrimmer;
 import io.sierra.client.resp.StoredEvent;
 import io.sierra.protocol.version.ExpectedVersion;
@@ -18,7 +17,6 @@ import java.util.Map;
 import java.util.Properties;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
-import java.util.function.Function;
 
 /**
  * Keeps a processor's state in the last event of the stream {@code $processor-<name>}. Checkpoints
@@ -44,8 +42,18 @@ public final class StreamCheckpointStore implements CheckpointStore {
     /** The number of old states that are trimmed at once, about five minutes' worth under load. */
     private static final int TRIM_BATCH = 32;
 
-    private final TypedEvents<RawEvent> events;
-    private final Function<String, StreamTrimmer> trimmers;
+    /** The client's operations on the streams that hold checkpoints. */
+    public interface StreamAccess {
+        /** Returns the stream's last event, or an empty list. */
+        List<Recorded<RawEvent>> readLast(String stream);
+
+        /** Appends an event and returns its version. */
+        long append(String stream, ExpectedVersion expected, RawEvent event);
+
+        StreamTrimmer trimmer(String stream);
+    }
+
+    private final StreamAccess streams;
     private final String stream;
     private final long saveNanos;
 
@@ -65,13 +73,8 @@ public final class StreamCheckpointStore implements CheckpointStore {
     private long savedNanos = System.nanoTime();
 
     /** Creates a store that buffers checkpoints for {@code saveNanos}. */
-    public StreamCheckpointStore(
-            TypedEvents<RawEvent> events,
-            Function<String, StreamTrimmer> trimmers,
-            String processor,
-            long saveNanos) {
-        this.events = events;
-        this.trimmers = trimmers;
+    public StreamCheckpointStore(StreamAccess streams, String processor, long saveNanos) {
+        this.streams = streams;
         this.stream = PREFIX + processor;
         this.saveNanos = saveNanos;
         this.readNanos = System.nanoTime() - CACHE_NANOS;
@@ -148,13 +151,9 @@ public final class StreamCheckpointStore implements CheckpointStore {
         }
     }
 
-    private List<Recorded<RawEvent>> newest() {
-        return events.read(stream).backwards().limit(1).stream().toList();
-    }
-
     /** Loads the latest state, and reapplies the buffered checkpoints on top of it. */
     private void read() throws Exception {
-        List<Recorded<RawEvent>> last = newest();
+        List<Recorded<RawEvent>> last = streams.readLast(stream);
         if (!last.isEmpty() && last.get(0).version() > version) {
             RawEvent state = last.get(0).event();
             if (state.name().equals(StoredEvent.ERASED_NAME)) {
@@ -183,8 +182,8 @@ public final class StreamCheckpointStore implements CheckpointStore {
         ExpectedVersion expected =
                 version < 0 ? ExpectedVersion.empty() : ExpectedVersion.at(version);
         RawEvent state = new RawEvent(NAME, text.toString().getBytes(UTF_8));
-        version = events.append(stream, expected, state).lastVersion();
-        trimmers.apply(stream).trimSuperseded(version, TRIM_BATCH);
+        version = streams.append(stream, expected, state);
+        streams.trimmer(stream).trimSuperseded(version, TRIM_BATCH);
         properties = next;
         storedPositions = lines.positions();
         unsaved.clear();
@@ -201,15 +200,13 @@ public final class StreamCheckpointStore implements CheckpointStore {
      * Returns the last version of a stream that may be erased. For a processor's stream, stores the
      * state once more, so that all earlier events can be erased.
      */
-    public static long lastErasableVersion(
-            TypedEvents<RawEvent> events, Function<String, StreamTrimmer> trimmers, String stream) {
+    public static long lastErasableVersion(StreamAccess streams, String stream) {
         if (!stream.startsWith(PREFIX)) {
             return Long.MAX_VALUE;
         }
         StreamCheckpointStore store =
-                new StreamCheckpointStore(
-                        events, trimmers, stream.substring(PREFIX.length()), SAVE_NANOS);
-        return store.newest().stream().anyMatch(last -> last.event().name().equals(NAME))
+                new StreamCheckpointStore(streams, stream.substring(PREFIX.length()), SAVE_NANOS);
+        return streams.readLast(stream).stream().anyMatch(last -> last.event().name().equals(NAME))
                 ? store.renew() - 1
                 : Long.MAX_VALUE;
     }
