@@ -10,7 +10,11 @@
 # measured in turns, and the medians of all rounds are compared. They are compared with the median of "nothing else"
 # and "nothing else, once more" together; what the two differ by is chance.
 #
-# A file system in memory has no stalls, and shows what the server itself costs (docs/internals/benchmarks.md has the commands).
+# A file system in memory has no stalls, and shows what the server itself costs:
+#
+#   mount -t tmpfs -o size=14g tmpfs /mnt/ram && truncate -s 13G /mnt/ram/image
+#   mkfs.ext4 -q -E nodiscard /mnt/ram/image && mount -o loop,discard /mnt/ram/image /mnt/disk
+#   BENCH_DIR=/mnt/disk bench/background.sh
 #
 # Also: RATE (appends a second), SECONDS_EACH (of a row), EVENTS (of the store that is merged and scrubbed), BENCH_DIR
 # (the disk; 8 GB), SIERRADB (the launcher), SIERRA_PORT. Needs redis-cli and a JDK.

@@ -1,5 +1,4 @@
-# For sourcing by the benchmarks in this directory: servers, clients and arithmetic. The manual's page of
-# figures is docs/internals/benchmarks.md: what a benchmark prints takes the place of the older figures there.
+# For sourcing by the benchmarks in this directory: servers, clients and arithmetic.
 # shellcheck shell=bash
 
 # A failed run inside $(…) ends the script, too.
