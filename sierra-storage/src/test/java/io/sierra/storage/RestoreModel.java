@@ -119,10 +119,12 @@ final class RestoreModel {
                                 && event.streamVersion() <= erasure.lastVersion()));
     }
 
-    /** A deleted stream can be recreated with another key, and is then a different stream. */
+    /** Returns true if the backup has the stream with this key, or emptied and so with no key. */
     private boolean isInBackup(String streamId, PartitionKey key) {
         List<StoredEvent> events = where(inBackup, event -> event.streamId().equals(streamId));
-        return !events.isEmpty() && events.getLast().partitionKey().equals(key);
+        return !events.isEmpty()
+                && (events.getLast().partitionKey().equals(key)
+                        || !isLiveInBackup(events.getLast()));
     }
 
     /** The stream must begin where the largest safe trim left it. */
