@@ -42,7 +42,7 @@ final class SimulationTest {
 
     /** Seeds in which compaction rewrites a segment with a corrupt {@code GONE} frame. */
     @ParameterizedTest
-    @ValueSource(longs = {1885708984375053633L, 1885708984375054391L})
+    @ValueSource(longs = {1885708984375053633L, 1885708984375054391L, 1885728221366860082L})
     void streamList_reflectsDeletionsDespiteACorruptExpiryMarker(long seed) throws IOException {
         new StoreSimulation(seed, SimulationTrace.to(_ -> {})).withExpiry().run();
     }

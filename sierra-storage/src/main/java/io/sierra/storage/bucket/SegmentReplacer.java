@@ -221,6 +221,7 @@ final class SegmentReplacer {
                         .beforeExpiry(
                                 segment.segmentNumber(),
                                 tombstones,
+                                /* isCorrupt= */ !eraser.damage().isEmpty(),
                                 archive.stalls().reporting(isClosed));
             }
             ArchiveNotes.beforeReplacing(files.device(), segment);
