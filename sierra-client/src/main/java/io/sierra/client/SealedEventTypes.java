@@ -252,7 +252,7 @@ final class SealedEventTypes<E> extends EventTypes<E> {
         }
         if (isNewer(stored)) {
             throw new UnreadableEventException(
-                    "%s is a %s of version %s, but this application supports only versions up to %d"
+                    "%s is a %s of schema version %s, but this application supports only versions up to %d"
                             .formatted(
                                     describe(stored),
                                     stored.name(),

@@ -89,8 +89,8 @@ class SchemaEvolutionTest {
         assertThatThrownBy(() -> oldProgram.read("{a}1").stream().toList())
                 .isInstanceOf(UnreadableEventException.class)
                 .hasMessage(
-                        "event 1 of stream {a}1 is a OrderPlaced of version 2, but this application"
-                                + " supports only versions up to 1");
+                        "event 1 of stream {a}1 is a OrderPlaced of schema version 2, but this"
+                                + " application supports only versions up to 1");
 
         DataSource database = TestDatabases.openH2();
         List<Object> handled = new CopyOnWriteArrayList<>();

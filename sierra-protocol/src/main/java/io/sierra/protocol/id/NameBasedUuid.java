@@ -43,7 +43,7 @@ final class NameBasedUuid {
         try {
             return MessageDigest.getInstance("SHA-1");
         } catch (NoSuchAlgorithmException e) {
-            throw new IllegalStateException("every Java platform has SHA-1", e);
+            throw new IllegalStateException("this JVM does not provide SHA-1", e);
         }
     }
 }

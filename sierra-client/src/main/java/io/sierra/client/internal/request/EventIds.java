@@ -25,7 +25,7 @@ public final class EventIds {
         try {
             return MessageDigest.getInstance("SHA-256").digest(text);
         } catch (NoSuchAlgorithmException e) {
-            throw new IllegalStateException("every Java platform has SHA-256", e);
+            throw new IllegalStateException("this JVM does not provide SHA-256", e);
         }
     }
 }
