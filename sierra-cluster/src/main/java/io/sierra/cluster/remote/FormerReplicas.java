@@ -127,8 +127,7 @@ public final class FormerReplicas {
                             return mayFollow;
                         });
         if (!skipped.isEmpty()) {
-            throw new IOException(
-                    "cannot apply tombstones until this node has enabled the erasure feature");
+            throw new IOException("this node has not received the first tombstone yet");
         }
     }
 
