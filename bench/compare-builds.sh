@@ -6,7 +6,7 @@
 #   git worktree add ../before COMMIT
 #   bench/compare-builds.sh ../before/bin/sierradb
 #
-# Also: PAIRS, APPENDS (of a run without pipelining; eight times as many with), BENCH_DIR (the disk), SIERRADB (the
+# Also: PAIRS, APPENDS (scales the length of every run), BENCH_DIR (the disk), SIERRADB (the
 # launcher of this build), SIERRA_PORT. Needs redis-benchmark 7 and a JDK.
 set -euo pipefail
 
@@ -39,8 +39,8 @@ run() { # name of the build, launcher
   mkdir "$store"
   serve "$store"
   append 16 $((appends * 25)) >/dev/null # what of it the JVM has not compiled by then is little
-  append 1 "$appends" >/dev/null
-  append 1 "$appends" >>"$work/$1-P1"
+  append 1 $((appends * 4)) >/dev/null # single appends take other branches, so the JVM compiles again
+  append 1 $((appends * 3)) >>"$work/$1-P1"
   append 16 $((appends * 8)) >>"$work/$1-P16"
   scan 10 $((appends * 4)) >/dev/null
   scan 10 $((appends * 2)) >>"$work/$1-scan"
