@@ -2,6 +2,7 @@ import io.lettuce.core.codec.ByteArrayCodec;
 import io.lettuce.core.output.CommandOutput;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
+import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Deque;
@@ -14,6 +15,7 @@ import org.springframework.dao.DataAccessException;
 import org.springframework.data.redis.connection.RedisConnection;
 import org.springframework.data.redis.connection.RedisConnectionFactory;
 import org.springframework.data.redis.connection.RedisStandaloneConfiguration;
+import org.springframework.data.redis.connection.jedis.JedisClientConfiguration;
 import org.springframework.data.redis.connection.jedis.JedisConnectionFactory;
 import org.springframework.data.redis.connection.lettuce.LettuceConnection;
 import org.springframework.data.redis.connection.lettuce.LettuceConnectionFactory;
@@ -36,7 +38,10 @@ final class SpringEvents {
         int port = arguments.length > 1 ? Integer.parseInt(arguments[1]) : 9090;
         RedisStandaloneConfiguration server = new RedisStandaloneConfiguration("127.0.0.1", port);
         if (arguments[0].equals("jedis")) {
-            JedisConnectionFactory jedis = new JedisConnectionFactory(server);
+            // An append waits for a sync, which on a busy disk can exceed Jedis's default timeout of 2 s.
+            JedisClientConfiguration client =
+                    JedisClientConfiguration.builder().readTimeout(Duration.ofSeconds(30)).build();
+            JedisConnectionFactory jedis = new JedisConnectionFactory(server, client);
             jedis.start();
             new SpringEvents(jedis).run();
             jedis.destroy();

@@ -21,6 +21,9 @@ import redis.clients.jedis.Jedis;
 class SierraContainerTest {
     private static final int STOP_SECONDS = 60;
 
+    /** An append waits for a sync, which on a busy disk can exceed Jedis's default of 2 s. */
+    private static final int REPLY_TIMEOUT_MILLIS = 60_000;
+
     private static String image = "";
 
     @BeforeAll
@@ -122,7 +125,7 @@ class SierraContainerTest {
 
     /** Appends an event and returns its version in the stream. */
     private static long append(SierraContainer container, String event, String payload) {
-        try (Jedis client = new Jedis(container.getUri())) {
+        try (Jedis client = new Jedis(container.getUri(), REPLY_TIMEOUT_MILLIS)) {
             client.sendCommand(() -> "EAPPEND".getBytes(UTF_8), "user-123", event, payload);
             return (Long) client.sendCommand(() -> "ESVER".getBytes(UTF_8), "user-123");
         }

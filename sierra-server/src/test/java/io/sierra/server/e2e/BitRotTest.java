@@ -8,6 +8,7 @@ import io.sierra.cluster.LocalNode;
 import io.sierra.cluster.NodeOptions;
 import io.sierra.cluster.ScrubOptions;
 import io.sierra.server.SierraServer;
+import io.sierra.server.testing.RespClient;
 import io.sierra.server.testing.TestServer;
 import io.sierra.storage.StoreOptions;
 import io.sierra.testing.PollingSupport;
@@ -42,7 +43,7 @@ final class BitRotTest {
     void start() throws IOException {
         node = LocalNode.open(NodeOptions.in(directory).withStore(STORE));
         server = SierraServer.start(node, new TestServer.Settings().toOptions());
-        client = new Jedis("127.0.0.1", server.localAddress().getPort());
+        client = new Jedis("127.0.0.1", server.localAddress().getPort(), RespClient.TIMEOUT_MILLIS);
     }
 
     @AfterEach

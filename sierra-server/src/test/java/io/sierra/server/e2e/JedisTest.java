@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.sierra.server.testing.RealServer;
+import io.sierra.server.testing.RespClient;
 import io.sierra.testing.IntegrationTest;
 import java.util.Arrays;
 import java.util.List;
@@ -163,16 +164,11 @@ class JedisTest {
 
     private static RedisClient connect(RealServer server, Protocol protocol) {
         HostAndPort address = new HostAndPort("127.0.0.1", server.address().getPort());
-        if (protocol == Protocol.DEFAULT) {
-            return RedisClient.create(address);
+        var config = DefaultJedisClientConfig.builder().timeoutMillis(RespClient.TIMEOUT_MILLIS);
+        if (protocol != Protocol.DEFAULT) {
+            config.protocol(RedisProtocol.valueOf(protocol.name()));
         }
-        return RedisClient.builder()
-                .hostAndPort(address)
-                .clientConfig(
-                        DefaultJedisClientConfig.builder()
-                                .protocol(RedisProtocol.valueOf(protocol.name()))
-                                .build())
-                .build();
+        return RedisClient.builder().hostAndPort(address).clientConfig(config.build()).build();
     }
 
     private static byte[][] arguments(byte[] last, String... words) {

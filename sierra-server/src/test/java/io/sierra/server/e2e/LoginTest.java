@@ -81,6 +81,7 @@ class LoginTest {
                 .hostAndPort(new HostAndPort("127.0.0.1", server.address().getPort()))
                 .clientConfig(
                         DefaultJedisClientConfig.builder()
+                                .timeoutMillis(RespClient.TIMEOUT_MILLIS)
                                 .protocol(protocol)
                                 .user("alice")
                                 .password(password)

@@ -124,6 +124,7 @@ class TlsTest {
                 .fromURI(URI.create("rediss://127.0.0.1:" + port()))
                 .clientConfig(
                         DefaultJedisClientConfig.builder()
+                                .timeoutMillis(RespClient.TIMEOUT_MILLIS)
                                 .ssl(true)
                                 .sslSocketFactory(
                                         identity.clientContext(List.of()).getSocketFactory())
