@@ -325,7 +325,7 @@ final class ClusterResizeTest {
                         .isNotInstanceOf(Failure.EventIdConflict.class);
                 Thread.sleep(20);
             }
-            throw new AssertionError("nobody takes an append: " + cluster.describe());
+            throw new AssertionError("no node accepts an append: " + cluster.describe());
         }
 
         void awaitMore() throws InterruptedException {

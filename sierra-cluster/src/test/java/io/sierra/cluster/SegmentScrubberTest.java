@@ -129,7 +129,7 @@ final class SegmentScrubberTest {
         flip(file("data.evts"), 5_000);
         List<Integer> failed = new ArrayList<>();
         try (LocalNode node = open()) {
-            assertThat(failed(node)).as("nobody has read it yet").isEmpty();
+            assertThat(failed(node)).as("the corrupt segment has not been read yet").isEmpty();
         }
         try (LocalNode node = scrubbed()) {
             failed.addAll(failed(node));

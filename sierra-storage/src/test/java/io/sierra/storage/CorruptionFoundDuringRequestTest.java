@@ -81,7 +81,7 @@ final class CorruptionFoundDuringRequestTest {
             }
         }
         disk.start();
-        assertThat(disk.bucket().damageOf(0)).as("nobody has looked").isNull();
+        assertThat(disk.bucket().damageOf(0)).as("the corruption has not been read yet").isNull();
     }
 
     private static long keyHigh(String stream) {

@@ -213,7 +213,7 @@ final class ClusterWriter {
                 } else {
                     require(
                             mayMissPrevious,
-                            "%s, but it has %d events and nobody else writes there: %s",
+                            "%s, but it has %d events and no other client writes to it: %s",
                             rejection.message(),
                             model.lengthOf(event.stream()),
                             attempt);

@@ -248,7 +248,7 @@ class ClientFaultsTest {
     private SierraException failureOf(TypedEvents<OrderFixture.Event> orders) {
         try {
             orders.append(stream, ExpectedVersion.any(), PLACED);
-            throw new AssertionError("nobody can have taken this");
+            throw new AssertionError("the append should have failed");
         } catch (SierraException e) {
             return e;
         }

@@ -127,7 +127,9 @@ public final class FormerReplicas {
                             return mayFollow;
                         });
         if (!skipped.isEmpty()) {
-            throw new IOException("this node has not received the first tombstone yet");
+            throw new IOException(
+                    "cannot apply tombstones: this node has not received the store feature that"
+                            + " enables them");
         }
     }
 

@@ -50,7 +50,7 @@ final class RemoteReadClient implements AutoCloseable {
     private static final int EXPECTED_BYTES = 128;
 
     /** Sentinel node index: no replica of the partition is known. */
-    private static final int NOBODY = -1;
+    private static final int NO_NODE = -1;
 
     private final KnownPartitions known;
     private final Releases releases;
@@ -181,7 +181,7 @@ final class RemoteReadClient implements AutoCloseable {
             throws OlderReleaseException {
         List<Integer> all = known.holdersOf(partitionId);
         if (all.isEmpty()) {
-            return NOBODY;
+            return NO_NODE;
         }
         List<Integer> holders =
                 all.stream().filter(node -> refusalOf(needed, node) == null).toList();
@@ -216,7 +216,7 @@ final class RemoteReadClient implements AutoCloseable {
 
     /** Sends one request to one node; throws {@link OlderReleaseException} if it is unsupported. */
     ReadResponse ask(int node, ReadRequest request) throws IOException {
-        if (node == NOBODY) {
+        if (node == NO_NODE) {
             return new ReadResponse.Unavailable("no node is known to have a replica");
         }
         require(request.needs(), node);

@@ -11,10 +11,11 @@ sealed interface RouterMessage {
     /**
      * An append forwarded to the leader.
      *
-     * @param series with {@code step}, orders the appends of a partition; see {@link
-     *     AppendOrderGuard}
+     * @param series identifies a run of appends that the leader must store in order
+     * @param step position of this append in its series, see {@link AppendOrderGuard}
      * @param number sequence number of the append in the sender's {@link AppendQueue}
-     * @param reportsIdConflictLast encoded last, and only if true, as older releases do not know it
+     * @param reportsIdConflictLast true to report other errors before an event id conflict. The
+     *     flag is the last field and is omitted if false, for older releases.
      */
     record Append(
             long series,

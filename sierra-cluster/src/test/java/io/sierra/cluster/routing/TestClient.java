@@ -63,7 +63,7 @@ final class TestClient implements AppendSink {
     }
 
     @Nullable AppendResult answerTo(AppendRequest request) {
-        assertThat(unflushed).as("answers that nobody was woken for").isEmpty();
+        assertThat(unflushed).as("results without a wake-up").isEmpty();
         return answers.get(request);
     }
 

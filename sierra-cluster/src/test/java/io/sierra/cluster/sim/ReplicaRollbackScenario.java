@@ -107,7 +107,7 @@ final class ReplicaRollbackScenario {
                                     || Objects.requireNonNull(other.replica).divergedFrom() > 0;
                     if (!isTold && !has(other, index, entry)) {
                         throw InvariantChecker.violation(
-                                "%s lacks entry %d, which %s has, and nobody says so"
+                                "%s lacks entry %d, which %s has, and no node reports a conflict"
                                         .formatted(other.member, index, node.member));
                     }
                 }

@@ -276,7 +276,7 @@ final class SubscriptionTest {
         subscription.start();
         executor.runAll();
         assertThat(recorder.take()).isEmpty();
-        assertThat(executor.waiting()).as("nobody goes round in circles").isZero();
+        assertThat(executor.waiting()).as("no task reschedules itself").isZero();
 
         owner.loading = false;
         subscription.resume();
@@ -306,7 +306,7 @@ final class SubscriptionTest {
         subscription.start();
         executor.runAll();
         append(0, A);
-        assertThat(executor.waiting()).as("nobody watches").isZero();
+        assertThat(executor.waiting()).as("no watcher is left").isZero();
         assertThat(recorder.take()).isEmpty();
         assertThat(owner.ended).isEqualTo(1);
     }
@@ -397,7 +397,7 @@ final class SubscriptionTest {
         append(partitionOfA, A);
         executor.runNext();
         assertThat(recorder.take()).containsExactly("0:" + partitionOfA + "/0", "caughtup a=1");
-        assertThat(executor.waiting()).as("nobody was woken").isZero();
+        assertThat(executor.waiting()).as("no task was scheduled").isZero();
     }
 
     @Test

@@ -312,7 +312,10 @@ final class NodeLauncher implements ServerLauncher {
                 : plain;
     }
 
-    /** Replaces a wildcard host, which nobody can connect to, with the cluster address's host. */
+    /**
+     * Replaces a wildcard host, which is not a connectable address, with the cluster address's
+     * host.
+     */
     private static HostAndPort withoutWildcard(
             HostAndPort clientAddress, Settings.Cluster cluster) {
         return resolve(clientAddress).getAddress().isAnyLocalAddress()

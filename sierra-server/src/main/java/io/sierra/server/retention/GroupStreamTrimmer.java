@@ -24,7 +24,7 @@ final class GroupStreamTrimmer {
     private @Nullable StreamCursor pass;
     private long dueNanos = System.nanoTime();
 
-    /** Creates a trimmer that passes over all groups now, and then once per {@code interval}. */
+    /** Creates a trimmer that checks all groups now, and then once per {@code interval}. */
     GroupStreamTrimmer(
             Node node,
             TombstoneWriter tombstoneWriter,

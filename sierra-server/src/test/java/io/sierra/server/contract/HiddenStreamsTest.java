@@ -99,7 +99,7 @@ class HiddenStreamsTest extends AbstractServerTest<RealServer> {
 
         String probe = append + " EXPECTED_VERSION 99";
         assertThat(alice.call(probe.split(" ")))
-                .as("without appending nobody can look for ids")
+                .as("a user cannot probe for event ids without appending")
                 .startsWith("-WRONGVER")
                 .isEqualTo(alice.call(probe.replace("1111-2222", "1111-3333").split(" ")));
         assertThat(client.call(probe.split(" "))).startsWith("-IDCONFLICT");

@@ -111,7 +111,7 @@ final class RandomSubscriber implements AutoCloseable {
 
     private void onPush(RespReply push) {
         SubscriptionVerifier subscription = live.get(push.elements().get(1).string());
-        Objects.requireNonNull(subscription, () -> "nobody asked for " + push).onPush(push);
+        Objects.requireNonNull(subscription, () -> "no subscription matches " + push).onPush(push);
     }
 
     private SubscriptionVerifier any() {

@@ -109,7 +109,7 @@ final class GroupStateMachineSimulationTest {
         }
         StreamGroup group = Objects.requireNonNull(reference.groups().get(GROUP));
         assertThat(List.copyOf(group.pending().all().keySet()))
-                .as("nothing leaves a list by itself")
+                .as("no entry leaves a pending list without a request")
                 .isEqualTo(List.copyOf(open));
         outcomes.put(version, results);
         append(/* isSnapshot= */ false, requests.encode());

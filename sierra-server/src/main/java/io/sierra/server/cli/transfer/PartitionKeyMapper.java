@@ -13,9 +13,9 @@ import org.jspecify.annotations.Nullable;
  * Maps the partition keys of tagged streams in exports of older stores to the keys that a new store
  * derives from the tag.
  *
- * <p>An older store can have several streams with the same id but different keys. They would be
- * merged, so only the events of the first key are imported. This check takes 16 bytes per tagged
- * stream.
+ * <p>An older store can have several streams with the same id but different keys. The new store
+ * would merge these streams, so only the first of them is imported. This check takes 16 bytes per
+ * tagged stream.
  */
 final class PartitionKeyMapper {
     private static final long NONE = 0;
