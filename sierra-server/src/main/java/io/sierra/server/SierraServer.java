@@ -16,6 +16,7 @@ import io.sierra.server.groups.Groups;
 import io.sierra.server.info.InfoReport;
 import io.sierra.server.info.ServerFacts;
 import io.sierra.server.info.ServerMetrics;
+import io.sierra.server.internal.StateBudget;
 import io.sierra.server.retention.Retention;
 import io.sierra.server.retention.RetentionOptions;
 import io.sierra.server.spec.CommandTable;
@@ -91,7 +92,8 @@ public final class SierraServer implements AutoCloseable {
             SettingValues settings)
             throws IOException {
         CommandTable table = CommandTable.load();
-        ServerMetrics metrics = new ServerMetrics(table.names(), options.eventLoops());
+        StateBudget stateBudget = new StateBudget(options.memoryBytes());
+        ServerMetrics metrics = new ServerMetrics(table.names(), options.eventLoops(), stateBudget);
         AtomicInteger port = new AtomicInteger();
         ServerFacts facts =
                 ServerFacts.ofStart(port::get, options.maxConnections(), IoModel.best().name());
@@ -100,7 +102,15 @@ public final class SierraServer implements AutoCloseable {
 
         Commands commands =
                 new Commands(
-                        table, options, node::keyRule, facts, info, groups, retention, settings);
+                        table,
+                        options,
+                        node::keyRule,
+                        facts,
+                        info,
+                        groups,
+                        retention,
+                        settings,
+                        stateBudget);
         ClientListener listener =
                 ClientListener.start(
                         node, options, Access.open(node, access, table), metrics, commands, tls);

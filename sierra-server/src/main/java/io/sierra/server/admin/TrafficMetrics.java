@@ -46,13 +46,23 @@ final class TrafficMetrics {
         out.counter("sent_bytes", "Bytes sent to clients.", metrics.outputBytes());
         out.gauge(
                 "client_memory_bytes",
-                "Memory used by incomplete requests, unread replies and appends in flight.",
+                "Memory used by incomplete requests, unread replies, appends in flight and"
+                        + " server state.",
                 frontEnd.heldBytes());
         out.gauge(
                 "client_memory_limit_bytes",
                 "Limit on client memory, above which the server closes connections"
                         + " (limits.memory_bytes).",
                 frontEnd.memoryBytes());
+        out.gauge(
+                "state_memory_bytes",
+                "Estimated memory used by server state that outlives connections, such as consumer"
+                        + " groups.",
+                metrics.stateBudget().usedBytes());
+        out.gauge(
+                "state_memory_limit_bytes",
+                "Limit on the memory for server state: half of limits.memory_bytes.",
+                metrics.stateBudget().limitBytes());
         TlsContext tls = frontEnd.tls();
         if (tls != null) {
             out.gauge(

@@ -15,6 +15,7 @@ import io.sierra.server.groups.Groups;
 import io.sierra.server.info.InfoReport;
 import io.sierra.server.info.RecentTraffic;
 import io.sierra.server.info.ServerFacts;
+import io.sierra.server.internal.StateBudget;
 import io.sierra.server.resp.Arguments;
 import io.sierra.server.retention.Retention;
 import io.sierra.server.retention.RetentionOptions;
@@ -46,6 +47,7 @@ public final class Commands implements RequestHandler.Factory {
     private final WordOptions options;
     private final ServerFacts facts;
     private final SettingValues settings;
+    private final StateBudget stateBudget;
     private final InfoReport info;
     private final Groups groups;
     private final StreamGroups streamGroups;
@@ -74,10 +76,22 @@ public final class Commands implements RequestHandler.Factory {
             InfoReport info,
             Groups groups,
             RetentionOptions retentionOptions) {
-        this(table, options, keyRule, facts, info, groups, retentionOptions, SettingValues.NONE);
+        this(
+                table,
+                options,
+                keyRule,
+                facts,
+                info,
+                groups,
+                retentionOptions,
+                SettingValues.NONE,
+                new StateBudget(options.memoryBytes()));
     }
 
-    /** Also takes the settings that {@code CONFIG GET} returns. Not public API. */
+    /**
+     * Also takes the settings that {@code CONFIG GET} returns, and the state budget. Not public
+     * API.
+     */
     public Commands(
             CommandTable table,
             FrontEndOptions options,
@@ -86,7 +100,9 @@ public final class Commands implements RequestHandler.Factory {
             InfoReport info,
             Groups groups,
             RetentionOptions retentionOptions,
-            SettingValues settings) {
+            SettingValues settings,
+            StateBudget stateBudget) {
+        this.stateBudget = stateBudget;
         this.settings = settings;
         this.table = table;
         this.options =
@@ -127,6 +143,11 @@ public final class Commands implements RequestHandler.Factory {
     /** The settings that the server was started with. Not public API. */
     public SettingValues settings() {
         return settings;
+    }
+
+    /** Returns the budget for state that outlives connections. Not public API. */
+    public StateBudget stateBudget() {
+        return stateBudget;
     }
 
     public ServerFacts facts() {

@@ -30,7 +30,7 @@ public record FrontEnd(
             ServerMetrics metrics,
             RequestHandler.Factory commands,
             ByteBufAllocator allocator) {
-        MemoryBudget memory = new MemoryBudget(options.memoryBytes());
+        MemoryBudget memory = new MemoryBudget(options.memoryBytes(), metrics.stateBudget());
         return new FrontEnd(
                 options,
                 node,

@@ -8,7 +8,8 @@ import org.jspecify.annotations.Nullable;
  * A snapshot of the client listener's resource usage.
  *
  * @param queuedReads the number of reads waiting for a reader thread
- * @param heldBytes memory used by partial requests, unsent replies and in-flight appends
+ * @param heldBytes memory used by partial requests, unsent replies, in-flight appends and server
+ *     state
  * @param memoryBytes the limit for {@code heldBytes}
  * @param tls the server's TLS context, or null if TLS is disabled
  */

@@ -1,15 +1,16 @@
 package io.sierra.server.connection;
 
 import io.sierra.protocol.reply.Failure;
+import io.sierra.server.internal.StateBudget;
 import io.sierra.server.resp.RequestMemory;
-import io.sierra.storage.concurrent.Published;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.locks.LockSupport;
 
 /**
  * The memory limit that all connections share, for partial requests, unsent replies and pushes,
  * in-flight appends, and channel names. Per-connection limits alone cannot bound the memory of
- * thousands of connections.
+ * thousands of connections. Memory that the {@link StateBudget} holds counts against the same
+ * limit.
  *
  * <p>When the budget is exhausted, requests that need more memory are rejected, and connections
  * whose unsent replies keep growing are closed. Small requests are exempt, so that operators can
@@ -30,28 +31,33 @@ public final class MemoryBudget {
     private static final long PAUSE_NANOS = 50_000;
 
     private final long limitBytes;
+    private final StateBudget state;
     private final AtomicLong held = new AtomicLong();
 
     /** Bytes of replies and pushes that are queued for an event loop. */
     private final AtomicLong queuedBytes = new AtomicLong();
 
-    @Published private volatile boolean closed;
-
-    MemoryBudget(long limitBytes) {
+    MemoryBudget(long limitBytes, StateBudget state) {
         this.limitBytes = limitBytes;
+        this.state = state;
     }
 
     long heldBytes() {
-        return held.get();
+        return held.get() + state.usedBytes();
+    }
+
+    /** Returns the limit for connections, which is never less than half of the whole limit. */
+    private long connectionLimitBytes() {
+        return limitBytes - Math.min(state.usedBytes(), state.limitBytes());
     }
 
     public boolean isExceeded() {
-        return held.get() > limitBytes;
+        return held.get() > connectionLimitBytes();
     }
 
     /** Returns true if over half the budget is used, so that deferrable work should wait. */
     boolean isLow() {
-        return held.get() > limitBytes / 2;
+        return held.get() > connectionLimitBytes() / 2;
     }
 
     /** Returns the size from which metadata and payloads are streamed instead of copied. */
@@ -70,7 +76,7 @@ public final class MemoryBudget {
     }
 
     boolean hasRoom() {
-        return queuedBytes.get() <= limitBytes / QUEUED_FRACTION || closed;
+        return queuedBytes.get() <= limitBytes / QUEUED_FRACTION;
     }
 
     /** Adds bytes queued for an event loop. Negative when the event loop has drained them. */
@@ -80,7 +86,7 @@ public final class MemoryBudget {
 
     /** Unblocks all waiting threads, because the event loops are stopping. */
     void close() {
-        closed = true;
+        queuedBytes.set(Long.MIN_VALUE / 2); // no later result can use up this much room
     }
 
     /** Returns the failure for a request that is rejected for lack of memory. */
@@ -94,7 +100,7 @@ public final class MemoryBudget {
 
     private boolean tryTake(long lengthBytes) {
         long now = held.get();
-        while (now + lengthBytes <= limitBytes) {
+        while (now + lengthBytes <= connectionLimitBytes()) {
             if (held.compareAndSet(now, now + lengthBytes)) {
                 return true;
             }
@@ -121,7 +127,7 @@ public final class MemoryBudget {
             client = clientBytes;
             other = otherBytes;
             long now = change == 0 ? held.get() : held.addAndGet(change);
-            return asksForMore && now > limitBytes;
+            return asksForMore && now > connectionLimitBytes();
         }
 
         /** Reserves memory until the next {@link #hold} reports the actual usage. */

@@ -34,6 +34,7 @@ public final class InfoReport {
         add("Server", true, runtime::server);
         add("Clients", true, traffic::clients);
         add("Memory", true, runtime::memory);
+        add("Memory", true, traffic::memory);
         add(PERSISTENCE, true, store::persistence);
         add("Stats", true, traffic::stats);
         add("Stats", true, untrimmed::stats);

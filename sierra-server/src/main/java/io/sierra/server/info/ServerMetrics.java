@@ -1,5 +1,6 @@
 package io.sierra.server.info;
 
+import io.sierra.server.internal.StateBudget;
 import io.sierra.storage.concurrent.Published;
 import java.util.List;
 import java.util.Map;
@@ -15,6 +16,7 @@ public final class ServerMetrics {
 
     private final List<String> commandNames;
     private final List<LoopMetrics> loops;
+    private final StateBudget stateBudget;
     private final AtomicInteger connected = new AtomicInteger();
     private final LongAdder accepted = new LongAdder();
     private final LongAdder refused = new LongAdder();
@@ -26,11 +28,22 @@ public final class ServerMetrics {
 
     /** Creates the counters. Commands are identified by their index in the lower-case name list. */
     public ServerMetrics(List<String> commandNames, int loopCount) {
+        this(commandNames, loopCount, new StateBudget(/* memoryBytes= */ 0));
+    }
+
+    /** Also takes the server's budget for state. Not public API. */
+    public ServerMetrics(List<String> commandNames, int loopCount, StateBudget stateBudget) {
+        this.stateBudget = stateBudget;
         this.commandNames = List.copyOf(commandNames);
         this.loops =
                 Stream.generate(() -> new LoopMetrics(commandNames.size()))
                         .limit(loopCount)
                         .toList();
+    }
+
+    /** Returns the budget for state that outlives connections. Not public API. */
+    public StateBudget stateBudget() {
+        return stateBudget;
     }
 
     public LoopMetrics loop(int index) {

@@ -24,6 +24,11 @@ final class TrafficInfo {
         out.field("subscriptions", node.subscriptions().count());
     }
 
+    void memory(InfoWriter out) {
+        out.field("state_memory", metrics.stateBudget().usedBytes());
+        out.field("state_memory_limit", metrics.stateBudget().limitBytes());
+    }
+
     void stats(InfoWriter out) {
         out.field("total_connections_received", metrics.accepted());
         out.field("total_commands_processed", metrics.commands());

@@ -2,6 +2,7 @@ package io.sierra.server.connection;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.sierra.server.internal.StateBudget;
 import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.Test;
@@ -13,7 +14,7 @@ final class PushFlowTest {
     private static final int LOW_BYTES = 64 << 10;
     private static final int LIMIT_BYTES = 1 << 20;
 
-    private final MemoryBudget memory = new MemoryBudget(LIMIT_BYTES);
+    private final MemoryBudget memory = new MemoryBudget(LIMIT_BYTES, new StateBudget(LIMIT_BYTES));
     private final PushFlow flow = new PushFlow(memory);
     private final List<String> resumed = new ArrayList<>();
 

@@ -49,7 +49,9 @@ final class MetricsPageTest {
                             The `cause` of `sierradb_appends_backpressure_total` names the backlog: appends that await the bucket's thread (`writer_queue`) or a partition's leader (`router_queue`), entries that await a quorum (`uncommitted`), indexes that await the disk (`indexing`), or tombstones that await compaction (`tombstones`).
                             """),
                     new Section(
-                            "Connections and TLS", "connections|received_|sent_|client_|tls_", ""),
+                            "Connections and TLS",
+                            "connections|received_|sent_|client_|state_memory_|tls_",
+                            ""),
                     new Section(
                             "Storage and disk space",
                             "partitions|bucket_|segments|written_|sync_|disk_|mapped_|index_",
