@@ -1,5 +1,6 @@
 package io.sierra.protocol.id;
 
+import io.sierra.protocol.internal.Excerpt;
 import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
@@ -44,7 +45,7 @@ public final class StreamId {
             return "stream id must be between 1 and 255 bytes in length, but got "
                     + utf8.length
                     + " for '"
-                    + new String(utf8, StandardCharsets.UTF_8)
+                    + Excerpt.of(utf8)
                     + "'";
         }
         for (byte b : utf8) {

@@ -1,5 +1,6 @@
 package io.sierra.server.access;
 
+import io.sierra.protocol.internal.Excerpt;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -62,7 +63,7 @@ final class AclRuleParser {
             return rule.substring(0, 1);
         }
         boolean isRule = !rule.isEmpty() && RULE_PREFIXES.indexOf(rule.charAt(0)) >= 0;
-        return isAfterPassword && !isRule ? "..." : rule;
+        return isAfterPassword && !isRule ? "..." : Excerpt.of(rule);
     }
 
     private User apply(User user, byte[] rule, String text) throws RuleException {

@@ -1,5 +1,6 @@
 package io.sierra.server.commands;
 
+import io.sierra.protocol.internal.Excerpt;
 import io.sierra.server.connection.RefusedException;
 import io.sierra.server.connection.Request;
 import io.sierra.server.resp.Arguments;
@@ -45,7 +46,7 @@ public abstract class ImmediateCommand implements ServerCommand {
     protected static RefusedException unknownSubcommand(Arguments request) {
         return new RefusedException(
                 "ERR unknown subcommand '"
-                        + request.text(1)
+                        + Excerpt.of(request.bytes(1))
                         + "'. Try "
                         + request.upperCaseName()
                         + " HELP.");

@@ -1,8 +1,8 @@
 package io.sierra.server.commands;
 
+import io.sierra.protocol.internal.Excerpt;
 import io.sierra.server.resp.Arguments;
 import io.sierra.server.text.DidYouMean;
-import java.nio.charset.StandardCharsets;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
@@ -102,6 +102,6 @@ final class UnknownCommandError {
         while (length < Math.min(bytes.length, maxLength) && bytes[length] != 0) {
             length++;
         }
-        return new String(bytes, 0, length, StandardCharsets.UTF_8);
+        return Excerpt.prefix(bytes, length);
     }
 }

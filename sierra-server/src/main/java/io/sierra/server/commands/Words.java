@@ -5,6 +5,7 @@ import io.sierra.protocol.event.NewEvent;
 import io.sierra.protocol.id.KeyRule;
 import io.sierra.protocol.id.PartitionKey;
 import io.sierra.protocol.id.StreamId;
+import io.sierra.protocol.internal.Excerpt;
 import io.sierra.protocol.reply.Failure;
 import io.sierra.server.commands.internal.TagKeyParser;
 import io.sierra.server.connection.RefusedException;
@@ -15,7 +16,6 @@ import io.sierra.server.text.TimeText;
 import io.sierra.server.text.UnsignedNumber;
 import io.sierra.server.text.Utf8;
 import io.sierra.server.text.UuidParser;
-import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.UUID;
@@ -124,14 +124,8 @@ public final class Words {
         if (!Utf8.isValid(word)) {
             return ", but got bytes that are not valid UTF-8";
         }
-        int length = Math.min(word.length, MAX_QUOTED_LENGTH_BYTES);
-        while (length < word.length && (word[length] & 0xC0) == 0x80) {
-            length--; // do not split a UTF-8 sequence
-        }
-        String text = new String(word, 0, length, StandardCharsets.UTF_8);
-        return ", but got '"
-                + CONTROL.matcher(text).replaceAll(" ")
-                + (length < word.length ? "...'" : "'");
+        String text = Excerpt.of(word, MAX_QUOTED_LENGTH_BYTES);
+        return ", but got '" + CONTROL.matcher(text).replaceAll(" ") + "'";
     }
 
     /** Returns an {@code INVALIDARG} error. {@code problem} should name the argument. */
@@ -380,7 +374,7 @@ public final class Words {
         long millis = takeMillis(option);
         if (!TimeText.isOfEvents(millis)) {
             byte[] given = request.bytes(position - 1);
-            String text = new String(given, StandardCharsets.UTF_8);
+            String text = Excerpt.of(given);
             String unit = UnsignedNumber.isValid(given) ? " ms" : "";
             throw invalidArgument(option + " " + TimeText.outOfRange(text + unit));
         }

@@ -9,7 +9,10 @@ public final class RefusedException extends RuntimeException {
 
     private final String text;
 
-    /** Creates a rejection with the given error text, which starts with the error code. */
+    /**
+     * Creates a rejection with the given error text, which starts with the error code. Pass any
+     * argument of unlimited length through {@code Excerpt.of} before the text quotes it.
+     */
     public RefusedException(String text) {
         // A rejection is expected and only reported to the client, so omit the stack trace.
         super(

@@ -2,6 +2,7 @@ package io.sierra.server.resp;
 
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufUtil;
+import io.sierra.protocol.internal.Excerpt;
 import io.sierra.storage.read.StoredBytes;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -19,6 +20,9 @@ import org.jspecify.annotations.Nullable;
 public final class RespWriter {
     private static final int MAX_LONG_DIGITS = 20;
     private static final short CRLF = '\r' << 8 | '\n';
+
+    /** Bounds an error whose author did not shorten a quoted argument with {@link Excerpt}. */
+    private static final int MAX_ERROR_LENGTH = 4096;
 
     private final ByteBuf out;
     private final RespVersion version;
@@ -71,9 +75,12 @@ public final class RespWriter {
         line('+', text);
     }
 
-    /** Writes an error, replacing line breaks with spaces. {@code text} starts with the code. */
+    /**
+     * Writes an error, replacing line breaks with spaces and shortening a very long text. {@code
+     * text} starts with the code.
+     */
     public void error(String text) {
-        line('-', text);
+        line('-', Excerpt.ofMessage(text, MAX_ERROR_LENGTH));
     }
 
     /** Writes a map key or push type: a simple string in RESP3, a bulk string in RESP2. */

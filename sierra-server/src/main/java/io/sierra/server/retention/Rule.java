@@ -3,6 +3,7 @@ package io.sierra.server.retention;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.sierra.protocol.id.StreamId;
+import io.sierra.protocol.internal.Excerpt;
 import io.sierra.storage.internal.SnapshotStreamNaming;
 import java.util.Locale;
 import org.jspecify.annotations.Nullable;
@@ -66,7 +67,7 @@ public record Rule(String pattern, Keep keep, long count) {
         if (name.contains("*")) {
             throw new IllegalArgumentException(
                     "pattern must be a stream id, or a prefix with one * at its end, but got "
-                            + pattern);
+                            + Excerpt.of(pattern));
         }
         String problem = name.isEmpty() ? null : StreamId.problemWith(name.getBytes(UTF_8));
         if (problem != null) {

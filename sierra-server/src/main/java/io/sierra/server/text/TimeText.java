@@ -1,6 +1,6 @@
 package io.sierra.server.text;
 
-import java.math.BigInteger;
+import io.sierra.protocol.internal.Excerpt;
 import java.time.DateTimeException;
 import java.time.LocalDate;
 import java.time.LocalDateTime;
@@ -31,7 +31,6 @@ public final class TimeText {
 
     private static final Pattern DATE = Pattern.compile("\\d{4}-\\d\\d-\\d\\d");
     private static final Pattern NUMBER = Pattern.compile("\\d+");
-    private static final BigInteger LAST = BigInteger.valueOf(Long.MAX_VALUE);
 
     private TimeText() {}
 
@@ -42,7 +41,11 @@ public final class TimeText {
      */
     public static long millisOf(String text) {
         if (NUMBER.matcher(text).matches()) {
-            return new BigInteger(text).min(LAST).longValue();
+            try {
+                return Long.parseLong(text);
+            } catch (NumberFormatException _) {
+                return Long.MAX_VALUE;
+            }
         }
         try {
             if (DATE.matcher(text).matches()) {
@@ -56,12 +59,12 @@ public final class TimeText {
                 default ->
                         throw new IllegalArgumentException(
                                 "must have an offset, as in %s or 2024-05-06T07:08:09+02:00, not %s"
-                                        .formatted(EXAMPLE, text));
+                                        .formatted(EXAMPLE, Excerpt.of(text)));
             };
         } catch (DateTimeException | ArithmeticException e) { // overflow after the year 292278994
             throw new IllegalArgumentException(
                     "must be milliseconds since 1970 or a time like %s, not %s"
-                            .formatted(EXAMPLE, text),
+                            .formatted(EXAMPLE, Excerpt.of(text)),
                     e);
         }
     }

@@ -101,6 +101,14 @@ class RespWriterTest {
     }
 
     @Test
+    void veryLongError_keepsItsCodeAndItsEnd() {
+        String text = "ERR '" + "x".repeat(100_000) + "' is invalid";
+        String line = "-ERR '" + "x".repeat(2041) + "..." + "x".repeat(2034) + "' is invalid⏎";
+
+        expect(writer -> writer.error(text), line, line);
+    }
+
+    @Test
     void name_unsafeAsSimpleString_isWrittenAsBulkString() {
         expect(writer -> writer.name(utf8("s1")), "$2⏎s1⏎", "+s1⏎");
         expect(writer -> writer.name(utf8("OK")), "$2⏎OK⏎", "$2⏎OK⏎");

@@ -3,6 +3,7 @@ package io.sierra.server.commands.follow;
 import io.sierra.protocol.command.Command.Start;
 import io.sierra.protocol.command.SubscriptionOptions;
 import io.sierra.protocol.id.PartitionKey;
+import io.sierra.protocol.internal.Excerpt;
 import io.sierra.protocol.reply.Failure;
 import io.sierra.server.commands.internal.TagKeyParser;
 import io.sierra.server.text.DidYouMean;
@@ -39,7 +40,6 @@ final class ChannelOptions {
     private static final String WINDOW = "window=";
     private static final String KEY = "pk=";
     private static final List<String> ALL = List.of(FROM, WINDOW, KEY);
-    private static final int MAX_SHOWN = 128;
 
     private final String channel;
     private final String name;
@@ -106,8 +106,7 @@ final class ChannelOptions {
 
     /** Returns an error that quotes the channel name. */
     Failure refuse(String reason) {
-        String shown = channel.length() > MAX_SHOWN ? channel.substring(0, MAX_SHOWN) : channel;
-        return new Failure.InvalidArgument("channel '" + shown + "': " + reason);
+        return new Failure.InvalidArgument("channel '" + Excerpt.of(channel) + "': " + reason);
     }
 
     private static boolean isOption(String part) {
@@ -121,7 +120,7 @@ final class ChannelOptions {
                     return "did you mean "
                             + option
                             + " instead of '"
-                            + truncate(part)
+                            + Excerpt.of(part)
                             + "'? If this text is part of the stream id, append ?from=latest";
                 }
             }
@@ -172,7 +171,7 @@ final class ChannelOptions {
                 if (isNumber) {
                     window = UnsignedNumber.parseCut(bytes);
                 } else {
-                    problem = "expected number after window=, but got '" + truncate(value) + "'";
+                    problem = "expected number after window=, but got '" + Excerpt.of(value) + "'";
                 }
             }
             default -> {
@@ -180,7 +179,8 @@ final class ChannelOptions {
                 partitionKey = uuid == null ? TagKeyParser.parse(bytes) : PartitionKey.of(uuid);
                 isKeyOfTag = uuid == null && partitionKey != null;
                 if (partitionKey == null) {
-                    problem = "expected partition key after pk=, but got '" + truncate(value) + "'";
+                    problem =
+                            "expected partition key after pk=, but got '" + Excerpt.of(value) + "'";
                 }
             }
         }
@@ -191,12 +191,8 @@ final class ChannelOptions {
         try {
             return new Start.AtTime(TimeText.millisOf(time));
         } catch (IllegalArgumentException _) {
-            problem = "expected number or latest after from=, but got '" + truncate(time) + "'";
+            problem = "expected number or latest after from=, but got '" + Excerpt.of(time) + "'";
             return null;
         }
-    }
-
-    private static String truncate(String value) {
-        return value.length() > MAX_SHOWN ? value.substring(0, MAX_SHOWN) : value;
     }
 }

@@ -3,11 +3,11 @@ package io.sierra.server.commands.follow;
 import io.sierra.cluster.subscription.EventFilter;
 import io.sierra.protocol.command.Command.Subscribe;
 import io.sierra.protocol.id.KeyRule;
+import io.sierra.protocol.internal.Excerpt;
 import io.sierra.protocol.reply.Failure;
 import io.sierra.server.commands.push.EventChannel;
 import io.sierra.server.commands.push.EventMatcher;
 import io.sierra.server.commands.push.PushFormat;
-import java.nio.charset.StandardCharsets;
 
 /** The result of resolving a channel or pattern: a subscription, nothing, or an error. */
 sealed interface PubSubTarget {
@@ -64,8 +64,6 @@ sealed interface PubSubTarget {
         return new Refused(
                 new Failure.InvalidArgument(
                         "channel '%s' matches no partition: partition ids range from 0 to %d"
-                                .formatted(
-                                        new String(pattern, StandardCharsets.UTF_8),
-                                        partitionCount - 1)));
+                                .formatted(Excerpt.of(pattern), partitionCount - 1)));
     }
 }

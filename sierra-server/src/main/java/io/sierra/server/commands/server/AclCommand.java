@@ -1,5 +1,6 @@
 package io.sierra.server.commands.server;
 
+import io.sierra.protocol.internal.Excerpt;
 import io.sierra.server.access.Access;
 import io.sierra.server.access.Account;
 import io.sierra.server.access.RuleException;
@@ -89,7 +90,8 @@ public final class AclCommand extends ImmediateCommand {
         }
         Set<String> commands = access.commands().inCategory(request.text(2));
         if (commands == null) {
-            throw new RefusedException("ERR Unknown category '" + request.text(2) + "'");
+            throw new RefusedException(
+                    "ERR Unknown category '" + Excerpt.of(request.bytes(2)) + "'");
         }
         strings(commands, out);
     }

@@ -1,5 +1,6 @@
 package io.sierra.server.commands.server;
 
+import io.sierra.protocol.internal.Excerpt;
 import io.sierra.server.commands.Client;
 import io.sierra.server.commands.ImmediateCommand;
 import io.sierra.server.commands.follow.ClientSubscription;
@@ -75,7 +76,8 @@ public final class ClientCommand extends ImmediateCommand {
         String value = request.text(3);
         boolean isName = request.is(2, "LIB-NAME");
         if (!isName && !request.is(2, "LIB-VER")) {
-            throw new RefusedException("ERR Unrecognized option '" + request.text(2) + "'");
+            throw new RefusedException(
+                    "ERR Unrecognized option '" + Excerpt.of(request.bytes(2)) + "'");
         }
         requireWord(isName ? "lib-name" : "lib-ver", value);
         if (isName) {

@@ -1,5 +1,6 @@
 package io.sierra.server.commands.server;
 
+import io.sierra.protocol.internal.Excerpt;
 import io.sierra.server.access.Accounts;
 import io.sierra.server.connection.ClientConnection;
 import io.sierra.server.resp.Arguments;
@@ -89,13 +90,13 @@ final class ClientFilter {
             case "normal" -> conditions.add(client -> !client.session().listens());
             case "pubsub" -> conditions.add(client -> client.session().listens());
             case "master", "replica", "slave" -> conditions.add(_ -> false);
-            default -> reject("ERR Unknown client type '" + type + "'");
+            default -> reject("ERR Unknown client type '" + Excerpt.of(type) + "'");
         }
     }
 
     private void takeUser(String name) {
         if (accounts.find(name) == null) {
-            reject("ERR No such user '" + name + "'");
+            reject("ERR No such user '" + Excerpt.of(name) + "'");
         }
         conditions.add(client -> client.access().userName().equals(name));
     }

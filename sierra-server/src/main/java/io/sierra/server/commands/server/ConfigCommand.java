@@ -1,5 +1,6 @@
 package io.sierra.server.commands.server;
 
+import io.sierra.protocol.internal.Excerpt;
 import io.sierra.server.commands.Client;
 import io.sierra.server.commands.ImmediateCommand;
 import io.sierra.server.connection.FrontEnd;
@@ -70,7 +71,7 @@ public final class ConfigCommand extends ImmediateCommand {
                         "ERR CONFIG SET failed (possibly related to argument '%s') - can't set immutable config: change the configuration and restart the server"
                                 .formatted(request.text(i)));
             }
-            String problem = problemWith(name, value, request.text(i));
+            String problem = problemWith(name, value, Excerpt.of(request.bytes(i)));
             if (problem != null) {
                 throw new RefusedException(problem);
             }

@@ -1,5 +1,6 @@
 package io.sierra.server.commands.server;
 
+import io.sierra.protocol.internal.Excerpt;
 import io.sierra.server.commands.Client;
 import io.sierra.server.commands.ImmediateCommand;
 import io.sierra.server.commands.follow.ClientChannels;
@@ -45,7 +46,7 @@ public final class HelloCommand extends ImmediateCommand {
                 ClientCommand.requireName(name);
             } else {
                 throw new RefusedException(
-                        "ERR Syntax error in HELLO option '" + request.text(i) + "'");
+                        "ERR Syntax error in HELLO option '" + Excerpt.of(request.bytes(i)) + "'");
             }
         }
         boolean hasSubscriptions =

@@ -1,6 +1,7 @@
 package io.sierra.server.commands.workers;
 
 import io.sierra.protocol.id.StreamId;
+import io.sierra.protocol.internal.Excerpt;
 import io.sierra.server.commands.Client;
 import io.sierra.server.commands.Words;
 import io.sierra.server.commands.keys.EntryId;
@@ -55,7 +56,8 @@ public final class ClaimCommand extends WorkerCommand {
                 } else {
                     throw new RefusedException(
                             "ERR Unrecognized XCLAIM option '%s'"
-                                    .formatted(words.request().text(words.position())));
+                                    .formatted(
+                                            Excerpt.of(words.request().bytes(words.position()))));
                 }
             }
         }

@@ -1,6 +1,7 @@
 package io.sierra.server.commands.workers;
 
 import io.sierra.protocol.id.StreamId;
+import io.sierra.protocol.internal.Excerpt;
 import io.sierra.server.connection.RefusedException;
 import io.sierra.server.resp.RespWriter;
 import io.sierra.server.streams.Limit;
@@ -22,7 +23,8 @@ public final class GroupInfo {
     /** Returns Redis's error for a group that is missing from an existing stream. */
     public static RefusedException noSuchGroup(StreamId stream, String group) {
         return new RefusedException(
-                "NOGROUP No such consumer group '%s' for key name '%s'".formatted(group, stream));
+                "NOGROUP No such consumer group '%s' for key name '%s'"
+                        .formatted(Excerpt.of(group), stream));
     }
 
     /** Writes the reply to {@code XINFO GROUPS}. */

@@ -1,6 +1,7 @@
 package io.sierra.server.commands.workers;
 
 import io.sierra.protocol.id.StreamId;
+import io.sierra.protocol.internal.Excerpt;
 import io.sierra.server.commands.Client;
 import io.sierra.server.commands.Words;
 import io.sierra.server.commands.keys.EntryId;
@@ -89,7 +90,8 @@ public final class StreamGroupCommand extends WorkerCommand {
             }
         }
         throw new RefusedException(
-                "ERR unknown subcommand '%s'. Try XGROUP HELP.".formatted(words.request().text(1)));
+                "ERR unknown subcommand '%s'. Try XGROUP HELP."
+                        .formatted(Excerpt.of(words.request().bytes(1))));
     }
 
     private static ParsedSubcommand changeOf(Subcommand subcommand, GroupRequest request) {
@@ -117,7 +119,7 @@ public final class StreamGroupCommand extends WorkerCommand {
             } else {
                 throw new RefusedException(
                         "ERR unknown subcommand or wrong number of arguments for '%s'. Try XGROUP HELP."
-                                .formatted(words.request().text(1)));
+                                .formatted(Excerpt.of(words.request().bytes(1))));
             }
         }
         long entriesRead = given;
