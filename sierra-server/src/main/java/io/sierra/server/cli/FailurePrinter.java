@@ -2,6 +2,7 @@ package io.sierra.server.cli;
 
 import io.sierra.server.cli.tool.CommandFailedException;
 import io.sierra.server.config.SettingsException;
+import io.sierra.server.text.internal.ControlCharacters;
 import io.sierra.storage.WrongSettingException;
 import io.sierra.storage.io.UnreachableException;
 import java.io.IOException;
@@ -51,7 +52,7 @@ final class FailurePrinter {
         if (text == null) {
             failure.printStackTrace(err);
         } else {
-            err.println("sierradb: " + text);
+            err.println("sierradb: " + ControlCharacters.escapeEachLine(text));
         }
         err.flush();
     }

@@ -1,10 +1,10 @@
 package io.sierra.server.cli;
 
 import ch.qos.logback.classic.spi.ILoggingEvent;
-import ch.qos.logback.classic.spi.ThrowableProxyUtil;
 import ch.qos.logback.core.LayoutBase;
 import com.fasterxml.jackson.core.JsonFactory;
 import com.fasterxml.jackson.core.JsonGenerator;
+import io.sierra.server.text.internal.ControlCharacters;
 import java.io.IOException;
 import java.io.StringWriter;
 import java.io.UncheckedIOException;
@@ -21,15 +21,15 @@ final class JsonLogLayout extends LayoutBase<ILoggingEvent> {
             json.writeStringField("time", LogLayout.timeOf(event));
             json.writeStringField("level", event.getLevel().toString());
             json.writeStringField("logger", event.getLoggerName());
-            json.writeStringField("message", event.getFormattedMessage());
+            json.writeStringField("message", LogText.shorten(event.getFormattedMessage()));
             if (event.getThrowableProxy() != null) {
-                json.writeStringField(
-                        "exception", ThrowableProxyUtil.asString(event.getThrowableProxy()));
+                json.writeStringField("exception", LogText.stackTrace(event.getThrowableProxy()));
             }
             json.writeEndObject();
         } catch (IOException e) {
             throw new UncheckedIOException(e); // a StringWriter never fails
         }
-        return line.append('\n').toString();
+        // Jackson escapes only the control characters below U+0020.
+        return ControlCharacters.escape(line.toString()) + '\n';
     }
 }

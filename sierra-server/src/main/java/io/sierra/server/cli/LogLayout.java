@@ -2,15 +2,14 @@ package io.sierra.server.cli;
 
 import ch.qos.logback.classic.pattern.TargetLengthBasedClassNameAbbreviator;
 import ch.qos.logback.classic.spi.ILoggingEvent;
-import ch.qos.logback.classic.spi.ThrowableProxyUtil;
 import ch.qos.logback.core.LayoutBase;
 import java.time.LocalDateTime;
 import java.time.ZoneOffset;
 
 /**
- * Formats each log event as UTC time, level, logger and message, followed by any stack trace.
- * Logback's pattern layout is avoided because loading its classes takes over a tenth of an empty
- * server's startup time.
+ * Formats each log event as one line with UTC time, level, logger and message, followed by any
+ * stack trace. Logback's pattern layout is avoided because loading its classes takes over a tenth
+ * of an empty server's startup time.
  */
 final class LogLayout extends LayoutBase<ILoggingEvent> {
     private static final int LEVEL_LENGTH = 6;
@@ -27,9 +26,9 @@ final class LogLayout extends LayoutBase<ILoggingEvent> {
         String level = event.getLevel().toString();
         line.append(' ').append(level).repeat(' ', LEVEL_LENGTH - level.length());
         line.append(abbreviator.abbreviate(event.getLoggerName())).append(": ");
-        line.append(event.getFormattedMessage()).append(System.lineSeparator());
+        line.append(LogText.line(event.getFormattedMessage())).append(System.lineSeparator());
         if (event.getThrowableProxy() != null) {
-            line.append(ThrowableProxyUtil.asString(event.getThrowableProxy()));
+            line.append(LogText.stackTrace(event.getThrowableProxy()));
         }
         return line.toString();
     }

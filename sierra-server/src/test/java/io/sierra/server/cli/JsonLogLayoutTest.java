@@ -34,6 +34,20 @@ final class JsonLogLayoutTest {
     }
 
     @Test
+    void controlCharacters_areEscapedWithoutChangingTheMessage() throws Exception {
+        String message = "größe 客户 \\\u001b\u007f\u009b\u2028\u202e";
+        String line = line(message, null);
+
+        assertThat(line).contains("größe 客户 \\\\\\u001B\\u007f\\u009b\\u2028\\u202e");
+        assertThat(new JsonMapper().readTree(line).get("message").asText()).isEqualTo(message);
+    }
+
+    @Test
+    void longMessage_isShortened() {
+        assertThat(line("x".repeat(100_000), null)).hasSizeLessThan(9000);
+    }
+
+    @Test
     void stackTrace_isWrittenToExceptionField() throws Exception {
         String line = line("x", new IllegalStateException("b", new Exception("c")));
 

@@ -1,6 +1,7 @@
 package io.sierra.server.cli.store;
 
 import io.sierra.server.cli.tool.Progress;
+import io.sierra.server.text.internal.ControlCharacters;
 import io.sierra.storage.backup.BackupListener;
 import io.sierra.storage.backup.BackupManifest;
 import java.io.PrintWriter;
@@ -27,7 +28,7 @@ final class BackupProgress implements BackupListener {
 
         void add(String line) {
             if (++count <= MAX_LINES) {
-                first.add(line);
+                first.add(ControlCharacters.escape(line));
             }
         }
 
@@ -69,7 +70,7 @@ final class BackupProgress implements BackupListener {
     public void damaged(String problem) {
         corruptionCount++;
         progress.clear();
-        err.println("corrupt: " + problem);
+        err.println("corrupt: " + ControlCharacters.escape(problem));
         err.flush();
     }
 

@@ -4,6 +4,7 @@ import com.fasterxml.jackson.databind.ObjectMapper;
 import com.fasterxml.jackson.databind.PropertyNamingStrategies;
 import com.fasterxml.jackson.databind.json.JsonMapper;
 import io.sierra.server.cli.tool.Progress;
+import io.sierra.server.text.internal.ControlCharacters;
 import io.sierra.storage.check.CheckCounts;
 import io.sierra.storage.check.CheckListener;
 import io.sierra.storage.check.Finding;
@@ -68,11 +69,15 @@ final class CheckReport implements CheckListener {
         }
         findings.add(finding);
         if (!json) {
-            progress.clear();
-            out.println(label(finding) + ": " + finding.problem());
-            finding.lostLines().forEach(lost -> out.println("  lost: " + lost));
-            out.flush();
+            print(label(finding) + ": " + finding.problem());
+            finding.lostLines().forEach(lost -> print("  lost: " + lost));
         }
+    }
+
+    private void print(String line) {
+        progress.clear();
+        out.println(ControlCharacters.escape(line));
+        out.flush();
     }
 
     private static String label(Finding finding) {
@@ -87,9 +92,7 @@ final class CheckReport implements CheckListener {
     public synchronized void noted(String note) {
         notes.add(note);
         if (!json) {
-            progress.clear();
-            out.println("note: " + note);
-            out.flush();
+            print("note: " + note);
         }
     }
 

@@ -3,6 +3,7 @@ package io.sierra.server.cli.store;
 import io.sierra.server.cli.tool.Progress;
 import io.sierra.server.config.Host;
 import io.sierra.server.config.SettingsException;
+import io.sierra.server.text.internal.ControlCharacters;
 import io.sierra.storage.backup.BackupTarget;
 import io.sierra.storage.check.StoreCheck;
 import io.sierra.storage.check.StoreFiles;
@@ -71,10 +72,14 @@ final class RepairCommand extends StoreCommand {
                 StoreFiles store = MetaPatcher.open(directory, Optional.ofNullable(backups))) {
             lock(store);
             RepairPlan plan = plan(store, Optional.ofNullable(backups));
-            List<String> lines = new RepairReport(store, plan).lines();
+            List<String> lines =
+                    new RepairReport(store, plan)
+                            .lines().stream().map(ControlCharacters::escape).toList();
             if (plan.isEmpty() && plan.lost().isEmpty()) {
                 out().println("there is nothing to repair");
-                plan.problems().forEach(problem -> out().println("note: " + problem));
+                plan.problems()
+                        .forEach(problem ->
+                                out().println("note: " + ControlCharacters.escape(problem)));
                 out().flush();
                 return 0;
             }

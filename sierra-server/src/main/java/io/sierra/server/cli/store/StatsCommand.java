@@ -6,6 +6,7 @@ import com.fasterxml.jackson.databind.json.JsonMapper;
 import io.sierra.server.cli.tool.Progress;
 import io.sierra.server.config.Host;
 import io.sierra.server.config.SettingsException;
+import io.sierra.server.text.internal.ControlCharacters;
 import io.sierra.storage.Features;
 import io.sierra.storage.check.StoreFiles;
 import io.sierra.storage.stats.StatsReader;
@@ -136,7 +137,9 @@ final class StatsCommand extends StoreCommand {
             out.printf("%n%9s %14s  %s%n", "partition", "events", "stream");
         }
         for (StreamStats stream : stats.largestStreams()) {
-            out.printf("%9d %,14d  %s%n", stream.partitionId(), stream.events(), stream.name());
+            out.printf(
+                    "%9d %,14d  %s%n",
+                    stream.partitionId(), stream.events(), ControlCharacters.escape(stream.name()));
         }
     }
 

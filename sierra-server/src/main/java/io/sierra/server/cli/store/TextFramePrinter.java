@@ -9,6 +9,7 @@ import static io.sierra.server.cli.store.FrameFieldFormatter.time;
 import static io.sierra.server.cli.store.FrameFieldFormatter.transactionId;
 
 import io.sierra.server.cli.tool.JsonText;
+import io.sierra.server.text.internal.ControlCharacters;
 import io.sierra.storage.check.Damage;
 import io.sierra.storage.segment.Checkpoint;
 import io.sierra.storage.segment.FrameReader;
@@ -119,7 +120,7 @@ final class TextFramePrinter implements FramePrinter {
     /** Returns the bytes as text if they are printable UTF-8, otherwise as base64. */
     private static String text(byte[] bytes) {
         return JsonText.decode(bytes)
-                .filter(text -> text.chars().noneMatch(Character::isISOControl))
+                .filter(text -> !ControlCharacters.occurIn(text))
                 .orElseGet(() ->
                         "base64 "
                                 + new String(

@@ -7,6 +7,7 @@ import io.sierra.protocol.id.OwnEvents;
 import io.sierra.server.access.Access;
 import io.sierra.server.cli.tool.CommandFailedException;
 import io.sierra.server.groups.PositionStreams;
+import io.sierra.server.text.internal.ControlCharacters;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -130,7 +131,11 @@ final class CheckpointImporter {
             ExportedCheckpoint state = ExportedCheckpoint.of(item.event());
             String unprocessed = state == null ? "" : describeUnprocessed(state);
             if (!unprocessed.isEmpty() && !hasOwnCheckpoint(item.event(), link)) {
-                unfinished.add("%n  %s (%s)".formatted(item.event().stream(), unprocessed));
+                unfinished.add(
+                        "%n  %s (%s)"
+                                .formatted(
+                                        ControlCharacters.escape(item.event().stream()),
+                                        unprocessed));
             }
         }
         if (!unfinished.isEmpty()) {
@@ -169,7 +174,8 @@ final class CheckpointImporter {
             boolean isFinished = describeUnprocessed(state).isEmpty();
             if (hasOwnCheckpoint(line, link)) {
                 warn.accept(
-                        line.stream() + " already has checkpoints in this store, which are kept");
+                        ControlCharacters.escape(line.stream())
+                                + " already has checkpoints in this store, which are kept");
             } else if (isFinished || unfinished != null) {
                 boolean isAtEnd = isFinished || unfinished == ResumePosition.END;
                 byte[] payload =

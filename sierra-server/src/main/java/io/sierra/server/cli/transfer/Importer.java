@@ -2,6 +2,7 @@ package io.sierra.server.cli.transfer;
 
 import io.sierra.protocol.id.KeyRule;
 import io.sierra.server.cli.tool.Progress;
+import io.sierra.server.text.internal.ControlCharacters;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -283,7 +284,7 @@ final class Importer implements AutoCloseable {
 
     private boolean reportBad(EventFile.Location location, String reason) {
         failed++;
-        warn(location + ": " + reason);
+        warn(location + ": " + ControlCharacters.escape(reason));
         return options.skipsBad();
     }
 

@@ -2,6 +2,7 @@ package io.sierra.server.cli.transfer;
 
 import io.sierra.client.resp.RespValue;
 import io.sierra.protocol.id.StreamId;
+import io.sierra.server.text.internal.ControlCharacters;
 import io.sierra.storage.erase.Expiry;
 import io.sierra.storage.internal.SnapshotStreamNaming;
 import java.io.IOException;
@@ -27,6 +28,7 @@ record StreamRef(String name, @Nullable UUID partitionKey) {
                         .map(StreamRef::name)
                         .sorted()
                         .limit(MAX_LISTED)
+                        .map(ControlCharacters::escape)
                         .map("%n  %s"::formatted)
                         .collect(Collectors.joining());
         int more = streams.size() - MAX_LISTED;
