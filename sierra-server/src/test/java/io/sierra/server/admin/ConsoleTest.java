@@ -214,6 +214,21 @@ final class ConsoleTest {
     }
 
     @Test
+    void copiedCommand_escapesGlobAndControlCharacters() {
+        browser.open(server.page() + "#/events?prefix=a%5Cb%5B1%5D*%3F'%03z&find=a%5Cb");
+        browser.await(".events .said", "updating live");
+
+        browser.evaluate("navigator.clipboard.writeText = async text => { window.copied = text; }");
+        browser.click(".events .buttons button:last-child");
+        browser.await(".events .buttons", "Copied");
+
+        assertThat(browser.evaluate("copied"))
+                .endsWith(
+                        " 'sierra:stream:a\\\\b\\[1\\]\\*\\?'\\'''$'\\x03''z*?from=0'"
+                                + " | grep --line-buffered -iF -e 'a\\b' -e 'a\\\\b'");
+    }
+
+    @Test
     void eventList_showsStoredEventsAndUpdatesLive() throws IOException {
         try (RespClient client = server.client()) {
             client.call("EAPPEND", "live-0", "Wanted", "PAYLOAD", "before");

@@ -3,7 +3,7 @@ import {element} from './dom.js';
 const SHOWN_MILLIS = 1500;
 
 /** Characters that no shell changes, so that a word of them needs no quotes. */
-const PLAIN = /^[\w./:@%+,=-]+$/;
+const PLAIN = /^(?!=)[\w./:@%+,=-]+$/;
 
 /**
  * A button that copies a text.
@@ -62,8 +62,9 @@ export function redisCli(session, ...words) {
         ...session.user ? ['--user', session.user, '--askpass'] : [], ...words].map(quoted).join(' ');
 }
 
-/** A word as a shell takes it. */
+/** A word as a shell takes it. Control characters are escaped, because a terminal acts on them when they are pasted. */
 export function quoted(word) {
     const text = String(word);
-    return PLAIN.test(text) ? text : `'${text.replaceAll("'", "'\\''")}'`;
+    const escape = (controls) => `'$'${encodeURIComponent(controls).replaceAll('%', '\\x')}''`;
+    return PLAIN.test(text) ? text : `'${text.replaceAll("'", "'\\''").replace(/\p{Cc}+/gu, escape)}'`;
 }

@@ -230,11 +230,14 @@ export class EventsView {
     #asCommand() {
         const {prefix, names, find, since} = this.#scope(Object.fromEntries(this.#place.options));
         const from = `?from=${since === null ? 0 : new Date(since).toISOString()}`;
+        const literalPrefix = prefix?.replace(/[*?[\]\\]/g, '\\$&');
         const command = redisCli(this.#session,
-            ...prefix ? ['PSUBSCRIBE', `sierra:stream:${prefix}*${from}`] : ['SUBSCRIBE', `sierra:all${from}`]);
+            ...prefix ? ['PSUBSCRIBE', `sierra:stream:${literalPrefix}*${from}`] : ['SUBSCRIBE', `sierra:all${from}`]);
         const ofNames = names.flatMap((name) => ['-e', `"event_name":${JSON.stringify(name)}`]);
+        // A message contains JSON payloads verbatim, and all other text as JSON strings.
+        const ofText = [...new Set(find ? [find, JSON.stringify(find).slice(1, -1)] : [])].flatMap((form) => ['-e', form]);
         return [command, ...names.length ? [`grep --line-buffered -F ${ofNames.map(quoted).join(' ')}`] : [],
-            ...find ? [`grep --line-buffered -iF -e ${quoted(find)}`] : []].join(' | ');
+            ...find ? [`grep --line-buffered -iF ${ofText.map(quoted).join(' ')}`] : []].join(' | ');
     }
 
     #row(index) {
