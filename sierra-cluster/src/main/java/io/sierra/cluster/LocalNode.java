@@ -294,6 +294,11 @@ public final class LocalNode implements Node {
     }
 
     @Override
+    public int guaranteedReplicas() {
+        return writers.guaranteedReplicas();
+    }
+
+    @Override
     public String stall() {
         return writers.stall();
     }

@@ -198,6 +198,14 @@ public interface Node extends AutoCloseable {
         return -1;
     }
 
+    /**
+     * Returns a lower bound on the number of replicas, including the leader, that store each
+     * committed event of any partition. Never blocks.
+     */
+    default int guaranteedReplicas() {
+        return 1;
+    }
+
     /** Returns the status of the cluster; null if standalone. */
     default @Nullable ClusterStatus clusterStatus() {
         return null;

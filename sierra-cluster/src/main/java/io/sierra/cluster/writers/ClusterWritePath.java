@@ -446,6 +446,16 @@ final class ClusterWritePath implements Writers, PeerTransport.Listener {
     }
 
     @Override
+    public int guaranteedReplicas() {
+        MembershipSnapshot nodes = manager.nodes();
+        int replicas = Integer.MAX_VALUE;
+        for (int id = 0; id < partitioning.partitionCount(); id++) {
+            replicas = Math.min(replicas, nodes.guaranteedReplicas(known.viewOf(id)));
+        }
+        return replicas;
+    }
+
+    @Override
     public int leaderElsewhere(int partitionId) {
         int leader = known.leaderOf(partitionId);
         return leader == options.nodeIndex() ? PartitionTable.NOBODY : leader;

@@ -2,6 +2,7 @@ package io.sierra.cluster.writers;
 
 import io.sierra.cluster.ClusterStatus;
 import io.sierra.cluster.membership.Placement;
+import io.sierra.cluster.replica.PartitionView;
 import java.util.List;
 import java.util.Set;
 import java.util.UUID;
@@ -25,6 +26,20 @@ record MembershipSnapshot(
         List<Integer> missing,
         @Nullable Placement placement,
         boolean isRoomAnywhere) {
+
+    /**
+     * Returns the size of a partition's quorum, or the number of its voters that are up if that is
+     * smaller. While the voters change, the smallest possible quorum counts: the last voter added
+     * may lack earlier events until its configuration is committed, and the view may not show yet
+     * that voters beyond the replication factor have been removed.
+     */
+    int guaranteedReplicas(PartitionView view) {
+        boolean isCommitted = view.confirmedIndex() >= view.configurationIndex();
+        int voterCount = Math.min(view.voters().size() - (isCommitted ? 0 : 1), replicationFactor);
+        List<Integer> up = thatAreUp();
+        long upCount = view.voters().stream().filter(voter -> up.contains(voter.node())).count();
+        return Math.clamp(upCount, 1, Math.max(0, voterCount) / 2 + 1);
+    }
 
     List<Integer> thatAreUp() {
         return members.stream()

@@ -90,6 +90,11 @@ public interface Writers extends AutoCloseable {
         return -1;
     }
 
+    /** See {@link Node#guaranteedReplicas}. */
+    default int guaranteedReplicas() {
+        return 1;
+    }
+
     Connectivity connectivity();
 
     /** See {@link Node#stall}. */

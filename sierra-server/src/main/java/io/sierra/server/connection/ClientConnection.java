@@ -316,6 +316,11 @@ public final class ClientConnection extends ChannelInboundHandlerAdapter {
         return sequencer.hasAppends();
     }
 
+    /** Returns true if an append is in flight, or has an unknown outcome and was not retried. */
+    public boolean hasUncertainAppends() {
+        return sequencer.hasUncertainAppends();
+    }
+
     public boolean hasReads() {
         return reads.hasReads();
     }

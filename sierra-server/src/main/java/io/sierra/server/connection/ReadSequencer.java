@@ -1,6 +1,7 @@
 package io.sierra.server.connection;
 
 import io.sierra.protocol.reply.AppendResult.Appended;
+import io.sierra.protocol.reply.AppendResult.Refused;
 import io.sierra.storage.concurrent.OwnedBy;
 import java.util.ArrayDeque;
 import java.util.HashMap;
@@ -39,6 +40,9 @@ final class ReadSequencer {
 
     private int heldReads;
 
+    /** The value of {@link #lastSubmitted} when an outcome was last unknown; 0 once retried. */
+    private long uncertainUpTo;
+
     ReadSequencer(IntToLongFunction visibleEnd) {
         this.visibleEnd = visibleEnd;
     }
@@ -74,12 +78,25 @@ final class ReadSequencer {
         return !appends.isEmpty();
     }
 
+    /**
+     * Returns true if an append is in flight or has an unknown outcome. An unknown outcome counts
+     * until an append succeeds that was submitted after the error, and so could be the retry.
+     */
+    boolean hasUncertainAppends() {
+        return hasAppends() || uncertainUpTo > 0;
+    }
+
     /** Marks waiting reads as ready once all their preceding appends have finished. */
     void onAppendDone() {
         PendingAppend first = appends.peek();
         while (first != null && first.isDone()) {
             appends.remove();
             finishedUpTo++;
+            if (first.result() instanceof Refused(var failure)) {
+                uncertainUpTo = failure.isOutcomeUnknown() ? lastSubmitted : uncertainUpTo;
+            } else if (finishedUpTo > uncertainUpTo) {
+                uncertainUpTo = 0;
+            }
             releaseReads(first);
             first = appends.peek();
         }

@@ -8,6 +8,7 @@ import io.sierra.cluster.ScrubStatus;
 import io.sierra.cluster.subscription.Connectivity;
 import io.sierra.cluster.subscription.Subscriptions;
 import io.sierra.protocol.id.Partitioning;
+import io.sierra.protocol.reply.AppendResult.Refused;
 import io.sierra.protocol.reply.Failure;
 import io.sierra.storage.agent.AppendRequest;
 import io.sierra.storage.agent.AppendSink;
@@ -50,6 +51,8 @@ public final class FakeNode implements Node {
     private volatile boolean closed;
     private volatile String bucketState = "writable";
     private volatile String stall = "";
+    private volatile @Nullable Failure appendFailure;
+    private volatile int guaranteedReplicas = 1;
 
     /** Simulates the leaders' read index replies; null if local reads are always current. */
     private volatile @Nullable ObjIntConsumer<LatestEnd> leaders;
@@ -120,6 +123,20 @@ public final class FakeNode implements Node {
     /** Rejects appends with the given failure, or accepts them again if it is null. */
     public void refuseAppendsWith(@Nullable Failure failure) {
         rejection = failure;
+    }
+
+    /** Fails accepted appends with the given failure, or stores them again if it is null. */
+    public void failAppendsWith(@Nullable Failure failure) {
+        appendFailure = failure;
+    }
+
+    public void guaranteeReplicas(int replicas) {
+        guaranteedReplicas = replicas;
+    }
+
+    @Override
+    public int guaranteedReplicas() {
+        return guaranteedReplicas;
     }
 
     public void failDisk() {
@@ -248,7 +265,11 @@ public final class FakeNode implements Node {
         Set<AppendSink> sinks = new HashSet<>();
         for (AppendRequest request : batch) {
             FakePartition partition = partitions.get(partitionOf(request));
-            request.sink().completed(request, partition.append(request));
+            Failure failure = appendFailure;
+            request.sink()
+                    .completed(
+                            request,
+                            failure == null ? partition.append(request) : new Refused(failure));
             sinks.add(request.sink());
         }
         sinks.forEach(AppendSink::flush);
