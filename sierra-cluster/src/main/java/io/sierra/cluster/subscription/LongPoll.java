@@ -327,6 +327,7 @@ public final class LongPoll {
         private void watch() {
             watching = true;
             owner.onWaiting(LongPoll.this, true);
+            listener.onWaiting();
             sources.watch();
         }
 

@@ -34,6 +34,9 @@ public interface PollListener {
     @Deprecated
     default void onEnd() {}
 
+    /** Called at most once, when the poll has found no events and begins to wait. */
+    default void onWaiting() {}
+
     /** Called when the poll fails. Events received earlier must be discarded. */
     void onFailure(Failure failure);
 

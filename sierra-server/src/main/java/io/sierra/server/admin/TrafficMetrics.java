@@ -116,8 +116,8 @@ final class TrafficMetrics {
         out.gauge("subscriptions", "Number of active subscriptions.", node.subscriptions().count());
         out.gauge(
                 "polls_waiting",
-                "Number of EREAD and EPREAD commands that are blocked waiting for events.",
-                node.subscriptions().waitingPolls());
+                "Number of connections that are blocked in EREAD, EPREAD, XREAD or XREADGROUP.",
+                metrics.blocked());
         out.counter(
                 "pushed_events",
                 "Number of events pushed to subscriptions.",

@@ -4,6 +4,7 @@ import io.sierra.server.internal.StateBudget;
 import io.sierra.storage.concurrent.Published;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -18,6 +19,7 @@ public final class ServerMetrics {
     private final List<LoopMetrics> loops;
     private final StateBudget stateBudget;
     private final AtomicInteger connected = new AtomicInteger();
+    private final Set<Long> blocked = ConcurrentHashMap.newKeySet();
     private final LongAdder accepted = new LongAdder();
     private final LongAdder refused = new LongAdder();
     private final Map<String, LongAdder> errors = new ConcurrentHashMap<>();
@@ -68,6 +70,24 @@ public final class ServerMetrics {
 
     public int connected() {
         return connected.get();
+    }
+
+    /** Records that a connection has begun or ceased to wait in a blocking read. */
+    public void setBlocked(long connectionId, boolean isBlocked) {
+        if (isBlocked) {
+            blocked.add(connectionId);
+        } else {
+            blocked.remove(connectionId);
+        }
+    }
+
+    public boolean isBlocked(long connectionId) {
+        return blocked.contains(connectionId);
+    }
+
+    /** Returns the number of connections that wait in a blocking read. */
+    public int blocked() {
+        return blocked.size();
     }
 
     /** Counts an error reply by its code, which is the first word of the text. */

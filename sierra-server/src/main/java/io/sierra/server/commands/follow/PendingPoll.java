@@ -63,6 +63,15 @@ final class PendingPoll extends EncodedReply implements PollListener {
     }
 
     @Override
+    public void onWaiting() {
+        setBlocked(true);
+    }
+
+    private void setBlocked(boolean isBlocked) {
+        frontEnd.metrics().setBlocked(connection().session().id(), isBlocked);
+    }
+
+    @Override
     public boolean onEvent(int index, EventView event) {
         return page().add(index, event);
     }
@@ -110,6 +119,7 @@ final class PendingPoll extends EncodedReply implements PollListener {
 
     @Override
     public void onCancelled() {
+        setBlocked(false);
         releasePage();
     }
 
@@ -122,6 +132,7 @@ final class PendingPoll extends EncodedReply implements PollListener {
     }
 
     private void report() {
+        setBlocked(false);
         CompletionQueue completions = connection().completions();
         completions.completed(this);
         completions.flush();

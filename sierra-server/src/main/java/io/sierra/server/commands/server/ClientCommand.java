@@ -7,6 +7,7 @@ import io.sierra.server.commands.follow.ClientSubscription;
 import io.sierra.server.connection.ClientConnection;
 import io.sierra.server.connection.RefusedException;
 import io.sierra.server.connection.Session;
+import io.sierra.server.info.ServerMetrics;
 import io.sierra.server.resp.Arguments;
 import java.util.Comparator;
 import java.util.List;
@@ -34,7 +35,12 @@ public final class ClientCommand extends ImmediateCommand {
             case "SETINFO" -> setInfo(request, client);
             case "INFO" -> {
                 ClientConnection self = client.connection();
-                client.reply().verbatim(describe(self, subscriptionsOf(self::equals, client)));
+                client.reply()
+                        .verbatim(
+                                describe(
+                                        self,
+                                        subscriptionsOf(self::equals, client),
+                                        client.frontEnd().metrics()));
             }
             case "LIST" -> list(request, client);
             case "KILL" -> kill(request, client);
@@ -96,7 +102,9 @@ public final class ClientCommand extends ImmediateCommand {
                 .verbatim(
                         matching(filter, client)
                                 .sorted(Comparator.comparingLong(c -> c.session().id()))
-                                .map(target -> describe(target, subscriptions))
+                                .map(target ->
+                                        describe(
+                                                target, subscriptions, client.frontEnd().metrics()))
                                 .collect(Collectors.joining()));
     }
 
@@ -161,8 +169,12 @@ public final class ClientCommand extends ImmediateCommand {
     }
 
     private static String describe(
-            ClientConnection client, Map<ClientConnection, LongSummaryStatistics> subscriptions) {
+            ClientConnection client,
+            Map<ClientConnection, LongSummaryStatistics> subscriptions,
+            ServerMetrics metrics) {
         Session session = client.session();
+        String flags =
+                (session.listens() ? "P" : "") + (metrics.isBlocked(session.id()) ? "b" : "");
         LongSummaryStatistics sent =
                 subscriptions.getOrDefault(client, new LongSummaryStatistics());
         return ("id=" + session.id())
@@ -171,7 +183,7 @@ public final class ClientCommand extends ImmediateCommand {
                 + (" fd=0 name=" + session.name())
                 + (" age=" + session.ageSeconds())
                 + (" idle=" + session.idleSeconds())
-                + (" flags=" + (session.listens() ? "P" : "N"))
+                + (" flags=" + (flags.isEmpty() ? "N" : flags))
                 + (" db=0 sub=" + session.channels() + " psub=" + session.patterns())
                 + (" ssub=0 multi=" + session.queuedCommands())
                 + " qbuf=0 qbuf-free=0 argv-mem=0"
