@@ -11,13 +11,20 @@ import org.jspecify.annotations.Nullable;
  *
  * @param words the command as the client sent it
  * @param answer writes a custom reply for the appended events; null to use the request's reply
+ * @param alone replaces {@code request} if the client appends nothing; null to keep the request
  */
 record QueuedCommand(
         CommandEntry command,
         Arguments words,
         Request request,
-        @Nullable Consumer<@Nullable Appended> answer) {
+        @Nullable Consumer<@Nullable Appended> answer,
+        @Nullable Request alone) {
     QueuedCommand(CommandEntry command, Arguments words, Request request) {
-        this(command, words, request, /* answer= */ null);
+        this(command, words, request, /* answer= */ null, /* alone= */ null);
+    }
+
+    /** Returns the command as it runs in a transaction that appends nothing. */
+    QueuedCommand withoutEvents() {
+        return alone == null ? this : new QueuedCommand(command, words, alone);
     }
 }

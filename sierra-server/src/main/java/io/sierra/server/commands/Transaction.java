@@ -2,21 +2,25 @@ package io.sierra.server.commands;
 
 import io.sierra.protocol.command.Command;
 import io.sierra.protocol.reply.AppendResult.Appended;
+import io.sierra.server.commands.internal.PreparedCommand;
 import io.sierra.server.connection.KnownCommand;
 import io.sierra.server.connection.RefusedException;
 import io.sierra.server.connection.Request;
 import io.sierra.server.connection.Session;
 import io.sierra.server.resp.Arguments;
 import io.sierra.storage.concurrent.OwnedBy;
+import java.util.List;
 import java.util.Objects;
 import java.util.function.Consumer;
+import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
 /**
  * A client's MULTI/EXEC state. Many libraries wrap every pipeline in a transaction.
  *
  * <p>EXEC first appends all events of the transaction atomically, like EMAPPEND. It then executes
- * the other commands and returns an array of all replies. A rejected transaction has no effect.
+ * the other commands and returns an array of all replies. A rejected transaction has no effect. A
+ * transaction without events or checks appends nothing, and runs XACK like any other command.
  */
 @OwnedBy(OwnedBy.Role.EVENT_LOOP)
 public final class Transaction {
@@ -67,25 +71,48 @@ public final class Transaction {
     }
 
     /**
-     * Queues a command whose event the server generated, and replies {@code QUEUED}.
+     * Queues a command whose event the server generated, and replies {@code QUEUED}. Not public
+     * API.
      *
      * @param append null if there is nothing to append; ignored if its event id is already queued
-     * @param answer writes the command's reply within EXEC, given the append result
      */
     public void addPrepared(
             CommandEntry command,
             Arguments words,
             Command.@Nullable Append append,
+            PreparedCommand prepared) {
+        Request alone = new Request.Follow(List.of(), IntStream::empty, prepared::runAlone);
+        addPrepared(command, words, append, prepared::answer, alone);
+        Objects.requireNonNull(queue).hold(prepared.heldBytes());
+    }
+
+    /**
+     * @deprecated Use the overload that takes a {@link PreparedCommand}.
+     */
+    @Deprecated
+    public void addPrepared(
+            CommandEntry command,
+            Arguments words,
+            Command.@Nullable Append append,
             Consumer<@Nullable Appended> answer) {
+        addPrepared(command, words, append, answer, /* alone= */ null);
+    }
+
+    private void addPrepared(
+            CommandEntry command,
+            Arguments words,
+            Command.@Nullable Append append,
+            Consumer<@Nullable Appended> answer,
+            @Nullable Request alone) {
         try {
-            add(
-                    append == null
-                                    || !Objects.requireNonNull(queue)
-                                            .registerPrepared(append.event())
-                            ? new QueuedCommand(
-                                    command, words, new Request.Now(() -> answer.accept(null)))
-                            : new QueuedCommand(
-                                    command, words, new Request.Append(append), answer));
+            if (client.frontEnd().memory().isExceeded()) {
+                throw new RefusedException(client.frontEnd().memory().full());
+            }
+            Request request =
+                    append != null && Objects.requireNonNull(queue).registerPrepared(append.event())
+                            ? new Request.Append(append)
+                            : new Request.Now(() -> answer.accept(null));
+            add(new QueuedCommand(command, words, request, answer, alone));
             client.reply().simple("QUEUED");
         } catch (RefusedException e) {
             refuse(e.text());
@@ -128,7 +155,9 @@ public final class Transaction {
         }
         Command.Write write = open.write();
         return (open.isOfOneInstant() && client.connection().hasAppends())
-                || (write != null && client.mustWait(write));
+                || (write == null
+                        ? open.hasPrepared() && client.hasRequestsUnderWay()
+                        : client.mustWait(write));
     }
 
     public void execute() {
@@ -143,7 +172,10 @@ public final class Transaction {
         }
         Command.Write write = sent.write();
         if (write == null) {
-            reply.write(sent.commands(), client.session().version(), /* stored= */ null);
+            reply.write(
+                    sent.commands().stream().map(QueuedCommand::withoutEvents).toList(),
+                    client.session().version(),
+                    /* stored= */ null);
             return;
         }
         if (write.events().isEmpty()) {

@@ -36,6 +36,12 @@ final class TransactionQueue {
     /** The stream that determined the partition key, for the error about a key mismatch. */
     private @Nullable StreamId firstStream;
 
+    /** True once the client has queued an event or a version check of its own. */
+    private boolean hasClientAppend;
+
+    /** The first key mismatch, which matters only in a transaction that appends. */
+    private @Nullable Failure keyMismatch;
+
     private @Nullable String problem;
     private long lengthBytes;
     private long heldBytes;
@@ -49,10 +55,10 @@ final class TransactionQueue {
         return commands;
     }
 
-    /** Returns all events and version checks as one append, or null if there are none. */
+    /** Returns all events and version checks as one append, or null if the client sent none. */
     Command.@Nullable Write write() {
         PartitionKey key = partitionKey;
-        return key == null ? null : new Command.AppendMany(key, events, checks);
+        return key == null || !hasClientAppend ? null : new Command.AppendMany(key, events, checks);
     }
 
     boolean blocksLaterRequests() {
@@ -91,6 +97,15 @@ final class TransactionQueue {
         }
     }
 
+    boolean hasPrepared() {
+        return !preparedIds.isEmpty();
+    }
+
+    /** Counts memory that a queued command holds. */
+    void hold(long bytes) {
+        heldBytes += problem == null ? bytes : 0;
+    }
+
     /** Registers a server-generated event. Returns false if its id is already queued. */
     boolean registerPrepared(NewEvent event) {
         EventId id = event.id();
@@ -104,6 +119,7 @@ final class TransactionQueue {
         }
         requireWithinLimits(queued.words());
         if (queued.request() instanceof Request.Append append) {
+            hasClientAppend |= queued.alone() == null;
             add(append);
         }
         heldBytes += queued.words().heldBytes();
@@ -146,8 +162,8 @@ final class TransactionQueue {
 
     private void requireSameKey(PartitionKey key, StreamId stream) {
         PartitionKey first = partitionKey;
-        if (first != null && !first.equals(key)) {
-            Failure failure =
+        if (keyMismatch == null && first != null && !first.equals(key)) {
+            keyMismatch =
                     new Failure.InvalidArgument(
                             "all events of a transaction need the same partition key, but stream "
                                     + (firstStream + " has " + first + " and stream ")
@@ -156,6 +172,9 @@ final class TransactionQueue {
                                     + " append or the same {tag} in every stream id, or send the"
                                     + " appends without a transaction (in redis-py:"
                                     + " pipeline(transaction=False))");
+        }
+        Failure failure = keyMismatch;
+        if (failure != null && hasClientAppend) {
             // Some libraries report only the command's error, and some only EXEC's, so send both.
             abort(ErrorReplies.ofTransaction(failure));
             throw new RefusedException(failure);

@@ -6,6 +6,7 @@ import io.sierra.cluster.subscription.PollListener;
 import io.sierra.protocol.command.Command;
 import io.sierra.protocol.reply.Failure;
 import io.sierra.server.resp.ErrorReplies;
+import io.sierra.server.streams.GroupRequest.Take;
 import io.sierra.storage.read.EventView;
 import java.util.ArrayList;
 import java.util.List;
@@ -24,6 +25,9 @@ final class BlockedConsumerQueue {
     private final List<Waiter> waiters = new ArrayList<>();
     private @Nullable NewEventListener watch;
 
+    /** The number of waiters after the finished ones were last removed. */
+    private int keptWaiters;
+
     /** Creates a queue that calls {@code wake}, from any thread, when entries may be available. */
     BlockedConsumerQueue(Node node, Runnable wake) {
         this.node = node;
@@ -38,6 +42,29 @@ final class BlockedConsumerQueue {
         waiters.add(waiter);
     }
 
+    /**
+     * Adds a waiter for which the stream's thread has nothing to do before the next event or tick.
+     * Returns false for any other waiter. The round may be out of date: the poll is still active,
+     * so it will report every later event.
+     */
+    boolean tryAdd(Round round, Waiter waiter) {
+        NewEventListener current = watch;
+        Take take = waiter.take();
+        if (current == null
+                || current.end.isDone()
+                || round.groups().group(take.group()) == null
+                || round.hasEntryFor(take)
+                || round.dueMillis(take) <= round.nowMillis() + GroupCallBatcher.TICK_MILLIS) {
+            return false;
+        }
+        if (waiters.size() > 2 * keptWaiters) {
+            waiters.removeIf(other -> other.ticket().isDone());
+            keptWaiters = waiters.size();
+        }
+        waiters.add(waiter);
+        return true;
+    }
+
     /** Releases consumers from the head of the queue, as many as there are entries for. */
     void serve(Round round, Consumer<GroupCall> next) {
         waiters.removeIf(waiter -> {
@@ -48,6 +75,7 @@ final class BlockedConsumerQueue {
             }
             return waiter.ticket().isDone();
         });
+        keptWaiters = waiters.size();
     }
 
     /** Returns the time until a blocked consumer can claim a pending entry. */

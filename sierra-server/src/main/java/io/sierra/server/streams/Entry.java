@@ -14,6 +14,11 @@ public record Entry(long millis, long version, int size) {
         this(millis, version, /* size= */ 0);
     }
 
+    /** Returns the approximate size of the entry in a reply; 0 if only the id is known. */
+    public long sizeBytes() {
+        return (long) size * UNIT_BYTES;
+    }
+
     public String id() {
         return millis + "-" + version;
     }

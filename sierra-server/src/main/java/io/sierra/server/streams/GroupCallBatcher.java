@@ -14,7 +14,9 @@ import java.util.Objects;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.LinkedBlockingQueue;
+import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -32,7 +34,7 @@ final class GroupCallBatcher {
     private static final long MAX_SPARE = 20_000;
 
     /** Maximum time that the thread waits for work. */
-    private static final long TICK_MILLIS = 5000;
+    static final long TICK_MILLIS = 5000;
 
     /** Idle time after which the node unloads the groups. */
     private static final long IDLE_TIMEOUT_NANOS = TimeUnit.MINUTES.toNanos(1);
@@ -44,6 +46,9 @@ final class GroupCallBatcher {
 
     /** Tasks from other threads. Unbounded, because each connection limits its calls in flight. */
     private final BlockingQueue<Runnable> inbox = new LinkedBlockingQueue<>();
+
+    /** Available while the stream's thread waits for work. See {@link #borrow}. */
+    private final Semaphore waiting = new Semaphore(0);
 
     private final BlockedConsumerQueue blocked;
     private final List<CompletableFuture<List<GroupStatus>>> askedForStatus = new ArrayList<>();
@@ -77,8 +82,40 @@ final class GroupCallBatcher {
         inbox.add(() -> calls.add(call));
     }
 
+    /** Queues calls that are planned in the same batch. */
+    void submitAll(List<GroupCall> batch) {
+        inbox.add(() -> calls.addAll(batch));
+    }
+
     void lineUp(Waiter waiter) {
         inbox.add(() -> blocked.add(waiter));
+    }
+
+    /** Adds a blocked consumer without waking the thread. Returns false if that is not possible. */
+    boolean tryLineUp(Waiter waiter) {
+        return borrow(loaded -> blocked.tryAdd(new Round(loaded), waiter));
+    }
+
+    /**
+     * Runs an action on the calling thread while the stream's thread has nothing to do. A read of a
+     * thousand streams would otherwise wake a thousand threads.
+     *
+     * @return the action's result, or false if the groups are in use or not loaded
+     */
+    boolean borrow(Predicate<StoredGroups> action) {
+        if (!waiting.tryAcquire()) {
+            return false;
+        }
+        try {
+            StoredGroups loaded = groups;
+            if (loaded == null || isClosed || !calls.isEmpty() || !inbox.isEmpty()) {
+                return false;
+            }
+            usedNanos = System.nanoTime();
+            return action.test(loaded);
+        } finally {
+            waiting.release();
+        }
     }
 
     /** Requests fresh statistics, without keeping the groups loaded or calling the leader. */
@@ -137,13 +174,22 @@ final class GroupCallBatcher {
 
     private void drainInbox() {
         try {
-            Runnable task = inbox.poll(calls.isEmpty() ? waitMillis : 0, TimeUnit.MILLISECONDS);
+            Runnable task = awaitTask(calls.isEmpty() ? waitMillis : 0);
             while (task != null) {
                 task.run();
                 task = calls.size() < MAX_CALLS ? inbox.poll() : null;
             }
         } catch (InterruptedException _) {
             isClosed = true; // leave the interrupt flag clear: a read would close shared files
+        }
+    }
+
+    private @Nullable Runnable awaitTask(long millis) throws InterruptedException {
+        waiting.release();
+        try {
+            return inbox.poll(millis, TimeUnit.MILLISECONDS);
+        } finally {
+            waiting.acquireUninterruptibly();
         }
     }
 

@@ -7,7 +7,7 @@ package io.sierra.server.streams;
  * @param size the maximum total size, in the units of {@link Entry#size}
  */
 public record Limit(long count, long size) {
-    /** Maximum number of entries in a reply, whatever the client requests. */
+    /** Maximum number of entries that a read delivers, whatever the client requests. */
     public static final long MAX_COUNT = 100_000;
 
     /** Returns the limit for a reply of at most {@code count} entries and {@code pageBytes}. */

@@ -47,6 +47,28 @@ public final class Round {
         return unclaimed > 0 || (!claimed.contains(take.group()) && dueMillis(take) <= nowMillis);
     }
 
+    /** Returns the size of the first entry that {@code take} would get, or 0 if there is none. */
+    public long firstEntryBytes(Take take) throws IOException {
+        StreamGroup group = Objects.requireNonNull(groups.group(take.group()));
+        if (dueMillis(take) <= nowMillis) {
+            return group.pending()
+                    .due(nowMillis, take.minIdleMillis(), !groups.setsAside())
+                    .iterator()
+                    .next()
+                    .entry()
+                    .sizeBytes();
+        }
+        List<Entry> offered =
+                groups.stream()
+                        .offer(
+                                take.group(),
+                                group.position().next(),
+                                new Limit(1, 1),
+                                /* spare= */ 0)
+                        .entries();
+        return offered.isEmpty() ? 0 : offered.getFirst().sizeBytes();
+    }
+
     /** Returns true if the group's pending list is full and {@code take} can claim no old entry. */
     public boolean isOverLimit(Take take) {
         StreamGroup group = groups.group(take.group());

@@ -92,6 +92,12 @@ public final class StoredGroups {
         reader.catchUp();
     }
 
+    /** Advances the view of the stream; returns true if the log has no events to apply. */
+    boolean isCurrent() throws IOException {
+        stream.refresh();
+        return reader.position() == stream.logEnd();
+    }
+
     /** Stores requests as one event; returns the outcome of each. */
     List<Outcome> store(long nowMillis, List<GroupRequest> requests) throws IOException {
         RequestBatch event = new RequestBatch(nowMillis, maxDeliveries, requests);

@@ -119,6 +119,10 @@ public final class StoredStream {
         return end > 0 || logEnd > 0;
     }
 
+    int partitionId() {
+        return partitionId;
+    }
+
     StreamId logId() {
         return logId;
     }

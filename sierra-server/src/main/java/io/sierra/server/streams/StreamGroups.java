@@ -11,6 +11,7 @@ import io.sierra.server.connection.RefusedException;
 import io.sierra.server.resp.ErrorReplies;
 import io.sierra.storage.read.EventReader;
 import java.io.IOException;
+import java.util.BitSet;
 import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
@@ -79,8 +80,27 @@ public final class StreamGroups implements AutoCloseable {
         }
     }
 
+    /** Like {@link #submit}, for calls whose requests must be stored atomically. */
+    public void submitAll(StreamId stream, List<GroupCall> calls) {
+        if (!offer(stream, queue -> queue.submitAll(calls))) {
+            calls.forEach(call -> call.fail(ErrorReplies.of(new Failure.ShuttingDown())));
+        }
+    }
+
+    /**
+     * Returns the indexes of streams that know the consumer and have no entry for it. Blocks. Only
+     * a {@linkplain #submit call} can determine the state of the other streams.
+     */
+    public BitSet findEmpty(List<StreamId> streams, GroupRequest.Take take) {
+        return new EmptyStreamSearch(node, queues, take).in(streams);
+    }
+
     /** Adds a blocked consumer to the end of a stream's wait queue. */
     public void lineUp(StreamId stream, Waiter waiter) {
+        GroupCallBatcher known = queues.get(stream);
+        if (known != null && known.tryLineUp(waiter)) {
+            return;
+        }
         if (!offer(stream, queue -> queue.lineUp(waiter)) && waiter.ticket().complete(true)) {
             waiter.call().fail(ErrorReplies.of(new Failure.ShuttingDown()));
         }

@@ -3,9 +3,11 @@ package io.sierra.server.commands.workers;
 import io.sierra.protocol.command.Command;
 import io.sierra.protocol.id.StreamId;
 import io.sierra.protocol.reply.AppendResult.Appended;
+import io.sierra.server.commands.AsyncCommand;
 import io.sierra.server.commands.Client;
 import io.sierra.server.commands.CommandEntry;
 import io.sierra.server.commands.Words;
+import io.sierra.server.commands.internal.PreparedCommand;
 import io.sierra.server.commands.keys.EntryId;
 import io.sierra.server.connection.Request;
 import io.sierra.server.resp.Arguments;
@@ -16,19 +18,20 @@ import io.sierra.server.streams.GroupRequest;
 import io.sierra.server.streams.Outcome;
 import io.sierra.server.streams.Round;
 import io.sierra.server.streams.StreamGroup;
-import io.sierra.server.streams.StreamGroups;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
-import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * {@code XACK <stream_id> <group> <id> …}: acknowledges entries. Inside a transaction, the
- * acknowledgement is stored atomically with the other events.
+ * {@code XACK <stream_id> <group> <id> …}: acknowledges entries. In a transaction that appends
+ * events, the acknowledgement is stored atomically with those events.
  */
 public final class AckCommand extends WorkerCommand {
+    /** Approximate memory use of an XACK in a transaction, excluding its arguments and ids. */
+    private static final int QUEUED_BYTES = 1024;
+
     @Override
     public @Nullable String insteadInTransaction() {
         return null;
@@ -45,67 +48,92 @@ public final class AckCommand extends WorkerCommand {
         words.requireCount();
         StreamId stream = takeStreamToChange(words, client);
         String group = takeName(words, "group");
+        long heldBytes = reserveIds(words, client);
         List<Entry> entries = new ArrayList<>();
         while (!words.atEnd()) {
             entries.add(entryOf(EntryId.take(words)));
         }
         GroupRequest.Acknowledge request = new GroupRequest.Acknowledge(group, entries);
         if (client.transaction().isOpen()) {
-            return new Request.Now(() -> prepare(stream, request, words.request(), client));
+            return new Request.Now(
+                    new QueuedAck(
+                                    stream,
+                                    request,
+                                    words.request(),
+                                    heldBytes + QUEUED_BYTES,
+                                    client)
+                            ::prepare);
         }
         return request(
                 stream,
                 client,
                 GroupCallReply.Kind.PIPELINED,
+                heldBytes,
                 reply -> new AckCall(reply, request));
     }
 
-    private static void prepare(
-            StreamId stream, GroupRequest.Acknowledge request, Arguments words, Client client) {
-        CommandEntry command = (CommandEntry) Objects.requireNonNull(client.current());
-        StreamGroups groups = client.commands().streamGroups();
-        client.async()
-                .begin(run ->
-                        groups.submit(
-                                stream,
-                                new GroupCall() {
-                                    @Override
-                                    public void answer(Round round) {
-                                        Command.Append append =
-                                                round.groups()
-                                                        .acknowledgement(
-                                                                request.group(), request.entries());
-                                        Consumer<@Nullable Appended> answer =
-                                                appended -> {
-                                                    if (appended == null) {
-                                                        client.reply().integer(0);
-                                                    } else {
-                                                        long version =
-                                                                appended.events()
-                                                                        .getFirst()
-                                                                        .streamVersion();
-                                                        groups.submit(
-                                                                stream,
-                                                                new StoredAckCall(
-                                                                        begin(
-                                                                                client,
-                                                                                GroupCallReply.Kind
-                                                                                        .PIPELINED),
-                                                                        request,
-                                                                        version));
-                                                    }
-                                                };
-                                        run.goOn(() ->
-                                                client.transaction()
-                                                        .addPrepared(
-                                                                command, words, append, answer));
-                                    }
+    /** An XACK between MULTI and EXEC. */
+    private record QueuedAck(
+            StreamId stream,
+            GroupRequest.Acknowledge request,
+            Arguments words,
+            long heldBytes,
+            Client client)
+            implements PreparedCommand {
+        /** Lets the group build the event, and then joins the transaction. */
+        void prepare() {
+            CommandEntry command = (CommandEntry) Objects.requireNonNull(client.current());
+            client.async()
+                    .begin(run ->
+                            client.commands()
+                                    .streamGroups()
+                                    .submit(stream, new PrepareCall(command, run)));
+        }
 
-                                    @Override
-                                    public void fail(String error) {
-                                        run.goOn(() -> client.transaction().refuse(error));
-                                    }
-                                }));
+        @Override
+        public void answer(@Nullable Appended appended) {
+            if (appended == null) {
+                client.reply().integer(0);
+            } else {
+                long version = appended.events().getFirst().streamVersion();
+                client.commands()
+                        .streamGroups()
+                        .submit(stream, new StoredAckCall(newReply(), request, version));
+            }
+        }
+
+        @Override
+        public void runAlone() {
+            ClientCalls.of(client)
+                    .submitAfterExec(stream, new AckCall(newReply(), request), client);
+        }
+
+        private GroupCallReply newReply() {
+            return begin(client, GroupCallReply.Kind.PIPELINED, heldBytes);
+        }
+
+        private final class PrepareCall implements GroupCall {
+            private final CommandEntry command;
+            private final AsyncCommand.Run run;
+
+            PrepareCall(CommandEntry command, AsyncCommand.Run run) {
+                this.command = command;
+                this.run = run;
+            }
+
+            @Override
+            public void answer(Round round) {
+                Command.Append append =
+                        round.groups().acknowledgement(request.group(), request.entries());
+                run.goOn(() ->
+                        client.transaction().addPrepared(command, words, append, QueuedAck.this));
+            }
+
+            @Override
+            public void fail(String error) {
+                run.goOn(() -> client.transaction().refuse(error));
+            }
+        }
     }
 
     private static boolean isAnyPending(GroupRequest.Acknowledge request, Round round) {

@@ -65,11 +65,7 @@ public final class AutoClaimCommand extends WorkerCommand {
                         start,
                         Limit.of(count, pageBytes),
                         isJustId);
-        return request(
-                stream,
-                client,
-                GroupCallReply.Kind.EXCLUSIVE,
-                reply -> new AutoClaimCall(reply, args));
+        return request(stream, client, reply -> new AutoClaimCall(reply, args));
     }
 
     private static final class AutoClaimCall extends SingleReplyCall {

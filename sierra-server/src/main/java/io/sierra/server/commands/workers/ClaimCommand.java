@@ -79,7 +79,7 @@ public final class ClaimCommand extends WorkerCommand {
             long minIdleMillis,
             List<Entry> entries,
             Options options,
-            Limit limit) {}
+            long replyBytes) {}
 
     @Override
     public Request parse(Words words, Client client) {
@@ -89,23 +89,24 @@ public final class ClaimCommand extends WorkerCommand {
         String consumer = takeName(words, "consumer");
         long minIdleMillis =
                 Math.max(0, takeNumber(words, "ERR Invalid min-idle-time argument for XCLAIM"));
+        long heldBytes = reserveIds(words, client);
         List<Entry> entries = new ArrayList<>();
         for (EntryId id = takeId(words); id != null; id = takeId(words)) {
             entries.add(entryOf(id));
         }
         Options options = new Options(words);
-        long pageBytes =
-                options.isJustId ? Long.MAX_VALUE : client.frontEnd().options().pageBytes();
+        long replyBytes =
+                options.isJustId
+                        ? Long.MAX_VALUE
+                        : ReplyLimit.entryBytes(client.frontEnd().options());
         ClaimArguments args =
-                new ClaimArguments(
-                        group,
-                        consumer,
-                        minIdleMillis,
-                        entries,
-                        options,
-                        Limit.of(Long.MAX_VALUE, pageBytes));
+                new ClaimArguments(group, consumer, minIdleMillis, entries, options, replyBytes);
         return request(
-                stream, client, GroupCallReply.Kind.EXCLUSIVE, reply -> new ClaimCall(reply, args));
+                stream,
+                client,
+                GroupCallReply.Kind.EXCLUSIVE,
+                heldBytes,
+                reply -> new ClaimCall(reply, args));
     }
 
     private static @Nullable EntryId takeId(Words words) {
@@ -137,22 +138,25 @@ public final class ClaimCommand extends WorkerCommand {
                     options.isForced ? stream.withSizes(args.entries()) : args.entries();
             Position atLeast =
                     StreamGroupCommand.positionAfter(options.lastId, stream, Position.UNKNOWN);
+            ReplyLimit limit =
+                    new ReplyLimit(args.replyBytes(), "claim fewer ids at a time, or use JUSTID");
             boolean changes =
                     atLeast.next() > group.position().next()
-                            || !group.consumers().containsKey(args.consumer())
-                            || entries.stream()
-                                    .anyMatch(entry -> {
-                                        Pending pending = group.pending().find(entry);
-                                        return pending == null
-                                                ? entry.size() > 0
-                                                : pending.isDue(
-                                                        round.nowMillis(), args.minIdleMillis());
-                                    });
+                            || !group.consumers().containsKey(args.consumer());
+            for (Entry entry : entries) {
+                Pending pending = group.pending().find(entry);
+                if (pending == null
+                        ? entry.size() > 0
+                        : pending.isDue(round.nowMillis(), args.minIdleMillis())) {
+                    limit.add((pending == null ? entry : pending.entry()).sizeBytes());
+                    changes = true;
+                }
+            }
             return changes
                     ? new Claim(
                             args.group(),
                             args.consumer(),
-                            args.limit(),
+                            new Limit(entries.size(), Limit.of(0, args.replyBytes()).size()),
                             entries,
                             args.minIdleMillis(),
                             options.deliveredMillis(round.nowMillis()),

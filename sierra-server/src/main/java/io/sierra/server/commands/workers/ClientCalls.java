@@ -1,10 +1,16 @@
 package io.sierra.server.commands.workers;
 
+import io.sierra.protocol.id.StreamId;
 import io.sierra.protocol.reply.Failure;
 import io.sierra.server.commands.Client;
 import io.sierra.server.commands.internal.ClientState;
 import io.sierra.server.resp.ErrorReplies;
+import io.sierra.server.streams.GroupCall;
 import io.sierra.storage.concurrent.OwnedBy;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
@@ -23,8 +29,8 @@ public final class ClientCalls implements ClientState {
     /** Unblocks the exclusive call, with an error or (given null) an empty reply. */
     private @Nullable Consumer<@Nullable String> unblocker;
 
-    /** The index at which the next XREADGROUP over many streams starts, for fairness. */
-    private int nextStream;
+    /** The calls of the current EXEC that have yet to be submitted, by stream. */
+    private final Map<StreamId, List<GroupCall>> collected = new HashMap<>();
 
     public static ClientCalls of(Client client) {
         return client.state(Kind.GROUP_CALLS, ClientCalls.class, _ -> new ClientCalls());
@@ -32,7 +38,7 @@ public final class ClientCalls implements ClientState {
 
     @Override
     public boolean isWaiting() {
-        return exclusive != null || inFlight >= MAX_IN_FLIGHT;
+        return exclusive != null || inFlight >= MAX_IN_FLIGHT || !collected.isEmpty();
     }
 
     @Override
@@ -82,11 +88,16 @@ public final class ClientCalls implements ClientState {
         }
     }
 
-    int nextStream() {
-        return nextStream;
-    }
-
-    void setNextStream(int index) {
-        nextStream = index;
+    /** Submits a call once EXEC has run, in one batch with the stream's other calls. */
+    void submitAfterExec(StreamId stream, GroupCall call, Client client) {
+        if (collected.isEmpty()) {
+            client.connection()
+                    .eventLoop()
+                    .execute(() -> {
+                        collected.forEach(client.commands().streamGroups()::submitAll);
+                        collected.clear();
+                    });
+        }
+        collected.computeIfAbsent(stream, _ -> new ArrayList<>()).add(call);
     }
 }

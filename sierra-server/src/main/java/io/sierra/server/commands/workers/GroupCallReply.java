@@ -38,12 +38,13 @@ final class GroupCallReply extends EncodedReply {
             KnownCommand command,
             ClientCalls calls,
             MemoryBudget memory,
-            Kind kind) {
+            Kind kind,
+            long requestBytes) {
         super(connection, command, /* isTimed= */ kind != Kind.BLOCKING);
         this.calls = calls;
         this.memory = memory;
         this.kind = kind;
-        this.requestBytes = connection.requestBytes();
+        this.requestBytes = requestBytes;
         calls.onBegun(this, kind != Kind.PIPELINED, requestBytes);
     }
 

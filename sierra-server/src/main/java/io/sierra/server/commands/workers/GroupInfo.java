@@ -4,7 +4,6 @@ import io.sierra.protocol.id.StreamId;
 import io.sierra.protocol.internal.Excerpt;
 import io.sierra.server.connection.RefusedException;
 import io.sierra.server.resp.RespWriter;
-import io.sierra.server.streams.Limit;
 import io.sierra.server.streams.Pending;
 import io.sierra.server.streams.Position;
 import io.sierra.server.streams.StoredGroups;
@@ -29,6 +28,7 @@ public final class GroupInfo {
 
     /** Writes the reply to {@code XINFO GROUPS}. */
     public static void groups(StoredGroups groups, RespWriter out) throws IOException {
+        groups.all().keySet().forEach(new ReplyLimit(groups, "delete unused groups")::addRow);
         out.arrayHeader(groups.all().size());
         for (Map.Entry<String, StreamGroup> named : groups.all().entrySet()) {
             StreamGroup group = named.getValue();
@@ -46,6 +46,9 @@ public final class GroupInfo {
         if (group == null) {
             throw noSuchGroup(groups.stream().id(), name);
         }
+        group.consumers()
+                .keySet()
+                .forEach(new ReplyLimit(groups, "delete unused consumers")::addRow);
         long nowMillis = System.currentTimeMillis();
         out.arrayHeader(group.consumers().size());
         for (Consumer consumer : group.consumers().values()) {
@@ -63,6 +66,8 @@ public final class GroupInfo {
 
     /** Writes the groups of {@code XINFO STREAM FULL}, each list limited to {@code count}. */
     public static void inFull(StoredGroups groups, long count, RespWriter out) throws IOException {
+        ReplyLimit limit =
+                new ReplyLimit(groups, "use a smaller COUNT, or XINFO GROUPS and XPENDING");
         out.arrayHeader(groups.all().size());
         for (Map.Entry<String, StreamGroup> named : groups.all().entrySet()) {
             StreamGroup group = named.getValue();
@@ -71,22 +76,24 @@ public final class GroupInfo {
                     group.consumers().keySet().stream()
                             .mapToLong(name -> group.pending().of(name).size())
                             .sum();
+            limit.addRow(named.getKey());
             out.mapHeader(8);
             text("name", named.getKey(), out);
             position(groups, group, out);
             number("pel-count", all.size(), out);
             number("nacked-count", all.size() - owned, out);
-            pending(all, count, /* withConsumers= */ true, out);
+            pending(all, count, /* withConsumers= */ true, limit, out);
             out.bulk("consumers");
             out.arrayHeader(group.consumers().size());
             for (Consumer consumer : group.consumers().values()) {
                 NavigableMap<Long, Pending> own = group.pending().of(consumer.name());
+                limit.addRow(consumer.name());
                 out.mapHeader(5);
                 text("name", consumer.name(), out);
                 number("seen-time", groups.seenMillis(named.getKey(), consumer), out);
                 number("active-time", consumer.activeMillis(), out);
                 number("pel-count", own.size(), out);
-                pending(own, count, /* withConsumers= */ false, out);
+                pending(own, count, /* withConsumers= */ false, limit, out);
             }
         }
     }
@@ -110,16 +117,22 @@ public final class GroupInfo {
     }
 
     private static void pending(
-            NavigableMap<Long, Pending> list, long count, boolean withConsumers, RespWriter out) {
-        List<Pending> shown =
-                list.values().stream().limit(Math.min(count, Limit.MAX_COUNT)).toList();
+            NavigableMap<Long, Pending> list,
+            long count,
+            boolean withConsumers,
+            ReplyLimit limit,
+            RespWriter out) {
+        List<Pending> shown = list.values().stream().limit(count).toList();
         out.bulk("pending");
         out.arrayHeader(shown.size());
         for (Pending pending : shown) {
+            String consumer =
+                    withConsumers ? Objects.requireNonNullElse(pending.consumer(), "") : "";
+            limit.addRow(consumer);
             out.arrayHeader(withConsumers ? 4 : 3);
             out.bulk(pending.entry().id());
             if (withConsumers) {
-                out.bulk(Objects.requireNonNullElse(pending.consumer(), ""));
+                out.bulk(consumer);
             }
             out.integer(pending.consumer() == null ? 0 : pending.sinceMillis());
             out.integer(pending.deliveries());

@@ -33,6 +33,7 @@ public final class NackCommand extends WorkerCommand {
         if (!isSilent && !isFatal && !words.takeKeyword("FAIL")) {
             throw new RefusedException("ERR mode must be SILENT, FAIL, or FATAL");
         }
+        long heldBytes = reserveIds(words, client);
         List<Entry> entries = List.of();
         long deliveries = isFatal ? GiveBack.FATAL : GroupRequest.NONE;
         boolean isForced = false;
@@ -61,6 +62,7 @@ public final class NackCommand extends WorkerCommand {
                 stream,
                 client,
                 GroupCallReply.Kind.EXCLUSIVE,
+                heldBytes,
                 reply -> new NackCall(reply, nack, forces));
     }
 

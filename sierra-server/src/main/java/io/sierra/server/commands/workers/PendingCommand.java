@@ -7,7 +7,6 @@ import io.sierra.server.commands.Words;
 import io.sierra.server.connection.RefusedException;
 import io.sierra.server.connection.Request;
 import io.sierra.server.resp.RespWriter;
-import io.sierra.server.streams.Limit;
 import io.sierra.server.streams.Pending;
 import io.sierra.server.streams.PendingList;
 import io.sierra.server.streams.Round;
@@ -35,8 +34,7 @@ public final class PendingCommand extends WorkerCommand {
         words.requireCount();
         StreamId stream = takeStream(words);
         String group = takeName(words, "group");
-        PendingReplyWriter report =
-                words.atEnd() ? (_, found, out) -> summary(found, out) : takeRange(words);
+        PendingReplyWriter report = words.atEnd() ? PendingCommand::summary : takeRange(words);
         User limits = client.access().limits();
         if (limits != null && !limits.sees(stream)) {
             throw noGroup(stream, group); // as for a stream that does not exist
@@ -44,7 +42,6 @@ public final class PendingCommand extends WorkerCommand {
         return request(
                 stream,
                 client,
-                GroupCallReply.Kind.EXCLUSIVE,
                 reply ->
                         new SingleReplyCall(reply) {
                             @Override
@@ -55,7 +52,7 @@ public final class PendingCommand extends WorkerCommand {
                         });
     }
 
-    private static void summary(StreamGroup group, RespWriter out) {
+    private static void summary(Round round, StreamGroup group, RespWriter out) {
         PendingList list = group.pending();
         out.arrayHeader(4);
         out.integer(list.size());
@@ -71,6 +68,9 @@ public final class PendingCommand extends WorkerCommand {
                 group.consumers().keySet().stream()
                         .filter(name -> !list.of(name).isEmpty())
                         .toList();
+        owners.forEach(
+                new ReplyLimit(round.groups(), "list the pending entries with a range and a count")
+                        ::addRow);
         out.arrayHeader(owners.size());
         for (String name : owners) {
             out.arrayHeader(2);
@@ -89,7 +89,7 @@ public final class PendingCommand extends WorkerCommand {
         }
         PendingRangeBound start = PendingRangeBound.takeStart(words);
         PendingRangeBound end = PendingRangeBound.takeEnd(words);
-        long count = Math.clamp(takeNumber(words, NO_INTEGER), 0, Limit.MAX_COUNT);
+        long count = Math.max(0, takeNumber(words, NO_INTEGER));
         String consumer = words.atEnd() ? null : takeName(words, "consumer");
         return (round, group, out) -> {
             StoredStream stream = round.groups().stream();
@@ -101,6 +101,9 @@ public final class PendingCommand extends WorkerCommand {
                             .filter(pending -> pending.isDue(round.nowMillis(), minIdleMillis))
                             .limit(count)
                             .toList();
+            ReplyLimit limit = new ReplyLimit(round.groups(), "use a smaller count");
+            shown.forEach(
+                    pending -> limit.addRow(Objects.requireNonNullElse(pending.consumer(), "")));
             out.arrayHeader(shown.size());
             shown.forEach(pending -> write(pending, round.nowMillis(), out));
         };

@@ -1,6 +1,7 @@
 package io.sierra.server.commands.workers;
 
 import io.sierra.protocol.id.StreamId;
+import io.sierra.protocol.reply.Failure;
 import io.sierra.server.commands.Client;
 import io.sierra.server.commands.Words;
 import io.sierra.server.commands.keys.EntryId;
@@ -18,6 +19,11 @@ import org.jspecify.annotations.Nullable;
  * STREAMS <stream_id> … <id|>> …}: delivers new entries, or rereads the consumer's pending entries.
  */
 public final class ReadGroupCommand extends WorkerCommand {
+    /** Approximate memory use of each stream in a call, as for XREAD. */
+    private static final int STREAM_BYTES = 600;
+
+    private final StreamRotation rotation = new StreamRotation();
+
     @Override
     public Request parse(Words words, Client client) {
         words.requireCount();
@@ -51,13 +57,21 @@ public final class ReadGroupCommand extends WorkerCommand {
         if (group == null) {
             throw new RefusedException("ERR Missing GROUP option for XREADGROUP");
         }
-        List<StreamId> streams = new ArrayList<>();
-        while (streams.size() < words.remaining()) {
+        int streamCount = words.remaining() / 2;
+        Failure tooMany =
+                streamCount > 1
+                        ? client.node().subscriptions().problemWithCount(streamCount)
+                        : null;
+        if (tooMany != null) {
+            throw new RefusedException(tooMany);
+        }
+        long heldBytes = reserve(client, (long) STREAM_BYTES * streamCount);
+        List<StreamId> streams = new ArrayList<>(streamCount);
+        while (streams.size() < streamCount) {
             streams.add(takeStreamToChange(words, client));
         }
-        List<ReadGroupArguments.StreamSource> sources = new ArrayList<>();
-        streams.forEach(
-                stream -> sources.add(new ReadGroupArguments.StreamSource(stream, takeId(words))));
+        List<StreamSource> sources = new ArrayList<>(streamCount);
+        streams.forEach(stream -> sources.add(new StreamSource(stream, takeId(words))));
         ReadGroupArguments args =
                 new ReadGroupArguments(
                         group,
@@ -65,9 +79,9 @@ public final class ReadGroupCommand extends WorkerCommand {
                         count > 0 ? count : Long.MAX_VALUE,
                         blockMillis,
                         minIdleMillis,
-                        needsNoAck,
-                        sources);
-        return new Request.Follow(streams, IntStream::empty, () -> begin(args, client));
+                        needsNoAck);
+        return new Request.Follow(
+                streams, IntStream::empty, () -> begin(args, sources, heldBytes, client));
     }
 
     private static long takeMillis(Words words, String name, String ifNegative) {
@@ -92,17 +106,13 @@ public final class ReadGroupCommand extends WorkerCommand {
         return words.takeKeyword(">") ? null : EntryId.take(words);
     }
 
-    private static void begin(ReadGroupArguments args, Client client) {
+    private void begin(
+            ReadGroupArguments args, List<StreamSource> sources, long heldBytes, Client client) {
         GroupCallReply.Kind kind =
                 args.blockMillis() == GroupRequest.NONE
                         ? GroupCallReply.Kind.EXCLUSIVE
                         : GroupCallReply.Kind.BLOCKING;
-        new ReadGroupExecution(
-                        args,
-                        begin(client, kind),
-                        ClientCalls.of(client),
-                        client.commands().streamGroups(),
-                        client.frontEnd().options().pageBytes())
+        new ReadGroupExecution(args, sources, begin(client, kind, heldBytes), rotation, client)
                 .start();
     }
 }

@@ -1,17 +1,29 @@
 package io.sierra.server.commands.workers;
 
+import io.sierra.protocol.id.StreamId;
+import io.sierra.server.commands.Client;
+import io.sierra.server.commands.workers.StreamReadCall.Delivered;
+import io.sierra.server.commands.workers.StreamReadCall.Failed;
+import io.sierra.server.commands.workers.StreamReadCall.Mode;
+import io.sierra.server.commands.workers.StreamReadCall.Probed;
 import io.sierra.server.commands.workers.StreamReadCall.Result;
 import io.sierra.server.connection.ClientConnection;
 import io.sierra.server.connection.Completion;
+import io.sierra.server.connection.FrontEnd;
 import io.sierra.server.resp.Frames;
 import io.sierra.server.resp.RespVersion;
 import io.sierra.server.resp.RespWriter;
 import io.sierra.server.streams.GroupRequest;
 import io.sierra.server.streams.StreamGroups;
 import io.sierra.storage.concurrent.OwnedBy;
+import java.util.ArrayList;
 import java.util.BitSet;
+import java.util.HashMap;
 import java.util.List;
-import java.util.SortedMap;
+import java.util.Map;
+import java.util.NavigableMap;
+import java.util.Objects;
+import java.util.PrimitiveIterator;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ScheduledFuture;
@@ -25,26 +37,40 @@ import org.jspecify.annotations.Nullable;
  */
 @OwnedBy(OwnedBy.Role.EVENT_LOOP)
 final class ReadGroupExecution {
-    /** Maximum number of streams that one command reads from. */
+    /** Maximum number of streams that one command reads from, or has calls in flight to. */
     private static final int MAX_STREAMS_PER_READ = 100;
 
     private final ReadGroupArguments args;
-    private final List<ReadGroupArguments.StreamSource> sources;
     private final GroupCallReply reply;
+    private final StreamRotation rotation;
     private final ClientConnection connection;
     private final ClientCalls calls;
     private final StreamGroups groups;
-    private final long pageBytes;
+    private final FrontEnd frontEnd;
 
-    /** Indexes of the streams that have entries. */
-    private final BitSet ready = new BitSet();
+    /** Emptied at the end, because wait queues refer to a finished call for a while. */
+    private List<StreamSource> sources;
+
+    /** The indexes of the streams that have entries, each with the size of its first entry. */
+    private final NavigableMap<Integer, Long> ready = new TreeMap<>();
+
+    /** The indexes of the streams whose group lacks the consumer. */
+    private final BitSet unregistered = new BitSet();
 
     /** The encoded entries, by stream index. */
-    private final SortedMap<Integer, Frames> taken = new TreeMap<>();
+    private final Map<Integer, Frames> taken = new HashMap<>();
 
-    private boolean isProbing;
+    /** The indexes of the streams to which the current step has yet to submit a call. */
+    private PrimitiveIterator.OfInt unsubmitted = IntStream.empty().iterator();
+
+    private Mode mode = Mode.READ;
+    private GroupRequest.Take take;
     private int pendingResults;
+
+    /** The error of the first stream that failed, in command order, and that stream's index. */
     private @Nullable String error;
+
+    private int errorIndex;
     private boolean mayWait;
     private @Nullable ScheduledFuture<?> deadline;
 
@@ -53,78 +79,149 @@ final class ReadGroupExecution {
 
     ReadGroupExecution(
             ReadGroupArguments args,
+            List<StreamSource> sources,
             GroupCallReply reply,
-            ClientCalls calls,
-            StreamGroups groups,
-            long pageBytes) {
+            StreamRotation rotation,
+            Client client) {
         this.args = args;
-        this.sources = args.sources();
+        this.sources = sources;
         this.reply = reply;
-        this.connection = reply.connection();
-        this.calls = calls;
-        this.groups = groups;
-        this.pageBytes = pageBytes;
+        this.rotation = rotation;
+        this.connection = client.connection();
+        this.calls = ClientCalls.of(client);
+        this.groups = client.commands().streamGroups();
+        this.frontEnd = client.frontEnd();
+        this.take = takeFor(/* streamCount= */ 1);
         this.mayWait =
                 args.blockMillis() != GroupRequest.NONE
                         && !connection.inputEnded()
                         && sources.stream().allMatch(source -> source.after() == null);
     }
 
+    /** Returns the request for one of several streams, which get equal shares of the page. */
+    private GroupRequest.Take takeFor(int streamCount) {
+        return args.take(frontEnd.options().pageBytes() / streamCount);
+    }
+
     void start() {
         calls.onBlocking(this::endWait);
-        isProbing = sources.size() > 1;
-        submit(IntStream.range(0, sources.size()).toArray());
-    }
-
-    private void submit(int[] indexes) {
-        pendingResults = indexes.length;
-        for (int index : indexes) {
-            groups.submit(sources.get(index).stream(), partOf(index, pageBytes / indexes.length));
-        }
-    }
-
-    private StreamReadCall partOf(int index, long bytes) {
-        return new StreamReadCall(
-                args, sources.get(index), bytes, isProbing, reply, result -> post(index, result));
-    }
-
-    /** Posts a result to the event loop. May be called from any thread. */
-    private void post(int index, Result result) {
-        connection.completions().completed(new ResultCompletion(index, result));
-        connection.completions().flush();
-    }
-
-    private void onResult(int index, Result result) {
-        ready.set(index, result.hasEntries());
-        if (result.entries() != null) {
-            taken.put(index, result.entries());
-        }
-        error = error == null ? result.error() : error;
-        if (--pendingResults > 0) {
+        if (sources.size() == 1) {
+            submit(Mode.READ, IntStream.of(0));
             return;
         }
-        boolean takesNext = isProbing && error == null && !ready.isEmpty();
-        isProbing = false;
-        if (takesNext) {
-            submit(nextReady());
-        } else if (taken.isEmpty() && error == null && mayWait) {
+        List<StreamId> streams = sources.stream().map(StreamSource::stream).toList();
+        GroupRequest.Take probe = take;
+        Thread.startVirtualThread(() -> {
+            BitSet empty = new BitSet();
+            try {
+                empty.or(groups.findEmpty(streams, probe));
+            } finally {
+                post(/* heldBytes= */ 0, () -> probeAllBut(empty));
+            }
+        });
+    }
+
+    private void probeAllBut(BitSet empty) {
+        submit(
+                Mode.PROBE,
+                IntStream.range(0, sources.size())
+                        .filter(index -> !empty.get(index) || sources.get(index).after() != null));
+    }
+
+    private void submit(Mode newMode, IntStream indexes) {
+        mode = newMode;
+        unsubmitted = indexes.iterator();
+        proceed();
+    }
+
+    /** Submits more calls of the current step, or begins the next step if all are answered. */
+    private void proceed() {
+        while (error == null && pendingResults < MAX_STREAMS_PER_READ && unsubmitted.hasNext()) {
+            int index = unsubmitted.nextInt();
+            pendingResults++;
+            groups.submit(sources.get(index).stream(), callFor(index));
+        }
+        if (pendingResults > 0) {
+            return;
+        }
+        if (error != null || !taken.isEmpty()) {
+            finish();
+        } else if (mode == Mode.PROBE && !unregistered.isEmpty()) {
+            submit(Mode.REGISTER, unregistered.stream());
+        } else if (!ready.isEmpty()) {
+            int[] indexes = nextReady();
+            take = takeFor(indexes.length);
+            submit(Mode.READ, IntStream.of(indexes));
+        } else if (mayWait) {
             block();
         } else {
             finish();
         }
     }
 
-    /** Returns the streams to read, starting after the last stream that served this client. */
+    private StreamReadCall callFor(int index) {
+        return new StreamReadCall(
+                sources.get(index), take, mode, reply, result -> post(index, result));
+    }
+
+    /** Posts a result to the event loop. May be called from any thread. */
+    private void post(int index, Result result) {
+        post(
+                result instanceof Delivered(Frames entries) ? entries.heldBytes() : 0,
+                () -> onResult(index, result));
+    }
+
+    private void post(int heldBytes, Runnable step) {
+        connection.completions().completed(new StepCompletion(connection, heldBytes, step));
+        connection.completions().flush();
+    }
+
+    private void onResult(int index, Result result) {
+        ready.remove(index);
+        switch (result) {
+            case Probed(long firstEntryBytes, boolean lacksConsumer) -> {
+                if (firstEntryBytes > 0) {
+                    ready.put(index, firstEntryBytes);
+                }
+                if (mode == Mode.PROBE) {
+                    unregistered.set(index, lacksConsumer);
+                }
+            }
+            case Delivered(Frames entries) -> taken.put(index, entries);
+            case Failed(String text) -> {
+                if (error == null || index < errorIndex) {
+                    error = text;
+                    errorIndex = index;
+                }
+            }
+        }
+        pendingResults--;
+        proceed();
+    }
+
+    /**
+     * Returns the streams to read, starting after the stream at which the previous call stopped.
+     * Each stream delivers at least one entry, whatever its share of the page.
+     */
     private int[] nextReady() {
-        int start = calls.nextStream();
-        int[] indexes =
-                IntStream.concat(
-                                ready.stream().filter(index -> index >= start),
-                                ready.stream().filter(index -> index < start))
-                        .limit(MAX_STREAMS_PER_READ)
-                        .toArray();
-        calls.setNextStream(indexes[indexes.length - 1] + 1);
-        return indexes;
+        if (ready.size() == 1) {
+            return new int[] {ready.firstKey()};
+        }
+        int slot = rotation.slotOf(args.group(), sources);
+        int start = rotation.start(slot);
+        List<Integer> order = new ArrayList<>(ready.tailMap(start).keySet());
+        order.addAll(ready.headMap(start).keySet());
+        long freeBytes = ReplyLimit.entryBytes(frontEnd.options());
+        int count = 0;
+        for (int index : order) {
+            freeBytes -= Objects.requireNonNull(ready.get(index));
+            if (count == MAX_STREAMS_PER_READ || (count > 0 && freeBytes < 0)) {
+                rotation.setStart(slot, index);
+                break;
+            }
+            count++;
+        }
+        return order.stream().limit(count).mapToInt(Integer::intValue).toArray();
     }
 
     private void block() {
@@ -137,10 +234,13 @@ final class ReadGroupExecution {
         }
         CompletableFuture<Boolean> next = new CompletableFuture<>();
         ticket = next;
+        mode = Mode.READ;
+        take = takeFor(/* streamCount= */ 1);
         pendingResults = 1;
-        for (int index = 0; index < sources.size(); index++) {
-            groups.lineUp(sources.get(index).stream(), partOf(index, pageBytes).asWaiter(next));
+        for (int index = 0; index < sources.size() && !next.isDone(); index++) {
+            groups.lineUp(sources.get(index).stream(), callFor(index).asWaiter(next));
         }
+        frontEnd.metrics().setBlocked(connection.session().id(), /* isBlocked= */ true);
     }
 
     /** Stops blocking, but awaits a read in flight, whose entries must reach the client. */
@@ -160,11 +260,12 @@ final class ReadGroupExecution {
         if (timer != null) {
             timer.cancel(false);
         }
+        if (ticket != null) {
+            frontEnd.metrics().setBlocked(connection.session().id(), /* isBlocked= */ false);
+        }
         String problem = error;
         if (problem != null && taken.isEmpty()) {
             reply.fail(problem);
-            reply.finish(null);
-            return;
         }
         // Reply with a stream whose pending entries were read, even if there were none.
         int[] shown =
@@ -172,10 +273,12 @@ final class ReadGroupExecution {
                         .filter(index ->
                                 taken.containsKey(index)
                                         || (sources.get(index).after() != null
-                                                && !ready.get(index)
+                                                && !ready.containsKey(index)
                                                 && problem == null))
                         .toArray();
         reply.finish(shown.length == 0 ? null : encode(shown));
+        sources = List.of();
+        taken.clear();
     }
 
     private Frames encode(int[] indexes) {
@@ -203,28 +306,11 @@ final class ReadGroupExecution {
         return frames;
     }
 
-    private final class ResultCompletion implements Completion {
-        private final int index;
-        private final Result result;
-
-        ResultCompletion(int index, Result result) {
-            this.index = index;
-            this.result = result;
-        }
-
+    private record StepCompletion(ClientConnection connection, int heldBytes, Runnable step)
+            implements Completion {
         @Override
         public void onEventLoop() {
-            onResult(index, result);
-        }
-
-        @Override
-        public int heldBytes() {
-            return result.entries() == null ? 0 : result.entries().heldBytes();
-        }
-
-        @Override
-        public ClientConnection connection() {
-            return connection;
+            step.run();
         }
     }
 }

@@ -76,11 +76,7 @@ public final class StreamGroupCommand extends WorkerCommand {
                                     new ForgetConsumer(group, takeName(words, "consumer")));
                 };
         StreamGroups groups = client.commands().streamGroups();
-        return request(
-                stream,
-                client,
-                GroupCallReply.Kind.EXCLUSIVE,
-                reply -> new ChangeCall(reply, change, groups));
+        return request(stream, client, reply -> new ChangeCall(reply, change, groups));
     }
 
     private static Subcommand takeSubcommand(Words words) {

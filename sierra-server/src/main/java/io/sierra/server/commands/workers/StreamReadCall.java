@@ -5,6 +5,7 @@ import io.sierra.server.resp.Frames;
 import io.sierra.server.streams.GroupCall;
 import io.sierra.server.streams.GroupRequest;
 import io.sierra.server.streams.Outcome;
+import io.sierra.server.streams.Pending;
 import io.sierra.server.streams.Round;
 import io.sierra.server.streams.StoredGroups;
 import io.sierra.server.streams.StreamGroup;
@@ -16,30 +17,43 @@ import org.jspecify.annotations.Nullable;
 
 /** The part of an {@code XREADGROUP} that reads one stream. Runs on that stream's thread. */
 final class StreamReadCall implements GroupCall {
-    private final ReadGroupArguments args;
-    private final ReadGroupArguments.StreamSource source;
+    private final StreamSource source;
     private final GroupRequest.Take take;
-    private final boolean isProbe;
+    private final Mode mode;
     private final GroupCallReply reply;
     private final Consumer<Result> receiver;
 
-    /** The result for one stream; {@code entries} is the encoded array of deliveries, if any. */
-    record Result(boolean hasEntries, @Nullable Frames entries, @Nullable String error) {
-        static final Result NOTHING = new Result(false, null, null);
+    enum Mode {
+        /** Reports what the stream has to offer, and changes nothing. */
+        PROBE,
+        /** Creates the consumer. */
+        REGISTER,
+        /** Delivers entries, and creates the consumer if necessary. */
+        READ
     }
 
-    /** Creates the call. A probe only checks whether entries are available. */
+    /** The result for one stream. */
+    sealed interface Result {
+        Result NOTHING = new Probed(/* firstEntryBytes= */ 0, /* lacksConsumer= */ false);
+    }
+
+    /** The state of a stream; {@code firstEntryBytes} is 0 if no entry is available. */
+    record Probed(long firstEntryBytes, boolean lacksConsumer) implements Result {}
+
+    /** The encoded array of the delivered entries. */
+    record Delivered(Frames entries) implements Result {}
+
+    record Failed(String error) implements Result {}
+
     StreamReadCall(
-            ReadGroupArguments args,
-            ReadGroupArguments.StreamSource source,
-            long pageBytes,
-            boolean isProbe,
+            StreamSource source,
+            GroupRequest.Take take,
+            Mode mode,
             GroupCallReply reply,
             Consumer<Result> receiver) {
-        this.args = args;
         this.source = source;
-        this.take = args.take(pageBytes);
-        this.isProbe = isProbe;
+        this.take = take;
+        this.mode = mode;
         this.reply = reply;
         this.receiver = receiver;
     }
@@ -55,14 +69,15 @@ final class StreamReadCall implements GroupCall {
 
     @Override
     public @Nullable GroupRequest plan(Round round) throws IOException {
-        StreamGroup group = round.groups().group(args.group());
-        if (group == null) {
+        StreamGroup group = round.groups().group(take.group());
+        if (group == null || mode == Mode.PROBE) {
             return null;
         }
-        GroupRequest request = isProbe || isOverLimit(round) ? null : requestFor(round, group);
-        return request != null || group.consumers().containsKey(args.consumer())
+        GroupRequest request =
+                mode == Mode.REGISTER || isOverLimit(round) ? null : requestFor(round, group);
+        return request != null || group.consumers().containsKey(take.consumer())
                 ? request
-                : new GroupRequest.AddConsumer(args.group(), args.consumer());
+                : new GroupRequest.AddConsumer(take.group(), take.consumer());
     }
 
     private boolean isOverLimit(Round round) {
@@ -75,16 +90,33 @@ final class StreamReadCall implements GroupCall {
         if (after == null) {
             return round.hasEntryFor(take) ? take : null;
         }
-        StoredGroups groups = round.groups();
+        Pending first = firstPending(round.groups(), group, after);
+        return first == null
+                ? null
+                : new GroupRequest.ReadAgain(
+                        take.group(), take.consumer(), take.limit(), first.version());
+    }
+
+    /** Returns the consumer's first pending entry after an id, excluding parked entries. */
+    private @Nullable Pending firstPending(StoredGroups groups, StreamGroup group, EntryId after)
+            throws IOException {
         long first =
                 new PendingRangeBound(after, /* isExclusive= */ true)
                         .first(groups.stream(), group.pending());
-        boolean hasEntries =
-                group.pending().of(args.consumer()).tailMap(first, true).values().stream()
-                        .anyMatch(pending -> !(pending.isSetAside() && groups.setsAside()));
-        return hasEntries
-                ? new GroupRequest.ReadAgain(args.group(), args.consumer(), take.limit(), first)
-                : null;
+        return group.pending().of(take.consumer()).tailMap(first, true).values().stream()
+                .filter(pending -> !(pending.isSetAside() && groups.setsAside()))
+                .findFirst()
+                .orElse(null);
+    }
+
+    /** Returns the size of the entry that a read would deliver first, or 0 if there is none. */
+    private long firstEntryBytes(Round round, StreamGroup group) throws IOException {
+        EntryId after = source.after();
+        if (after == null) {
+            return round.hasEntryFor(take) ? Math.max(1, round.firstEntryBytes(take)) : 0;
+        }
+        Pending first = firstPending(round.groups(), group, after);
+        return first == null ? 0 : Math.max(1, first.entry().sizeBytes());
     }
 
     @Override
@@ -95,50 +127,51 @@ final class StreamReadCall implements GroupCall {
         DeliveredEntryWriter.Form form =
                 source.after() != null
                         ? DeliveredEntryWriter.Form.HISTORY
-                        : args.minIdleMillis() == GroupRequest.NONE
+                        : take.minIdleMillis() == GroupRequest.NONE
                                 ? DeliveredEntryWriter.Form.ENTRY
                                 : DeliveredEntryWriter.Form.WITH_DELIVERY_INFO;
         DeliveredEntryWriter entries = new DeliveredEntryWriter(outcome.deliveries(), form);
         Frames encoded =
-                reply.encode(out -> entries.write(round.groups(), args.group(), reply, out));
+                reply.encode(out -> entries.write(round.groups(), take.group(), reply, out));
         if (entries.count() == 0) {
             encoded.release();
             return false;
         }
-        receiver.accept(new Result(/* hasEntries= */ true, encoded, /* error= */ null));
+        receiver.accept(new Delivered(encoded));
         return true;
     }
 
     @Override
     public void answer(Round round) throws IOException {
-        StreamGroup group = round.groups().group(args.group());
+        StreamGroup group = round.groups().group(take.group());
         if (group == null) {
             fail(
-                    WorkerCommand.noGroup(source.stream(), args.group()).text()
+                    WorkerCommand.noGroup(source.stream(), take.group()).text()
                             + " in XREADGROUP with GROUP option");
             return;
         }
-        if (!isProbe && isOverLimit(round) && round.hasEntryFor(take)) {
+        if (mode == Mode.READ && isOverLimit(round) && round.hasEntryFor(take)) {
             fail(
                     ("OOM group '%s' of '%s' has %d pending entries, and limits.memory_bytes allows"
                                     + " %d: acknowledge entries with XACK to receive new entries")
                             .formatted(
-                                    args.group(),
+                                    take.group(),
                                     source.stream(),
                                     group.pending().size(),
                                     round.groups().maxPending()));
             return;
         }
-        round.groups().onPoll(args.group(), args.consumer(), round.nowMillis());
+        round.groups().onPoll(take.group(), take.consumer(), round.nowMillis());
         receiver.accept(
-                new Result(
-                        isProbe && requestFor(round, group) != null,
-                        /* entries= */ null,
-                        /* error= */ null));
+                mode == Mode.READ
+                        ? Result.NOTHING
+                        : new Probed(
+                                firstEntryBytes(round, group),
+                                !group.consumers().containsKey(take.consumer())));
     }
 
     @Override
     public void fail(String error) {
-        receiver.accept(new Result(/* hasEntries= */ false, /* entries= */ null, error));
+        receiver.accept(new Failed(error));
     }
 }

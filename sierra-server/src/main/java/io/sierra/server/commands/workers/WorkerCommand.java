@@ -2,6 +2,7 @@ package io.sierra.server.commands.workers;
 
 import io.sierra.protocol.id.PendingStreams;
 import io.sierra.protocol.id.StreamId;
+import io.sierra.protocol.reply.Failure;
 import io.sierra.server.access.User;
 import io.sierra.server.commands.Client;
 import io.sierra.server.commands.ServerCommand;
@@ -23,6 +24,9 @@ import org.jspecify.annotations.Nullable;
 /** Base class of the commands for consumer groups on streams, with their parsing helpers. */
 abstract class WorkerCommand implements ServerCommand {
     private static final int MAX_NAME_LENGTH_BYTES = 1024;
+
+    /** Approximate memory use of an entry id in a call: parsed, stored and replayed. */
+    static final int ID_BYTES = 128;
 
     static final String SYNTAX_ERROR = "ERR syntax error";
     static final String NO_INTEGER = "ERR value is not an integer or out of range";
@@ -46,11 +50,42 @@ abstract class WorkerCommand implements ServerCommand {
         }
     }
 
+    /**
+     * Reserves memory for the objects that a command is about to parse, or rejects the command.
+     *
+     * @return the memory that the command holds until it is answered, including its arguments
+     */
+    static long reserve(Client client, long parsedBytes) {
+        long heldBytes = client.connection().requestBytes() + parsedBytes;
+        Failure noMemory = client.connection().takeMemory(parsedBytes, heldBytes);
+        if (noMemory != null) {
+            throw new RefusedException(noMemory);
+        }
+        return heldBytes;
+    }
+
+    /** Reserves memory for the remaining arguments as entry ids. See {@link #reserve}. */
+    static long reserveIds(Words words, Client client) {
+        return reserve(client, (long) ID_BYTES * words.remaining());
+    }
+
+    /** Returns the request for a call that later requests wait for, and that has no list of ids. */
+    static Request request(
+            StreamId stream, Client client, Function<GroupCallReply, GroupCall> call) {
+        return request(
+                stream,
+                client,
+                GroupCallReply.Kind.EXCLUSIVE,
+                client.connection().requestBytes(),
+                call);
+    }
+
     /** Returns a request that submits a call after the client's earlier appends and reads. */
     static Request request(
             StreamId stream,
             Client client,
             GroupCallReply.Kind kind,
+            long heldBytes,
             Function<GroupCallReply, GroupCall> call) {
         return new Request.Follow(
                 List.of(stream),
@@ -58,18 +93,19 @@ abstract class WorkerCommand implements ServerCommand {
                 () ->
                         client.commands()
                                 .streamGroups()
-                                .submit(stream, call.apply(begin(client, kind))));
+                                .submit(stream, call.apply(begin(client, kind, heldBytes))));
     }
 
     /** Defers the reply to the current command, so that another thread can send it. */
-    static GroupCallReply begin(Client client, GroupCallReply.Kind kind) {
+    static GroupCallReply begin(Client client, GroupCallReply.Kind kind, long heldBytes) {
         GroupCallReply reply =
                 new GroupCallReply(
                         client.connection(),
                         Objects.requireNonNull(client.current()),
                         ClientCalls.of(client),
                         client.frontEnd().memory(),
-                        kind);
+                        kind,
+                        heldBytes);
         client.connection().add(reply);
         client.answerLater();
         return reply;
