@@ -1,5 +1,6 @@
 package io.sierra.server.spec;
 
+import io.sierra.protocol.internal.Excerpt;
 import io.sierra.server.resp.Arguments;
 import java.util.List;
 import java.util.stream.Stream;
@@ -41,8 +42,12 @@ public record CommandSpec(
     }
 
     public @Nullable CommandSpec subcommandOf(Arguments request) {
+        if (subcommands.isEmpty() || request.count() < 2) {
+            return null;
+        }
+        String word = Excerpt.of(request.bytes(1)); // avoids decoding a very long argument
         for (CommandSpec subcommand : subcommands) {
-            if (request.count() > 1 && subcommand.name.equalsIgnoreCase(request.text(1))) {
+            if (subcommand.name.equalsIgnoreCase(word)) {
                 return subcommand;
             }
         }
