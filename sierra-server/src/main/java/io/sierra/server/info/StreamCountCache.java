@@ -20,10 +20,11 @@ final class StreamCountCache {
     /** How long to wait for a new count before using the cached count. Tests raise this. */
     private static final long MAX_WAIT_MILLIS = Long.getLong("sierra.countWaitMillis", 100);
 
+    private record Count(long streams, long absentEvents) {}
+
     private final Partitioning partitioning;
     private final EventReader reader;
-    @Published private volatile long last;
-    @Published private volatile long lastAbsent;
+    @Published private volatile Count last = new Count(0, 0);
     private CompletableFuture<Void> counting = CompletableFuture.completedFuture(null);
 
     StreamCountCache(Partitioning partitioning, EventReader reader) {
@@ -33,12 +34,12 @@ final class StreamCountCache {
 
     /** Returns the cached count, or 0 before the first count. */
     long last() {
-        return last;
+        return last.streams();
     }
 
     /** Returns the number of expired or lost events at the time of the last count. */
     long lastAbsent() {
-        return lastAbsent;
+        return last.absentEvents();
     }
 
     /** Recounts the streams. Runs the callback, on any thread, on completion or timeout. */
@@ -61,8 +62,8 @@ final class StreamCountCache {
         long[] ends = reader.watermarks(partitioning);
         try {
             EventCounts counts = reader.countEvents(NO_PREFIX, EventGrouping.NONE, ends);
-            last = counts.streams();
-            lastAbsent = Math.max(0, Arrays.stream(ends).sum() - counts.events());
+            long absentEvents = Math.max(0, Arrays.stream(ends).sum() - counts.events());
+            last = new Count(counts.streams(), absentEvents);
         } catch (IOException | RuntimeException e) {
             LOG.debug("failed to count the streams; keeping the previous count", e);
         }

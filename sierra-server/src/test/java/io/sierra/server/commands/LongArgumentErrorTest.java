@@ -141,7 +141,8 @@ final class LongArgumentErrorTest {
                                     .toList();
                     default -> List.of(List.of(isUuid(argument.name()) ? UUID : "1"));
                 };
-        List<String> token = Stream.ofNullable(argument.token()).toList();
+        String keyword = argument.token();
+        List<String> token = keyword == null ? List.of() : List.of(keyword);
         return values.stream().map(value -> concat(token, value)).toList();
     }
 
