@@ -98,7 +98,8 @@ public final class SierraServer implements AutoCloseable {
         ServerFacts facts =
                 ServerFacts.ofStart(port::get, options.maxConnections(), IoModel.best().name());
         InfoReport info = new InfoReport(facts, metrics, node);
-        Groups groups = new Groups(node, Duration.ofMillis(options.memberTimeoutMillis()));
+        Groups groups =
+                new Groups(node, Duration.ofMillis(options.memberTimeoutMillis()), stateBudget);
 
         Commands commands =
                 new Commands(

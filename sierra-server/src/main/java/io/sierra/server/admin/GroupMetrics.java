@@ -1,16 +1,15 @@
 package io.sierra.server.admin;
 
 import io.prometheus.metrics.model.snapshots.Labels;
+import io.sierra.server.groups.Group;
 import io.sierra.server.groups.Group.Hang;
 import io.sierra.server.groups.Group.Member;
 import io.sierra.server.groups.Group.Timeout;
 import io.sierra.server.groups.Groups;
 import io.sierra.server.groups.Groups.Status;
 import java.io.IOException;
-import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
-import java.util.function.Function;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -21,12 +20,28 @@ import org.slf4j.LoggerFactory;
 final class GroupMetrics {
     private static final Logger LOG = LoggerFactory.getLogger(GroupMetrics.class);
 
+    private static final int MAX_STALLED_MEMBERS = 1000;
+
+    /** The longest client name. An imported state may contain a longer one. */
+    private static final int MAX_LABEL_LENGTH = 1024;
+
+    private final Map<String, Number> lags = new TreeMap<>();
+    private final Map<String, Number> members = new TreeMap<>();
+    private final Map<String, Number> unreadable = new TreeMap<>();
+    private final Map<String, Number> parked = new TreeMap<>();
+
+    /** The stall time by group and client, using the maximum if members share a name. */
+    private final Map<Labels, Double> hangs = new TreeMap<>();
+
+    private final Map<Labels, Double> timeouts = new TreeMap<>();
+    private final long nowMillis = System.currentTimeMillis();
+
     private GroupMetrics() {}
 
     static void addTo(MetricFamilyBuilder out, Groups groups) {
-        List<Status> all;
+        GroupMetrics all = new GroupMetrics();
         try {
-            all = groups.listNearby();
+            groups.forEachNearby(all::add);
         } catch (IOException | RuntimeException e) {
             LOG.debug("omitting consumer group metrics: the groups cannot be read", e);
             return;
@@ -35,71 +50,58 @@ final class GroupMetrics {
                 "group_lag_events",
                 "Consumer lag: events that the consumer group has not acknowledged.",
                 "group",
-                each(all, Status::lag));
+                all.lags);
         out.gauges(
                 "group_members",
                 "Number of members (subscriptions) in the consumer group.",
                 "group",
-                each(all, entry -> entry.group().members().size()));
+                all.members);
         out.gauges(
                 "group_unreadable_partitions",
                 "Number of partitions whose events wait because no member of the consumer group can"
                         + " read them.",
                 "group",
-                each(all, entry -> entry.group().unreadable().size()));
+                all.unreadable);
         out.gauges(
                 "group_set_aside_streams",
                 "Number of streams that the consumer group has parked because of a poison message.",
                 "group",
-                each(all, entry -> entry.group().waiting().size()));
+                all.parked);
         out.gauges(
                 "group_member_hang_seconds",
                 "Time for which a stalled member has acknowledged none of its events. Present only"
                         + " for stalled members.",
-                hangs(all));
+                all.hangs);
         out.gauges(
                 "group_member_timeout_timestamp_seconds",
                 "Unix time of the latest member timeout in the consumer group. Present only after a"
                         + " timeout.",
-                timeouts(all));
+                all.timeouts);
     }
 
-    private static Map<String, Number> each(List<Status> all, Function<Status, Number> value) {
-        Map<String, Number> values = new TreeMap<>();
-        all.forEach(group -> values.put(group.name(), value.apply(group)));
-        return values;
-    }
-
-    /** Returns the stall time by group and client, using the maximum if members share a name. */
-    private static Map<Labels, Double> hangs(List<Status> all) {
-        Map<Labels, Double> seconds = new TreeMap<>();
-        long now = System.currentTimeMillis();
-        for (Status status : all) {
-            for (Member member : status.group().members()) {
-                Hang hang = member.hang();
-                if (hang != null) {
-                    seconds.merge(
-                            labels(status, hang.client()),
-                            Math.max(0, now - hang.sinceMillis()) / 1e3,
-                            Math::max);
-                }
+    private void add(Status status) {
+        Group group = status.group();
+        lags.put(status.name(), status.lag());
+        members.put(status.name(), group.members().size());
+        unreadable.put(status.name(), group.unreadable().size());
+        parked.put(status.name(), group.waiting().size());
+        for (Member member : group.members()) {
+            Hang hang = member.hang();
+            if (hang != null && hangs.size() < MAX_STALLED_MEMBERS) {
+                hangs.merge(
+                        labels(status, hang.client()),
+                        Math.max(0, nowMillis - hang.sinceMillis()) / 1e3,
+                        Math::max);
             }
         }
-        return seconds;
-    }
-
-    private static Map<Labels, Double> timeouts(List<Status> all) {
-        Map<Labels, Double> seconds = new TreeMap<>();
-        for (Status status : all) {
-            Timeout timeout = status.group().lastTimeout();
-            if (timeout != null) {
-                seconds.put(labels(status, timeout.client()), timeout.atMillis() / 1e3);
-            }
+        Timeout timeout = group.lastTimeout();
+        if (timeout != null) {
+            timeouts.put(labels(status, timeout.client()), timeout.atMillis() / 1e3);
         }
-        return seconds;
     }
 
     private static Labels labels(Status group, String client) {
-        return Labels.of("group", group.name(), "member", client);
+        String member = client.substring(0, Math.min(client.length(), MAX_LABEL_LENGTH));
+        return Labels.of("group", group.name(), "member", member);
     }
 }

@@ -39,12 +39,20 @@ final class GroupStateStream {
     private static final Duration RETRY_BACKOFF = Duration.ofMillis(10);
     private static final long NONE = -1;
 
+    /** Fixed, not derived from the heap, because every node must read what any node stores. */
+    private static final int MAX_STATE_BYTES = 1 << 20;
+
+    private static final int MAX_STATE_BYTES_PER_PARTITION = 128;
+
     private final Node node;
     private final StreamId streamId;
     private final SystemStream<GroupException> stream;
 
     private long version = NONE;
     private @Nullable Group group;
+
+    /** The stored length of the newest state. */
+    private int stateBytes;
 
     GroupStateStream(Node node, StreamId streamId) {
         this.node = node;
@@ -79,9 +87,46 @@ final class GroupStateStream {
         return version + 1;
     }
 
-    /** Returns the state that was last read or written, or null if the group does not exist. */
+    /**
+     * Returns the state that was last read or written, or null if the group does not exist or
+     * {@link #isTooLarge}.
+     */
     @Nullable Group group() {
         return group;
+    }
+
+    /** Returns the stored length of {@link #group}. */
+    int loadedBytes() {
+        return group == null ? 0 : stateBytes;
+    }
+
+    /** Returns true if the newest state was too large to load. The group can only be deleted. */
+    boolean isTooLarge() {
+        return stateBytes > maxStateBytes();
+    }
+
+    void requireLoaded() throws GroupException {
+        if (isTooLarge()) {
+            throw tooLarge(maxStateBytes(), "delete the group with EGROUP");
+        }
+    }
+
+    private int maxStateBytes() {
+        return maxStateBytes(node.partitioning().partitionCount());
+    }
+
+    private static int maxStateBytes(int partitions) {
+        return MAX_STATE_BYTES + MAX_STATE_BYTES_PER_PARTITION * partitions;
+    }
+
+    private GroupException tooLarge(int limitBytes, String remedy) {
+        return new GroupException(
+                "OOM the state of consumer group '%s' exceeds the limit of %d bytes; %s"
+                        .formatted(nameOf(streamId), limitBytes, remedy));
+    }
+
+    static String nameOf(StreamId streamId) {
+        return streamId.toString().substring(PREFIX.length());
     }
 
     /** Waits until this node sees every committed event of the stream's partition. */
@@ -135,7 +180,9 @@ final class GroupStateStream {
     /** Loads the state from an event; returns false for an invalid event, which a client wrote. */
     private boolean read(EventView event) {
         try {
-            group = stateIn(event, node.partitioning().partitionCount());
+            int partitions = node.partitioning().partitionCount();
+            group = fits(event, partitions) ? stateIn(event, partitions) : null;
+            stateBytes = event.payloadLengthBytes();
             return true;
         } catch (IOException e) {
             LOG.debug(
@@ -147,7 +194,15 @@ final class GroupStateStream {
         }
     }
 
+    private static boolean fits(EventView event, int partitions) {
+        return event.payloadLengthBytes() <= maxStateBytes(partitions);
+    }
+
+    /** Returns true if the event is a valid state, or counts as one because it is too large. */
     static boolean hasState(EventView event, int partitions) {
+        if (!fits(event, partitions)) {
+            return true;
+        }
         try {
             var _ = stateIn(event, partitions);
             return true;
@@ -174,7 +229,9 @@ final class GroupStateStream {
                     refresh();
                     Group known = group;
                     Group next = known == null ? null : change.apply(known);
-                    return next == null || next.equals(known) ? null : changeTo(next);
+                    return next == null || next.equals(known)
+                            ? null
+                            : changeTo(next, maxStateBytes());
                 });
     }
 
@@ -184,28 +241,40 @@ final class GroupStateStream {
         Group apply(@Nullable Group current) throws GroupException, IOException;
     }
 
-    /** Stores a new state, and thereby creates the group if it does not exist. */
+    /**
+     * Stores a new state, and thereby creates the group if it does not exist. The state may reach
+     * half of the size limit, which leaves room for stalled members and parked streams.
+     */
     void createOrChange(Transition transition) throws GroupException, IOException {
         var _ =
                 stream.compareAndAppend(() -> {
                     refresh();
-                    return changeTo(transition.apply(group));
+                    requireLoaded();
+                    return changeTo(transition.apply(group), maxStateBytes() / 2);
                 });
     }
 
     /** Deletes the group. Throws, without a retry, if the group changed since the last refresh. */
     void delete() throws GroupException, IOException {
-        var _ = stream.compareAndAppend(/* maxAttempts= */ 1, () -> changeTo(null));
+        var _ =
+                stream.compareAndAppend(
+                        /* maxAttempts= */ 1, () -> changeTo(null, maxStateBytes()));
     }
 
-    private SystemStream.Change changeTo(@Nullable Group next) {
+    private SystemStream.Change changeTo(@Nullable Group next, int limitBytes)
+            throws GroupException {
+        byte[] state = next == null ? new byte[0] : GroupText.write(next);
+        if (state.length > limitBytes) {
+            throw tooLarge(limitBytes, "use fewer members, shorter client names or fewer NAMES");
+        }
         return new SystemStream.Change(
                 next == null ? OwnEvents.GROUP_DELETED : OwnEvents.GROUP_CHANGED,
-                next == null ? new byte[0] : GroupText.write(next),
+                state,
                 version,
                 appendedVersion -> {
                     version = appendedVersion;
                     group = next;
+                    stateBytes = state.length;
                 });
     }
 

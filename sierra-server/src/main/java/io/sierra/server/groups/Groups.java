@@ -6,6 +6,7 @@ import io.sierra.cluster.membership.Capability;
 import io.sierra.protocol.id.StreamId;
 import io.sierra.protocol.reply.Failure;
 import io.sierra.server.groups.Group.Member;
+import io.sierra.server.internal.StateBudget;
 import io.sierra.storage.read.EventReader;
 import io.sierra.storage.read.ListedStream;
 import io.sierra.storage.read.StreamPage;
@@ -23,6 +24,7 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
 import java.util.function.IntPredicate;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
@@ -52,6 +54,7 @@ public final class Groups implements AutoCloseable {
     private final Node node;
     private final MemberLivenessChecker liveness;
     private final Duration memberTimeout;
+    private final StateBudget budget;
 
     /**
      * The groups with members on this node, by name. Both joining and ending a group's thread use
@@ -68,6 +71,12 @@ public final class Groups implements AutoCloseable {
 
     /** Creates the manager. A {@code memberTimeout} of zero means that members never time out. */
     public Groups(Node node, Duration memberTimeout) {
+        this(node, memberTimeout, new StateBudget(Long.MAX_VALUE));
+    }
+
+    /** Also takes the budget that groups with members on this node use. Not public API. */
+    public Groups(Node node, Duration memberTimeout, StateBudget budget) {
+        this.budget = budget;
         this.node = node;
         this.memberTimeout = memberTimeout;
         this.liveness = new MemberLivenessChecker(node);
@@ -101,6 +110,28 @@ public final class Groups implements AutoCloseable {
 
     /** Adds a member, which gets its partitions soon. {@code start} applies only to new groups. */
     public void join(String name, GroupMember member, Start start)
+            throws GroupException, IOException {
+        long bytes =
+                GroupMemory.memberBytes(member)
+                        + (joined.containsKey(name) ? 0 : GroupMemory.groupBytes(partitions()));
+        if (!budget.tryReserve(bytes)) {
+            throw new GroupException(
+                    budget.exhausted(
+                            "another member of a consumer group",
+                            "end unused subscriptions, or delete unused consumer groups"));
+        }
+        try {
+            joinAndWait(name, member, start);
+        } finally {
+            budget.release(bytes); // the group's thread has counted the member by now
+        }
+    }
+
+    private int partitions() {
+        return node.partitioning().partitionCount();
+    }
+
+    private void joinAndWait(String name, GroupMember member, Start start)
             throws GroupException, IOException {
         CompletableFuture<Void> done = new CompletableFuture<>();
         joined.compute(
@@ -141,7 +172,10 @@ public final class Groups implements AutoCloseable {
     private LocalGroupCoordinator begin(String name) {
         LocalGroupCoordinator group =
                 new LocalGroupCoordinator(
-                        new GroupStateStream(node, streamOf(name)), liveness, memberTimeout);
+                        new GroupStateStream(node, streamOf(name)),
+                        liveness,
+                        memberTimeout,
+                        new GroupMemory(budget, partitions()));
         threads.execute(() -> runGroup(name, group));
         return group;
     }
@@ -220,7 +254,7 @@ public final class Groups implements AutoCloseable {
     }
 
     public void delete(String name) throws GroupException, IOException {
-        GroupStateStream stream = existing(name);
+        GroupStateStream stream = stored(name);
         Group group = withLiveMembers(stream);
         if (group != null && !group.members().isEmpty()) {
             throw new GroupException(
@@ -237,36 +271,57 @@ public final class Groups implements AutoCloseable {
     }
 
     private GroupStateStream existing(String name) throws GroupException, IOException {
+        GroupStateStream stream = stored(name);
+        stream.requireLoaded();
+        return stream;
+    }
+
+    /** Returns the stream of an existing group, even if its state is too large to load. */
+    private GroupStateStream stored(String name) throws GroupException, IOException {
         GroupStateStream stream = new GroupStateStream(node, streamOf(name));
         stream.awaitLatest();
         stream.refresh();
-        if (stream.group() == null) {
+        if (stream.group() == null && !stream.isTooLarge()) {
             throw new GroupException("NOTFOUND there is no group '" + name + "'");
         }
         return stream;
     }
 
-    /** Returns all groups sorted by name, except groups stored in an offline partition. */
+    /** Returns the groups that {@link #forEach} visits. */
     public List<Status> list() throws IOException {
-        EventReader reader = node.reader();
-        long[] ends = reader.watermarks(node.partitioning());
-        return list(reader, ends, _ -> true);
+        List<Status> found = new ArrayList<>();
+        forEach(found::add);
+        return found;
     }
 
-    /** Returns the groups stored on this node, sorted by name. Contacts no other node. */
+    /** Returns the groups that {@link #forEachNearby} visits. */
     public List<Status> listNearby() throws IOException {
-        EventReader reader = node.reader().nearby();
-        long[] ends = reader.watermarks(node.partitioning());
-        return list(reader, ends, reader::isNear);
+        List<Status> found = new ArrayList<>();
+        forEachNearby(found::add);
+        return found;
     }
 
-    private List<Status> list(EventReader reader, long[] ends, IntPredicate isListed)
+    /**
+     * Visits the first 1,000 groups by name, loading one at a time. Skips groups that are stored in
+     * an offline partition or are too large to load. Not public API.
+     */
+    public void forEach(Consumer<Status> visitor) throws IOException {
+        forEach(node.reader(), _ -> true, visitor);
+    }
+
+    /** Like {@link #forEach}, but only for groups stored on this node. Not public API. */
+    public void forEachNearby(Consumer<Status> visitor) throws IOException {
+        EventReader reader = node.reader().nearby();
+        forEach(reader, reader::isNear, visitor);
+    }
+
+    private void forEach(EventReader reader, IntPredicate isListed, Consumer<Status> visitor)
             throws IOException {
+        long[] ends = reader.watermarks(node.partitioning());
         long[] listed = new long[ends.length];
         Arrays.setAll(listed, id -> isListed.test(id) && !isOffline(id) ? ends[id] : 0);
         StreamPage page =
                 reader.listStreams(new StreamRange(STREAM_PREFIX, new byte[0]), MAX_LISTED, listed);
-        List<Status> found = new ArrayList<>();
         for (ListedStream stream : page.streams()) {
             GroupStateStream state = new GroupStateStream(node, stream.streamId());
             if (stream.partitionId() != state.partitionId()) {
@@ -275,12 +330,10 @@ public final class Groups implements AutoCloseable {
             state.refresh(reader);
             Group group = withLiveMembers(state);
             if (group != null) {
-                String name =
-                        stream.streamId().toString().substring(GroupStateStream.PREFIX.length());
-                found.add(new Status(name, group, group.lag(ends)));
+                String name = GroupStateStream.nameOf(stream.streamId());
+                visitor.accept(new Status(name, group, group.lag(ends)));
             }
         }
-        return found;
     }
 
     private boolean isOffline(int partitionId) {

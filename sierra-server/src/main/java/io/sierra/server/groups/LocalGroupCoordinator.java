@@ -20,6 +20,7 @@ import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
 import java.util.function.UnaryOperator;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -47,6 +48,7 @@ final class LocalGroupCoordinator {
     private final GroupStateStream stream;
     private final MemberLivenessChecker liveness;
     private final MemberTimeoutDetector timeout;
+    private final GroupMemory memory;
 
     /** Requests from other threads, a few per member. Each triggers a {@link #reconcile}. */
     private final BlockingQueue<Message> mailbox = new LinkedBlockingQueue<>();
@@ -72,7 +74,11 @@ final class LocalGroupCoordinator {
     private boolean hasWarned;
 
     LocalGroupCoordinator(
-            GroupStateStream stream, MemberLivenessChecker liveness, Duration memberTimeout) {
+            GroupStateStream stream,
+            MemberLivenessChecker liveness,
+            Duration memberTimeout,
+            GroupMemory memory) {
+        this.memory = memory;
         this.timeout = new MemberTimeoutDetector(memberTimeout, System.nanoTime());
         this.stream = stream;
         this.liveness = liveness;
@@ -82,7 +88,7 @@ final class LocalGroupCoordinator {
         record Join(GroupMember member, Groups.Start start, CompletableFuture<Void> done)
                 implements Message {}
 
-        record Leave(GroupMember member) implements Message {}
+        record Leave(UUID member) implements Message {}
 
         record Reconcile() implements Message {}
     }
@@ -94,7 +100,7 @@ final class LocalGroupCoordinator {
 
     /** Queues the removal of a member for the next {@link #reconcile}. Never blocks. */
     void leave(GroupMember member) {
-        mailbox.add(new Message.Leave(member));
+        mailbox.add(new Message.Leave(member.id()));
     }
 
     void reconcileSoon() {
@@ -113,19 +119,37 @@ final class LocalGroupCoordinator {
         switch (message) {
             case Message.Join(var member, var start, var done) -> {
                 try {
-                    join(member, start);
+                    try {
+                        join(member, start);
+                    } finally {
+                        updateMemory(); // before the caller releases its reservation
+                    }
                     done.complete(null);
                 } catch (GroupException | IOException | RuntimeException | Error e) {
                     done.completeExceptionally(e);
                 }
             }
-            case Message.Leave(var member) -> leaving.put(member.id(), member);
+            case Message.Leave(var id) -> {
+                GroupMember member = members.get(id);
+                if (member != null) {
+                    leaving.put(id, member);
+                }
+            }
             case Message.Reconcile() -> {}
         }
     }
 
-    /** Rejects the queued joins. Called when the group's thread ends. */
+    private void updateMemory() {
+        long memberBytes =
+                Stream.concat(members.values().stream(), leaving.values().stream())
+                        .mapToLong(GroupMemory::memberBytes)
+                        .sum();
+        memory.update(memberBytes, stream.loadedBytes());
+    }
+
+    /** Rejects the queued joins and releases the memory. Called when the group's thread ends. */
     void abandon() {
+        memory.release();
         for (Message message : mailbox) {
             if (message instanceof Message.Join join) {
                 join.done().completeExceptionally(new GroupException(new Failure.ShuttingDown()));
@@ -178,6 +202,7 @@ final class LocalGroupCoordinator {
             logParked(stream.group());
             notifyMembers(stream.group());
         }
+        updateMemory();
     }
 
     private void logParked(@Nullable Group group) {

@@ -3,13 +3,16 @@ package io.sierra.server.groups;
 import io.sierra.cluster.Node;
 import io.sierra.protocol.id.StreamId;
 import io.sierra.protocol.reply.Failure;
+import io.sierra.storage.read.EventReader;
 import io.sierra.storage.read.ListedStream;
 import io.sierra.storage.read.StreamPage;
 import io.sierra.storage.read.StreamRange;
 import java.io.IOException;
 import java.util.Arrays;
 import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -22,15 +25,35 @@ public final class SetAsideStreams {
     private static final Logger LOG = LoggerFactory.getLogger(SetAsideStreams.class);
     private static final int PAGE_STREAMS = 1_000;
 
+    /** The summaries of the groups may use 1/32 of the heap. */
+    private static final int HEAP_DIVISOR = 32;
+
+    /** Approximate memory use of a group's summary or of a parked stream, excluding its name. */
+    private static final int ENTRY_BYTES = 200;
+
     private final Node node;
-    private final Map<StreamId, GroupStateStream> groups = new HashMap<>();
+    private final long limitBytes;
+
+    /** Every group that can park streams, and as a cache, some of the other groups. */
+    private final Map<StreamId, Summary> groups = new HashMap<>();
+
+    private long heldBytes;
     private boolean hasReadAll;
 
     /** A stream id within one partition. Other partitions may have a stream with the same id. */
     public record Place(int partitionId, String stream) {}
 
+    /** What retention needs from the state of a group, as of a version of the group's stream. */
+    private record Summary(
+            long version, boolean usesParking, Map<Place, Long> firsts, long bytes) {}
+
     public SetAsideStreams(Node node) {
+        this(node, Runtime.getRuntime().maxMemory() / HEAP_DIVISOR);
+    }
+
+    SetAsideStreams(Node node, long limitBytes) {
         this.node = node;
+        this.limitBytes = limitBytes;
     }
 
     /**
@@ -45,17 +68,66 @@ public final class SetAsideStreams {
             hasReadAll = true;
         }
         Map<Place, Long> firsts = new HashMap<>();
-        for (GroupStateStream stream : groups.values()) {
-            if (usesParking(stream.group()) && isOnline(stream.partitionId())) {
-                stream.awaitLatest();
-                stream.refresh();
-            }
-            Group group = stream.group();
-            if (group != null) {
-                addFirsts(group, firsts);
+        for (StreamId id : List.copyOf(groups.keySet())) {
+            int partitionId = partitionOf(id);
+            if (Objects.requireNonNull(groups.get(id)).usesParking() && isOnline(partitionId)) {
+                GroupStateStream.awaitLatest(node, partitionId);
+                EventReader reader = node.reader();
+                long end = reader.watermark(partitionId);
+                read(id, reader.streamVersion(id, id.defaultPartitionKey(), end));
             }
         }
+        for (Summary group : groups.values()) {
+            group.firsts().forEach((place, first) -> firsts.merge(place, first, Math::min));
+        }
         return firsts;
+    }
+
+    private int partitionOf(StreamId id) {
+        return node.partitioning().partitionOf(id.defaultPartitionKey());
+    }
+
+    /** Reads a group, unless its summary includes {@code lastVersion}. */
+    private void read(StreamId id, long lastVersion) throws GroupException, IOException {
+        Summary known = groups.get(id);
+        if (known != null && known.version() >= lastVersion) {
+            return;
+        }
+        GroupStateStream stream = new GroupStateStream(node, id);
+        stream.refresh();
+        stream.requireLoaded();
+        Summary summary = summaryOf(stream);
+        if (known != null && known.version() >= summary.version()) {
+            return; // read from a replica that lags
+        }
+        long otherBytes = heldBytes - (known == null ? 0 : known.bytes());
+        long maxBytes = summary.usesParking() ? limitBytes : limitBytes / 2;
+        if (otherBytes + summary.bytes() <= maxBytes) {
+            groups.put(id, summary);
+            heldBytes = otherBytes + summary.bytes();
+        } else if (summary.usesParking()) {
+            throw new GroupException(
+                    ("OOM the consumer groups with MAXDELIVERIES and their parked streams exceed"
+                                    + " the %d bytes that the heap allows; resume parked streams,"
+                                    + " or delete unused groups")
+                            .formatted(limitBytes));
+        } else {
+            groups.remove(id);
+            heldBytes = otherBytes;
+        }
+    }
+
+    private static Summary summaryOf(GroupStateStream stream) {
+        Group group = stream.group();
+        Map<Place, Long> firsts = new HashMap<>();
+        if (group != null) {
+            addFirsts(group, firsts);
+        }
+        long bytes = ENTRY_BYTES + stream.streamId().utf8().length;
+        for (Place place : firsts.keySet()) {
+            bytes += ENTRY_BYTES + place.stream().length();
+        }
+        return new Summary(stream.nextVersion() - 1, usesParking(group), Map.copyOf(firsts), bytes);
     }
 
     private static boolean usesParking(@Nullable Group group) {
@@ -81,7 +153,7 @@ public final class SetAsideStreams {
         readChanged();
     }
 
-    private void tryToReadChanged() {
+    private void tryToReadChanged() throws GroupException {
         try {
             readChanged();
         } catch (IOException e) {
@@ -89,7 +161,7 @@ public final class SetAsideStreams {
         }
     }
 
-    private void readChanged() throws IOException {
+    private void readChanged() throws GroupException, IOException {
         long[] ends = new long[node.partitioning().partitionCount()];
         Arrays.setAll(ends, id -> isOnline(id) ? node.reader().watermark(id) : 0);
         StreamRange all = new StreamRange(Groups.STREAM_PREFIX, new byte[0]);
@@ -97,12 +169,8 @@ public final class SetAsideStreams {
         while (rest != null) {
             StreamPage page = node.reader().listStreams(rest, PAGE_STREAMS, ends);
             for (ListedStream listed : page.streams()) {
-                GroupStateStream stream =
-                        groups.computeIfAbsent(
-                                listed.streamId(), id -> new GroupStateStream(node, id));
-                if (listed.partitionId() == stream.partitionId()
-                        && listed.lastVersion() >= stream.nextVersion()) {
-                    stream.refresh();
+                if (listed.partitionId() == partitionOf(listed.streamId())) {
+                    read(listed.streamId(), listed.lastVersion());
                 }
             }
             rest = page.goesOnAfter().map(name -> all.after(name.utf8())).orElse(null);

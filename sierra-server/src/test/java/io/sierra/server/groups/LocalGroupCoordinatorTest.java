@@ -10,6 +10,7 @@ import io.sierra.cluster.NodeOptions;
 import io.sierra.protocol.command.Command;
 import io.sierra.protocol.reply.Failure;
 import io.sierra.server.groups.Group.Filter;
+import io.sierra.server.internal.StateBudget;
 import io.sierra.storage.agent.AppendRequest;
 import io.sierra.storage.read.EventReader;
 import java.io.IOException;
@@ -44,6 +45,7 @@ final class LocalGroupCoordinatorTest {
     /** A proxy of the store that injects the faults below. */
     private Node node;
 
+    private final StateBudget budget = new StateBudget(Long.MAX_VALUE);
     private LocalGroupCoordinator group;
 
     /** The failure that appends return; null for none. */
@@ -78,7 +80,10 @@ final class LocalGroupCoordinatorTest {
                                 });
         group =
                 new LocalGroupCoordinator(
-                        stream(), new MemberLivenessChecker(node), Duration.ofNanos(1));
+                        stream(),
+                        new MemberLivenessChecker(node),
+                        Duration.ofNanos(1),
+                        new GroupMemory(budget, store.partitioning().partitionCount()));
     }
 
     /** Returns a working reader that reports all partitions as remote. */
@@ -328,6 +333,51 @@ final class LocalGroupCoordinatorTest {
         group.reconcile();
 
         assertThat(state().partitions()).allMatch(partition -> partition.next() == 0);
+    }
+
+    @Test
+    void departedMember_holdsMemory_untilItsDepartureIsStored() throws Exception {
+        TestMember staying = new TestMember(ALL);
+        TestMember leaving = new TestMember(ALL);
+        join(staying);
+        group.reconcile();
+        long withOne = budget.usedBytes();
+        join(leaving);
+        group.reconcile();
+        long withTwo = budget.usedBytes();
+
+        failure = new Failure.ShuttingDown();
+        group.leave(leaving);
+        group.leave(new TestMember(ALL)); // rejected before it could join
+        group.reconcile();
+        assertThat(budget.usedBytes()).isEqualTo(withTwo).isGreaterThan(withOne);
+
+        failure = null;
+        group.reconcile();
+        assertThat(budget.usedBytes()).isEqualTo(withOne);
+
+        group.abandon();
+        assertThat(budget.usedBytes()).isZero();
+    }
+
+    @Test
+    void join_isRejected_ifTheStateWouldExceedHalfOfItsLimit() {
+        Filter large = new Filter(List.of("n".repeat(600_000)), "");
+
+        assertThatThrownBy(() -> join(new TestMember(large)))
+                .hasMessageStartingWith("OOM the state of consumer group 'g' exceeds the limit");
+    }
+
+    @Test
+    void retention_cachesOnlyWhatFits_andFailsRatherThanIgnoreAParkingGroup() throws Exception {
+        join(new TestMember(ALL));
+        SetAsideStreams withoutRoom = new SetAsideStreams(node, /* limitBytes= */ 1);
+        assertThat(withoutRoom.firstSequences()).isEmpty();
+
+        change(state -> state.withMaxDeliveries(2));
+
+        assertThatThrownBy(withoutRoom::firstSequences).hasMessageStartingWith("OOM");
+        assertThat(new SetAsideStreams(node).firstSequences()).isEmpty();
     }
 
     /** The metrics thread must not wait for other nodes. */

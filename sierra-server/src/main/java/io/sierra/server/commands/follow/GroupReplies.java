@@ -2,7 +2,7 @@ package io.sierra.server.commands.follow;
 
 import io.sierra.protocol.id.StreamId;
 import io.sierra.server.access.User;
-import io.sierra.server.connection.ClientConnection;
+import io.sierra.server.commands.Client;
 import io.sierra.server.connection.RefusedException;
 import io.sierra.server.groups.AsideStream;
 import io.sierra.server.groups.Group.Hang;
@@ -39,24 +39,30 @@ final class GroupReplies {
 
     /** Converts the exception of a group operation into an error reply. */
     static RefusedException refusal(Exception e) {
+        if (e instanceof RefusedException refused) {
+            return refused;
+        }
         return e instanceof GroupException
                 ? new RefusedException(String.valueOf(e.getMessage()))
                 : new RefusedException(ReadFailures.of(e));
     }
 
-    /** Lists the groups, which may block, and returns the continuation that writes the reply. */
-    static Runnable find(@Nullable User limits, Groups all, ClientConnection connection) {
+    /** Starts the listing, which may block, and replies when it is complete. */
+    static void answer(Client client) {
+        User limits = client.access().limits();
+        ListReply reply =
+                new ListReply(client, "list the groups with ESTREAMS PREFIX $group- instead");
+        client.async().beginBlocking(() -> find(limits, client.commands().groups(), reply));
+    }
+
+    private static Runnable find(@Nullable User limits, Groups all, ListReply reply) {
         try {
-            List<Groups.Status> groups =
-                    all.list().stream()
-                            .filter(item ->
-                                    limits == null || limits.sees(Groups.streamOf(item.name())))
-                            .toList();
-            return () -> {
-                RespWriter out = connection.reply();
-                out.arrayHeader(groups.size());
-                groups.forEach(group -> write(group, limits, out));
-            };
+            all.forEach(group -> {
+                if (limits == null || limits.sees(Groups.streamOf(group.name()))) {
+                    reply.add(out -> write(group, limits, out));
+                }
+            });
+            return reply::send;
         } catch (IOException | RuntimeException e) {
             return () -> {
                 throw refusal(e);

@@ -59,10 +59,7 @@ public final class SubscriptionsCommand extends ImmediateCommand {
     protected void answer(Arguments request, Client client) {
         User limits = client.access().limits();
         if (request.count() == 2 && request.is(1, "GROUPS")) {
-            client.async()
-                    .beginBlocking(() ->
-                            GroupReplies.find(
-                                    limits, client.commands().groups(), client.connection()));
+            GroupReplies.answer(client);
             return;
         }
         if (request.count() >= 2 && request.count() <= 4 && request.is(1, "WORKERS")) {
@@ -79,25 +76,28 @@ public final class SubscriptionsCommand extends ImmediateCommand {
             throw new RefusedException("ERR POSITIONS must be a non-negative integer");
         }
         int maxPositions = isPlain ? DEFAULT_POSITIONS : Integer.parseInt(request.text(2));
-        client.async().beginBlocking(() -> find(limits, maxPositions, client));
+        ListReply reply = new ListReply(client, "ask for fewer POSITIONS, or use CLIENT LIST");
+        client.async().beginBlocking(() -> find(limits, maxPositions, client, reply));
     }
 
     /** Collects the subscriptions. May block, because stream ends come from disk or other nodes. */
-    private static Runnable find(@Nullable User limits, int maxPositions, Client client) {
-        List<SubscriptionStatus> entries =
-                client.commands().subscriptions().values().stream()
-                        .map(SubscriptionsCommand::entry)
-                        .filter(entry -> entry.isVisibleTo(limits))
-                        .sorted(
-                                Comparator.comparingLong((SubscriptionStatus entry) ->
-                                                entry.subscription.connection().session().id())
-                                        .thenComparing(entry -> entry.subscription.id()))
-                        .toList();
-        return () -> {
-            RespWriter out = client.reply();
-            out.arrayHeader(entries.size());
-            entries.forEach(entry -> write(entry, maxPositions, out));
-        };
+    private static Runnable find(
+            @Nullable User limits, int maxPositions, Client client, ListReply reply) {
+        try {
+            client.commands().subscriptions().values().stream()
+                    .sorted(
+                            Comparator.comparingLong((ClientSubscription subscription) ->
+                                            subscription.connection().session().id())
+                                    .thenComparing(ClientSubscription::id))
+                    .map(SubscriptionsCommand::entry)
+                    .filter(entry -> entry.isVisibleTo(limits))
+                    .forEachOrdered(entry -> reply.add(out -> write(entry, maxPositions, out)));
+            return reply::send;
+        } catch (RefusedException e) {
+            return () -> {
+                throw e;
+            };
+        }
     }
 
     private static SubscriptionStatus entry(ClientSubscription subscription) {
