@@ -55,7 +55,7 @@ final class ArchitectureTest {
                     "sierra-client",
                     35,
                     "sierra-storage",
-                    166,
+                    167,
                     "sierra-cluster",
                     101,
                     "sierra-server",

@@ -18,6 +18,7 @@ import io.sierra.storage.bucket.EraseStatus;
 import io.sierra.storage.bucket.FeatureGate;
 import io.sierra.storage.bucket.Quorum;
 import io.sierra.storage.bucket.SegmentLengths;
+import io.sierra.storage.bucket.internal.EventClock;
 import io.sierra.storage.concurrent.Published;
 import io.sierra.storage.index.IndexOptions;
 import io.sierra.storage.io.Device;
@@ -331,7 +332,7 @@ public final class EventStore implements AutoCloseable {
                         options.segmentSizeBytes(),
                         lengths,
                         background.allocation(),
-                        clock,
+                        EventClock.of(clock), // shared, to order events across buckets
                         new StoreFeatureGate(),
                         secrets,
                         options.eraseDelayMillis());

@@ -23,6 +23,11 @@ public record StoredEvent(
         String metadata,
         String payload) {
 
+    /** Rounds the time down to milliseconds, which is all that the reply to an append predicts. */
+    public StoredEvent {
+        timestampNanos -= timestampNanos % 1_000_000;
+    }
+
     public static StoredEvent of(EventView view) {
         ByteBuffer streamId = ByteBuffer.allocate(view.streamIdLengthBytes());
         view.copyStreamId(streamId);

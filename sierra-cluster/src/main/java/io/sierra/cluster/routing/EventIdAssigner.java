@@ -11,8 +11,8 @@ import java.util.function.Supplier;
 import java.util.random.RandomGenerator;
 
 /**
- * Assigns missing event ids and timestamps, so that the leader can deduplicate retries. An {@link
- * io.sierra.protocol.event.OrderedTime} is left for the leader to resolve.
+ * Assigns missing event ids, so that the leader can deduplicate retries. Missing timestamps are
+ * left to the leader, so that they follow the order of its log.
  */
 final class EventIdAssigner {
     private final InstantSource clock;
@@ -23,7 +23,7 @@ final class EventIdAssigner {
         this.random = random;
     }
 
-    /** Converts a request to a command in which every event has an id and a timestamp. */
+    /** Converts a request to a command in which every event has an id. */
     Command.Write stamp(AppendRequest request) {
         long nowMillis = clock.millis();
         PartitionKey key = request.partitionKey();
@@ -38,13 +38,12 @@ final class EventIdAssigner {
 
     private NewEvent stamp(NewEvent event, PartitionKey key, long nowMillis) {
         EventId id = event.id();
-        long timestampMillis = event.timestampMillis();
         return new NewEvent(
                 event.streamId(),
                 event.name(),
                 id != null ? id : EventId.generate(nowMillis, key.hash(), random.get()),
                 event.expectedVersion(),
-                timestampMillis == NewEvent.NOW ? nowMillis : timestampMillis,
+                event.timestampMillis(),
                 event.payload(),
                 event.metadata());
     }

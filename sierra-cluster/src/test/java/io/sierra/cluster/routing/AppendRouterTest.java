@@ -71,13 +71,13 @@ final class AppendRouterTest {
     }
 
     @Test
-    void offer_localLeader_receivesAppendWithIdAndTimestamp() {
+    void offer_localLeader_receivesAppendWithIdButWithoutTimestamp() {
         lead(node);
         AppendRequest request = offer();
         NewEvent event = eventOf(node.accepted.getFirst());
         assertThat(RouterTestNode.PARTITIONING.partitionNamedBy(idOf(node.accepted.getFirst())))
                 .isEqualTo(PARTITION);
-        assertThat(event.timestampMillis()).isEqualTo(RouterTestNode.NOW_MILLIS);
+        assertThat(event.timestampMillis()).isEqualTo(NewEvent.NOW);
         assertThat(client.answerTo(request)).isNull();
         AppendResult result = node.store(0);
         assertThat(client.answerTo(request)).isEqualTo(result);

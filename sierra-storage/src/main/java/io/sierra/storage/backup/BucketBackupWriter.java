@@ -195,7 +195,7 @@ final class BucketBackupWriter implements AutoCloseable {
     }
 
     /** Appends the events of one transaction to their partition. */
-    void add(int partitionId, List<Event> transaction) throws IOException {
+    void add(int partitionId, List<Event> transaction, long[] timestampsNanos) throws IOException {
         List<NewEvent> events = transaction.stream().map(Event::event).toList();
         int length = Math.toIntExact(FrameEncoder.lengthOf(events));
         prepareFrame(length);
@@ -226,9 +226,7 @@ final class BucketBackupWriter implements AutoCloseable {
                         events,
                         transaction.stream().map(Event::id).toArray(EventId[]::new),
                         transaction.stream().mapToLong(Event::streamVersion).toArray(),
-                        events.stream()
-                                .mapToLong(e -> TimeUnit.MILLISECONDS.toNanos(e.timestampMillis()))
-                                .toArray(),
+                        timestampsNanos,
                         erased);
         recordTombstone(partitionId, transaction);
         advancePosition(

@@ -19,12 +19,16 @@ import java.time.Instant;
 import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.Comparator;
+import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
+import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.UUID;
+import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -106,6 +110,11 @@ public final class EventBackup {
     @FunctionalInterface
     public interface Receiver {
         void receive(Event event) throws IOException;
+
+        /** Receives an event whose stored time has the given fraction of a millisecond. */
+        default void receive(Event event, int fractionNanos) throws IOException {
+            receive(event);
+        }
     }
 
     /**
@@ -305,14 +314,23 @@ public final class EventBackup {
                 partitionId,
                 last == null ? previousEnd : last.sequence(),
                 end,
-                event -> {
-                    if (event.sequence() >= previousEnd) {
-                        gaps.receive(event);
-                    } else if (!new BucketBackupWriter.LastEvent(event.sequence(), event.id())
-                            .equals(last)) {
-                        throw divergedError(
-                                "event %d of partition %d differs from the last backup"
-                                        .formatted(event.sequence(), partitionId));
+                new Receiver() {
+                    @Override
+                    public void receive(Event event) throws IOException {
+                        receive(event, /* fractionNanos= */ 0);
+                    }
+
+                    @Override
+                    public void receive(Event event, int fractionNanos) throws IOException {
+                        if (event.sequence() >= previousEnd) {
+                            assembler.fractions.put(event.sequence(), fractionNanos);
+                            gaps.receive(event);
+                        } else if (!new BucketBackupWriter.LastEvent(event.sequence(), event.id())
+                                .equals(last)) {
+                            throw divergedError(
+                                    "event %d of partition %d differs from the last backup"
+                                            .formatted(event.sequence(), partitionId));
+                        }
                     }
                 });
         gaps.flushUpTo(end);
@@ -363,6 +381,9 @@ public final class EventBackup {
         private final List<Event> currentTransaction = new ArrayList<>();
         private final Set<StreamId> strayStreams = new HashSet<>();
         private final SequenceGapSet gaps = new SequenceGapSet();
+
+        /** The fractions of a millisecond of the events that are not written yet, by sequence. */
+        private final Map<Long, Integer> fractions = new HashMap<>();
 
         /** True if no expiry tombstone has followed the last gap yet. */
         private boolean awaitsTombstone;
@@ -419,9 +440,17 @@ public final class EventBackup {
             }
         }
 
+        private long takeTimeNanos(Event event) {
+            return TimeUnit.MILLISECONDS.toNanos(event.event().timestampMillis())
+                    + Objects.requireNonNull(fractions.remove(event.sequence()));
+        }
+
         void flush() throws IOException {
             if (!currentTransaction.isEmpty()) {
-                bucket.add(partitionId, currentTransaction);
+                bucket.add(
+                        partitionId,
+                        currentTransaction,
+                        currentTransaction.stream().mapToLong(this::takeTimeNanos).toArray());
                 currentTransaction.clear();
             }
         }

@@ -23,6 +23,7 @@ import java.util.Map;
 import java.util.NavigableMap;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.concurrent.TimeUnit;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
@@ -62,9 +63,12 @@ final class LaterTombstoneScanner {
     private record LocatedFingerprint(
             EventPosition position, int segmentNumber, EventFingerprint fingerprint) {}
 
-    /** The fields that identify an event and that no erasure changes. */
+    /**
+     * The fields that identify an event and that no erasure changes. The time has no fraction of a
+     * millisecond, which a network backup may lack.
+     */
     private record EventFingerprint(
-            long idHigh, long idLow, long timestampNanos, long streamVersion) {}
+            long idHigh, long idLow, long timestampMillis, long streamVersion) {}
 
     /**
      * The result of scanning one or more segments.
@@ -296,7 +300,7 @@ final class LaterTombstoneScanner {
         return new EventFingerprint(
                 frame.eventIdMostSignificantBits(),
                 frame.eventIdLeastSignificantBits(),
-                frame.timestampNanos(),
+                TimeUnit.NANOSECONDS.toMillis(frame.timestampNanos()),
                 frame.streamVersion());
     }
 

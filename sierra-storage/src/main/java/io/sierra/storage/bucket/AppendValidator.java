@@ -50,9 +50,14 @@ final class AppendValidator {
         this.maxTransactionBytes = maxTransactionBytes;
     }
 
-    /** Validates the events and stream checks in order, filling in the transaction's arrays. */
-    @Nullable Failure validateAndAssign(StagedTransaction transaction, long nowMillis)
+    /**
+     * Validates the events and stream checks in order, filling in the transaction's arrays.
+     *
+     * @param assignedNanos the time of the events that have no timestamp of their own
+     */
+    @Nullable Failure validateAndAssign(StagedTransaction transaction, long assignedNanos)
             throws IOException {
+        long nowMillis = assignedNanos / BucketStore.NANOS_PER_MILLI;
         Map<StreamKey, StreamHead> earlier =
                 transaction.hasInternalDependencies() ? new HashMap<>() : Map.of();
         PartitionKey key = transaction.partitionKey();
@@ -87,7 +92,10 @@ final class AppendValidator {
             EventId id = event.id();
             transaction.ids[i] = id != null ? id : EventId.generate(nowMillis, key.hash(), random);
             transaction.streamVersions[i] = head == null ? 0 : head.streamVersion() + 1;
-            transaction.timestampsNanos[i] = millis * BucketStore.NANOS_PER_MILLI;
+            // A time that was raised to that of the stream's last event may stem from a client.
+            boolean isAssigned = requested == NewEvent.NOW && millis == nowMillis;
+            transaction.timestampsNanos[i] =
+                    isAssigned ? assignedNanos : millis * BucketStore.NANOS_PER_MILLI;
             if (transaction.hasInternalDependencies()) {
                 earlier.put(stream, new StreamHead(transaction.streamVersions[i], key, 0, millis));
             }

@@ -1,5 +1,6 @@
 package io.sierra.storage.bucket;
 
+import io.sierra.storage.bucket.internal.EventClock;
 import io.sierra.storage.concurrent.OwnedBy;
 import io.sierra.storage.concurrent.Published;
 import io.sierra.storage.log.LogFollower;
@@ -34,6 +35,8 @@ final class PartitionLog {
 
     /** The highest term voted for (promised), or 0. Leaders of earlier terms are rejected. */
     private long promised;
+
+    private long replicatedNanos;
 
     /** The last watermark that was written in a frame other than a log entry. */
     private long persistedWatermark;
@@ -139,6 +142,22 @@ final class PartitionLog {
                 : "an append must not replace events below the watermark";
         entries.take(entry, entryDigest);
         noteEvents();
+    }
+
+    /** Remembers the time that another node assigned to the events of an entry. */
+    void onReplicated(FrameReader entry) {
+        entry.rewindEvents();
+        while (entry.kind().hasEvents() && entry.nextEvent()) {
+            if (EventClock.fractionOf(entry.timestampNanos()) != 0) {
+                replicatedNanos = entry.timestampNanos();
+                break;
+            }
+        }
+    }
+
+    /** Returns the last event time that another leader assigned since startup, or 0. */
+    long replicatedNanos() {
+        return replicatedNanos;
     }
 
     private void noteEvents() {

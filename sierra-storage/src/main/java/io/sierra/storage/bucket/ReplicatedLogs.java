@@ -208,6 +208,7 @@ public final class ReplicatedLogs implements AutoCloseable {
             return false;
         }
         take(log, entry, added, reader.digest());
+        log.onReplicated(reader);
         return true;
     }
 

@@ -27,7 +27,10 @@ public interface EventView {
     /** Returns the event's zero-based, gapless position in its stream. */
     long streamVersion();
 
-    /** Returns the event's timestamp in nanoseconds since the Unix epoch. */
+    /**
+     * Returns the event's timestamp in nanoseconds since the Unix epoch. The fraction of a
+     * millisecond only orders events, and is non-zero only if the server assigned the time.
+     */
     long timestampNanos();
 
     int streamIdLengthBytes();

@@ -9,10 +9,10 @@ import java.time.Instant;
 import java.util.Base64;
 import java.util.Optional;
 import java.util.UUID;
+import java.util.concurrent.TimeUnit;
 
 /** Converts frame and event fields to printable types. */
 final class FrameFieldFormatter {
-    private static final long NANOS_PER_SECOND = 1_000_000_000;
 
     private FrameFieldFormatter() {}
 
@@ -32,8 +32,7 @@ final class FrameFieldFormatter {
     }
 
     static Instant time(FrameReader frame) {
-        long nanos = frame.timestampNanos();
-        return Instant.ofEpochSecond(nanos / NANOS_PER_SECOND, nanos % NANOS_PER_SECOND);
+        return Instant.ofEpochMilli(TimeUnit.NANOSECONDS.toMillis(frame.timestampNanos()));
     }
 
     static byte[] name(FrameReader frame) {

@@ -16,8 +16,10 @@ import io.sierra.storage.read.StreamKey;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
 import java.util.UUID;
 import org.jspecify.annotations.Nullable;
@@ -125,9 +127,10 @@ public final class RemoteStore implements EventBackup.Source, AutoCloseable {
             };
             List<RespValue> events =
                     elements(link.ask(client -> client.call(command)).asDictionary(), "events");
+            Map<Long, Integer> fractions = fractionsOf(partitionId, events);
             for (RespValue element : events) {
                 EventBackup.Event event = event(element.asDictionary());
-                receiver.receive(event);
+                receiver.receive(event, fractions.getOrDefault(event.sequence(), 0));
                 next = event.sequence() + 1;
             }
             if (!events.isEmpty()) {
@@ -146,6 +149,37 @@ public final class RemoteStore implements EventBackup.Source, AutoCloseable {
         }
     }
 
+    /**
+     * Returns the fractions of a millisecond in the times of a page's events, by sequence. Events
+     * that have expired since are missing, as are all events if the server is too old to tell.
+     */
+    private Map<Long, Integer> fractionsOf(int partitionId, List<RespValue> page)
+            throws IOException {
+        Map<Long, Integer> fractions = new HashMap<>();
+        if (page.isEmpty()) {
+            return fractions;
+        }
+        long first = page.getFirst().asDictionary().number("partition_sequence");
+        long end = page.getLast().asDictionary().number("partition_sequence") + 1;
+        RespValue reply =
+                link.ask(client ->
+                        client.call("ECUT", "FRACTIONS", "" + partitionId, "" + first, "" + end));
+        if (reply instanceof RespValue.Array(var pairs)) {
+            for (int i = 0; i + 1 < pairs.size(); i += 2) {
+                fractions.put(
+                        pairs.get(i).asNumber(), Math.toIntExact(pairs.get(i + 1).asNumber()));
+            }
+        } else if (!isUnsupported(reply)) {
+            throw RespValue.unexpected(reply);
+        }
+        return fractions;
+    }
+
+    /** Returns true if the reply is that of an older server to an unknown form of ECUT. */
+    private static boolean isUnsupported(RespValue reply) {
+        return reply instanceof RespValue.Failed error && error.message().contains("syntax error");
+    }
+
     /** Returns true if the node has the partition's events up to {@code end} (exclusive). */
     private boolean reaches(int partitionId, long end) throws IOException {
         ExpiredRange last = gone(partitionId, end - 1, end);
@@ -158,10 +192,7 @@ public final class RemoteStore implements EventBackup.Source, AutoCloseable {
                 link.ask(client -> {
                     RespValue range =
                             client.call("ECUT", "GONE", "" + partitionId, "" + first, "" + end);
-                    boolean isUnsupported =
-                            range instanceof RespValue.Failed error
-                                    && error.message().contains("syntax error");
-                    return isUnsupported ? range : range.asDictionary();
+                    return isUnsupported(range) ? range : range.asDictionary();
                 });
         if (!(reply instanceof RespValue.Dictionary range)) {
             return null;

@@ -1,6 +1,7 @@
 package io.sierra.server.commands.server;
 
 import io.sierra.cluster.ConsistentSnapshot;
+import io.sierra.protocol.event.EventSelection;
 import io.sierra.server.access.User;
 import io.sierra.server.commands.Client;
 import io.sierra.server.commands.ImmediateCommand;
@@ -9,39 +10,48 @@ import io.sierra.server.resp.Arguments;
 import io.sierra.server.resp.RespWriter;
 import io.sierra.storage.Features;
 import io.sierra.storage.backup.LastBackup;
+import io.sierra.storage.bucket.internal.EventClock;
 import io.sierra.storage.read.EventReader;
 import io.sierra.storage.read.ExpiredRange;
+import io.sierra.storage.read.ScanRange;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Instant;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.UUID;
 
 /**
  * Supports backups. {@code ECUT} returns a consistent snapshot of all partitions' watermarks,
- * {@code ECUT GONE} lists the expired events in a range, and {@code ECUT DONE} records a completed
- * backup.
+ * {@code ECUT GONE} lists the expired events in a range, {@code ECUT FRACTIONS} lists the fractions
+ * of a millisecond that other replies omit from event times, and {@code ECUT DONE} records a
+ * completed backup.
  */
 public final class CutCommand extends ImmediateCommand {
     private static final String NO_PERMISSION =
             "NOPERM a backup needs permission to read all streams: grant ~* and, for $users,"
                     + " +acl|setuser";
 
+    /** Maximum number of events in a reply to ECUT FRACTIONS. */
+    private static final int MAX_FRACTIONS = 1_000;
+
     @Override
     protected void answer(Arguments request, Client client) {
         User limits = client.access().limits();
         boolean isDone = request.count() == 2 && request.is(1, "DONE");
         boolean listsExpired = request.count() == 5 && request.is(1, "GONE");
-        if (request.count() > 1 && !isDone && !listsExpired) {
+        boolean listsFractions = request.count() == 5 && request.is(1, "FRACTIONS");
+        if (request.count() > 1 && !isDone && !listsExpired && !listsFractions) {
             throw new RefusedException(
-                    "ERR syntax error, expected ECUT [DONE], or ECUT GONE <partition> <start>"
-                            + " <end>");
+                    "ERR syntax error, expected ECUT [DONE], or ECUT GONE|FRACTIONS <partition>"
+                            + " <start> <end>");
         }
         if (limits != null && !limits.seesWholeStore()) {
             throw new RefusedException(NO_PERMISSION);
         }
-        if (listsExpired) {
+        if (listsExpired || listsFractions) {
             int partitionId =
                     (int)
                             number(
@@ -51,7 +61,11 @@ public final class CutCommand extends ImmediateCommand {
                                     client.node().partitioning().partitionCount() - 1);
             long first = number(request, 3, "start", Long.MAX_VALUE);
             long end = number(request, 4, "end", Long.MAX_VALUE);
-            client.async().beginBlocking(() -> findExpired(client, partitionId, first, end));
+            client.async()
+                    .beginBlocking(() ->
+                            listsExpired
+                                    ? findExpired(client, partitionId, first, end)
+                                    : findFractions(client, partitionId, first, end));
         } else {
             client.async()
                     .beginBlocking(() -> isDone ? recordBackup(client) : takeSnapshot(client));
@@ -82,6 +96,40 @@ public final class CutCommand extends ImmediateCommand {
             String problem = "TRYAGAIN " + e.getMessage();
             return () -> client.connection().replyError(problem);
         }
+    }
+
+    /** Finds the sequence and fraction of each of the first events in a range. */
+    private static Runnable findFractions(Client client, int partitionId, long first, long end) {
+        List<Long> pairs = new ArrayList<>();
+        try {
+            EventReader reader = client.node().reader();
+            long known = Math.min(end, reader.watermark(partitionId));
+            if (first < known) {
+                var _ =
+                        reader.scanPartition(
+                                partitionId,
+                                new ScanRange(
+                                        first,
+                                        known - 1,
+                                        /* isBackwards= */ false,
+                                        EventSelection.ALL),
+                                MAX_FRACTIONS,
+                                known,
+                                event -> {
+                                    pairs.add(event.partitionSequence());
+                                    pairs.add((long) EventClock.fractionOf(event.timestampNanos()));
+                                    return true;
+                                });
+            }
+        } catch (IOException | RuntimeException e) {
+            String problem = "TRYAGAIN " + e.getMessage();
+            return () -> client.connection().replyError(problem);
+        }
+        return () -> {
+            RespWriter out = client.reply();
+            out.arrayHeader(pairs.size());
+            pairs.forEach(out::integer);
+        };
     }
 
     private static void write(ExpiredRange expired, RespWriter out) {

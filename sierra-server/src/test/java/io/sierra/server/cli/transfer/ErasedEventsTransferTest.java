@@ -189,6 +189,37 @@ final class ErasedEventsTransferTest {
     }
 
     @Test
+    void networkBackup_keepsFractionsOfAssignedTimes() throws IOException {
+        ask("EAPPEND", STREAM, "Named");
+        ask("EAPPEND", STREAM, "Named", "TIMESTAMP", "7");
+        ask("EAPPEND", STREAM, "Named");
+        run("backup", directory.resolve("target"));
+
+        CommandLineResult.of(directory, "restore", "target", "--dir", "new");
+
+        Path restored = directory.resolve("new");
+        MetaFile meta = EventStore.meta(restored).orElseThrow();
+        StoreOptions options =
+                StoreOptions.defaults()
+                        .withPartitioning(meta.partitionCount(), meta.bucketCount())
+                        .withSegmentSizeBytes(meta.segmentSizeBytes());
+        try (EventStore store = EventStore.open(restored, options)) {
+            StreamId stream = StreamId.of(STREAM);
+            List<Long> times = new ArrayList<>();
+            store.scanStream(stream, 0, 2, 3, event -> times.add(event.timestampNanos()));
+            long first = times.getFirst() % 1_000_000;
+            long last = times.getLast() % 1_000_000;
+            assertThat(List.of(first, last)).doesNotContain(0L);
+            assertThat(times.get(1)).isEqualTo(7_000_000);
+            String partition =
+                    "" + options.partitioning().partitionOf(store.partitionKeyOf(stream));
+            assertThat(ask("ECUT", "FRACTIONS", partition, "0", "9"))
+                    .isEqualTo("*6\r\n:0\r\n:" + first + "\r\n:1\r\n:0\r\n:2\r\n:" + last + "\r\n");
+            assertThat(ask("ECUT", "FRACTIONS", partition, "0", "0")).isEqualTo("*0\r\n");
+        }
+    }
+
+    @Test
     void backupEndFetchedAgain_includesNewlyAppendedEvents() throws IOException {
         HostAndPort address = new HostAndPort("127.0.0.1", server.address().getPort());
         try (RemoteStore source =
