@@ -37,6 +37,12 @@ final class ChunkedReplyWriter {
         return frames != null;
     }
 
+    /** Returns the memory of the frames that are being streamed. */
+    int heldBytes() {
+        Frames current = frames;
+        return current == null ? 0 : current.heldBytes();
+    }
+
     /** Takes ownership of the frames and streams them; calls back when written or closed. */
     void send(Frames longFrames, Runnable whenWritten) {
         frames = longFrames;

@@ -27,6 +27,8 @@ import io.sierra.storage.concurrent.Published;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.net.SocketAddress;
+import java.util.List;
+import java.util.concurrent.TimeUnit;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -51,6 +53,9 @@ public final class ClientConnection extends ChannelInboundHandlerAdapter {
      * must continue, because it is the only way to detect a disconnect.
      */
     private static final int BLOCKED_READ_AHEAD_BYTES = 16 << 10;
+
+    /** Delay before the next piece of a reply is submitted again to a full read queue. */
+    private static final long PIECE_RETRY_MILLIS = 10;
 
     private final FrontEnd frontEnd;
     private final Channel channel;
@@ -111,7 +116,7 @@ public final class ClientConnection extends ChannelInboundHandlerAdapter {
         this.pushFlow = new PushFlow(frontEnd.memory());
         this.replies = new ReplyQueue(channel, pushFlow, this::releaseReplies);
         this.sequencer = new ReadSequencer(frontEnd.node().reader()::watermark);
-        this.reads = new ReadDispatcher(options, frontEnd.readers(), sequencer, channel);
+        this.reads = new ReadDispatcher(options, frontEnd.readers(), sequencer, channel, replies);
         this.inFlight = new InFlightLimiter(options);
         this.unsent = new OutputBufferMonitor(channel, options, this::updateMemoryUsage);
         this.slowLogRecorder =
@@ -352,10 +357,42 @@ public final class ClientConnection extends ChannelInboundHandlerAdapter {
     }
 
     void onReadDone(PendingRead read) {
+        if (read.isPartlySent()) {
+            onPieceDone(read);
+            return;
+        }
         inFlight.remove(0);
         Frames encoded = read.reply();
         reads.onDone(read, encoded == null ? 0 : encoded.heldBytes());
         onEncoded(read);
+    }
+
+    /** Submits the read of the next piece of a reply, unless the connection is closed. */
+    void readNextPiece(PendingRead read) {
+        if (channel.isActive()) {
+            frontEnd.readers().submit(List.of(read));
+        }
+    }
+
+    private void onPieceDone(PendingRead read) {
+        Frames piece = read.reply();
+        if (closed) {
+            read.discard();
+        } else if (piece != null) {
+            replies.onEncoded(piece);
+        } else if (ReaderPool.FULL.equals(read.error())) {
+            var _ = read.reopen();
+            var _ =
+                    eventLoop()
+                            .schedule(
+                                    () -> readNextPiece(read),
+                                    PIECE_RETRY_MILLIS,
+                                    TimeUnit.MILLISECONDS);
+        }
+    }
+
+    void onLastPieceWritten() {
+        reads.onLastPieceWritten();
     }
 
     /** Called when another thread has finished encoding a reply. */
@@ -680,7 +717,8 @@ public final class ClientConnection extends ChannelInboundHandlerAdapter {
         // Pushes have their own flow control, and subscriptions are rejected when memory is
         // exhausted, so neither is a reason to close the connection.
         long pushed = pushFlow.unsentBytes();
-        long unread = Math.max(0, unsent.lengthBytes() + replies.blockedBytes() - pushed);
+        long output = unsent.lengthBytes() + replies.blockedBytes() + replies.streamedBytes();
+        long unread = Math.max(0, output - pushed);
         long unfinished = input.heldBytes() + (handler.keepsRequest() ? requestBytes() : 0);
         long otherBytes = inFlight.bytes() + pushed + handler.heldBytes();
         if (memory.hold(unread + unfinished, otherBytes) && !closing) {

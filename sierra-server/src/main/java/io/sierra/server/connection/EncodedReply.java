@@ -93,6 +93,15 @@ public abstract class EncodedReply implements PendingReply, Completion {
         return error;
     }
 
+    /** Makes the reply pending again, and returns its frames, which the caller then owns. */
+    final @Nullable Frames reopen() {
+        Frames encoded = reply;
+        reply = null;
+        error = null;
+        done = false;
+        return encoded;
+    }
+
     @Override
     public final boolean isDone() {
         return done;

@@ -2,16 +2,24 @@ package io.sierra.server.connection;
 
 import io.sierra.protocol.reply.Failure;
 import io.sierra.server.access.User;
+import io.sierra.server.connection.internal.PiecewiseRead;
 import io.sierra.server.resp.ErrorReplies;
 import io.sierra.server.resp.RespWriter;
 import io.sierra.storage.read.ReadHint;
+import java.util.Objects;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /** An in-flight read, which is also the placeholder for its reply in the reply queue. */
 final class PendingRead extends EncodedReply {
     private static final long[] NO_ENDS = {};
 
-    private final Read request;
+    private static final Logger LOG = LoggerFactory.getLogger(PendingRead.class);
+
+    /** The requested read, or the read of the next piece of its reply. */
+    private Read request;
+
     private final int partitionId;
     private final @Nullable User limits;
     private final boolean isTransactionCommitted;
@@ -20,6 +28,12 @@ final class PendingRead extends EncodedReply {
     private long afterAppend;
     private boolean held;
     private ReadHint hint = ReadHint.NONE;
+
+    /** The read that fills the gap in the encoded piece, or null if the piece has no gap. */
+    private @Nullable PiecewiseRead gap;
+
+    private int gapIndex;
+    private boolean isPartlySent;
 
     PendingRead(ClientConnection connection, KnownCommand command, Read request, int partitionId) {
         super(connection, command, /* isTimed= */ true);
@@ -94,6 +108,50 @@ final class PendingRead extends EncodedReply {
 
     void waitForAppend(long number) {
         afterAppend = number;
+    }
+
+    /** Records that the output of {@code rest} belongs at an index of the encoded bytes. */
+    void setGap(@Nullable PiecewiseRead rest, int index) {
+        gap = rest;
+        gapIndex = index;
+    }
+
+    /** Returns true if the encoded reply is incomplete. */
+    boolean hasGap() {
+        return gap != null && error() == null;
+    }
+
+    /** Returns true if the first piece of a {@link PiecewiseRead} has been written. */
+    boolean isPartlySent() {
+        return isPartlySent;
+    }
+
+    @Override
+    public void writeTo(ReplyQueue out) {
+        PiecewiseRead rest = gap;
+        if (isPartlySent && error() != null) {
+            LOG.warn(
+                    "closing connection {}: cannot send the rest of the reply to {}: {}",
+                    connection().session().id(),
+                    command().name(),
+                    error());
+            var _ = reopen();
+            out.addFirst(this); // no later reply may follow
+            connection().kill();
+        } else if (rest != null && error() == null) {
+            request = rest;
+            isPartlySent = true;
+            out.piece(
+                    Objects.requireNonNull(reopen()),
+                    gapIndex,
+                    this,
+                    () -> connection().readNextPiece(this));
+        } else {
+            super.writeTo(out);
+            if (isPartlySent) {
+                connection().onLastPieceWritten();
+            }
+        }
     }
 
     @Override

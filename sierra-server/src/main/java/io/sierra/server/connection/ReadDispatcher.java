@@ -18,6 +18,7 @@ final class ReadDispatcher {
     private final ReaderPool readers;
     private final ReadSequencer sequencer;
     private final Channel channel;
+    private final ReplyQueue replies;
 
     /** Estimated size of the next page, taken from the previous page. */
     private long expectedPageBytes;
@@ -33,10 +34,15 @@ final class ReadDispatcher {
     private @Nullable PendingRead next;
 
     ReadDispatcher(
-            FrontEndOptions options, ReaderPool readers, ReadSequencer sequencer, Channel channel) {
+            FrontEndOptions options,
+            ReaderPool readers,
+            ReadSequencer sequencer,
+            Channel channel,
+            ReplyQueue replies) {
         this.readers = readers;
         this.sequencer = sequencer;
         this.channel = channel;
+        this.replies = replies;
         this.expectedPageBytes = options.pageBytes();
     }
 
@@ -86,8 +92,10 @@ final class ReadDispatcher {
 
     void onDone(PendingRead read, int replyBytes) {
         running--;
-        unfinished--;
-        unfinishedLists -= read.read() instanceof Read.Listing ? 1 : 0;
+        if (!read.hasGap()) {
+            unfinished--;
+            unfinishedLists -= read.read() instanceof Read.Listing ? 1 : 0;
+        }
         if (read.read().isPage()) {
             runningPages--;
             expectedPageBytes = replyBytes;
@@ -95,6 +103,12 @@ final class ReadDispatcher {
         if (read.read().eventId() != null) {
             unfinishedEventReads--;
         }
+    }
+
+    /** Ends a read that was answered in pieces. Until then, later appends wait for it. */
+    void onLastPieceWritten() {
+        unfinished--;
+        unfinishedLists--;
     }
 
     /** Returns true if an EGET is in flight. It has no watermark to hide later appends. */
@@ -120,7 +134,7 @@ final class ReadDispatcher {
         }
         long expected = (runningPages + 1) * expectedPageBytes;
         return !read.read().isPage()
-                || runningPages == 0
-                || expected <= channel.bytesBeforeUnwritable();
+                || (!replies.isStreaming()
+                        && (runningPages == 0 || expected <= channel.bytesBeforeUnwritable()));
     }
 }

@@ -1,11 +1,13 @@
 package io.sierra.server.connection;
 
+import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufAllocator;
 import io.sierra.cluster.Node;
 import io.sierra.cluster.remote.OlderReleaseException;
 import io.sierra.protocol.reply.Failure;
 import io.sierra.server.access.AuthorizedReader;
 import io.sierra.server.access.User;
+import io.sierra.server.connection.internal.PiecewiseRead;
 import io.sierra.server.resp.ErrorReplies;
 import io.sierra.server.resp.Frames;
 import io.sierra.server.resp.ReadFailures;
@@ -84,7 +86,14 @@ final class ReadExecutor {
             int longFromBytes = memory.longReplyBytes();
             ReadContext context = contextOf(read, longFromBytes);
             out = context.newFrames();
-            read.read().answer(context, new RespWriter(out, read.version(), longFromBytes));
+            RespWriter writer = new RespWriter(out, read.version(), longFromBytes);
+            if (read.read() instanceof PiecewiseRead piecewise) {
+                ByteBuf bytes = out.bytes();
+                read.setGap(/* rest= */ null, 0);
+                piecewise.answer(context, writer, rest -> read.setGap(rest, bytes.writerIndex()));
+            } else {
+                read.read().answer(context, writer);
+            }
             requireOnline(read.partitionId());
             read.succeed(out);
         } catch (ElsewhereException _) {

@@ -20,8 +20,7 @@ import org.slf4j.LoggerFactory;
 final class ReaderPool implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(ReaderPool.class);
 
-    private static final String FULL =
-            "MAILBOXFULL the read queue is full; nothing was done, try again";
+    static final String FULL = "MAILBOXFULL the read queue is full; nothing was done, try again";
 
     /** Maximum time for which results are delayed while the rest of their batch executes. */
     private static final long MAX_HELD_NANOS = 50_000;

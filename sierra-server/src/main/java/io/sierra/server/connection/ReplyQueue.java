@@ -58,6 +58,17 @@ public final class ReplyQueue {
         return waiting.isEmpty() && !chunkedWriter.isBusy();
     }
 
+    /** Returns true if a reply is being sent at the client's pace, so later replies pile up. */
+    boolean isStreaming() {
+        return chunkedWriter.isBusy()
+                || (waiting.peek() instanceof PendingRead read && read.isPartlySent());
+    }
+
+    /** Returns the memory of the reply or push that is being streamed. */
+    long streamedBytes() {
+        return chunkedWriter.heldBytes();
+    }
+
     /** Returns the bytes of the replies that are waiting for earlier replies. */
     long blockedBytes() {
         countTailBytes();
@@ -164,6 +175,29 @@ public final class ReplyQueue {
         }
     }
 
+    /** Puts a reply in the place of the {@link PendingReply} being written. */
+    void addFirst(PendingReply reply) {
+        waiting.addFirst(reply);
+    }
+
+    /**
+     * Writes a piece of a reply up to its gap, and takes ownership of the piece. The bytes after
+     * the gap wait for {@code rest}.
+     *
+     * @param whenWritten called when the socket has accepted the piece, or is closed
+     */
+    void piece(Frames piece, int gapIndex, PendingReply rest, Runnable whenWritten) {
+        ByteBuf bytes = piece.bytes();
+        int afterGapBytes = bytes.writerIndex() - gapIndex;
+        if (afterGapBytes > 0) {
+            addFirst(new BufferedReplies(bytes.retainedSlice(gapIndex, afterGapBytes)));
+            blockedBytes += afterGapBytes;
+            piece.cut(gapIndex - bytes.readerIndex());
+        }
+        addFirst(rest);
+        sendInChunks(piece, whenWritten);
+    }
+
     private void frames(ByteBuf encoded) {
         if (encoded.readableBytes() <= COPY_LIMIT_BYTES) {
             output().writeBytes(encoded);
@@ -251,7 +285,7 @@ public final class ReplyQueue {
         if (isEmpty()) {
             return output();
         }
-        if (waiting.peekLast() instanceof BufferedReplies(ByteBuf bytes)) {
+        if (tailBuffer != null && waiting.peekLast() instanceof BufferedReplies(ByteBuf bytes)) {
             return bytes;
         }
         ByteBuf block = channel.alloc().buffer(FIRST_CAPACITY);

@@ -13,6 +13,7 @@ public final class LengthCommand extends KeyCommand {
         words.requireEnd();
         return new RedisStreamRead(
                 streamId,
-                (stream, context, out) -> out.integer(stream == null ? 0 : stream.length(context)));
+                (stream, context, out, _) ->
+                        out.integer(stream == null ? 0 : stream.length(context)));
     }
 }

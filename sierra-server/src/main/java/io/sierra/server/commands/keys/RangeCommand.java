@@ -32,7 +32,7 @@ public final class RangeCommand extends KeyCommand {
         EventSelection times = new EventSelection(first.fromMillis(), last.toMillis());
         return new RedisStreamRead(
                 streamId,
-                (stream, context, out) -> {
+                (stream, context, out, gap) -> {
                     if (stream == null) {
                         out.arrayHeader(0);
                         return;
@@ -52,7 +52,7 @@ public final class RangeCommand extends KeyCommand {
                             start < end
                                     ? new ScanRange(start, end - 1, isBackwards, times)
                                     : new ScanRange(1, 0, isBackwards, times);
-                    stream.entries(range, count, context, out);
+                    EntryRange.write(stream, range, count, context, out, gap);
                 });
     }
 

@@ -6,15 +6,21 @@ import io.sierra.server.access.HiddenStreams;
 import io.sierra.server.access.User;
 import io.sierra.server.connection.Read;
 import io.sierra.server.connection.ReadContext;
+import io.sierra.server.connection.internal.PiecewiseRead;
 import io.sierra.server.resp.RespWriter;
 import java.io.IOException;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /** A read of a stream that is addressed as a Redis key: by id only, without a partition key. */
-record RedisStreamRead(StreamId streamId, ReplyWriter answer) implements Read.Listing {
+record RedisStreamRead(StreamId streamId, ReplyWriter answer) implements PiecewiseRead {
     /** Writes the reply. {@code stream} is null if the stream does not exist. */
     interface ReplyWriter {
-        void write(@Nullable ResolvedStream stream, ReadContext context, RespWriter out)
+        void write(
+                @Nullable ResolvedStream stream,
+                ReadContext context,
+                RespWriter out,
+                Consumer<PiecewiseRead> gap)
                 throws IOException;
     }
 
@@ -29,7 +35,8 @@ record RedisStreamRead(StreamId streamId, ReplyWriter answer) implements Read.Li
     }
 
     @Override
-    public void answer(ReadContext context, RespWriter out) throws IOException {
-        answer.write(ResolvedStream.find(streamId, context), context, out);
+    public void answer(ReadContext context, RespWriter out, Consumer<PiecewiseRead> gap)
+            throws IOException {
+        answer.write(ResolvedStream.find(streamId, context), context, out, gap);
     }
 }

@@ -3,18 +3,12 @@ package io.sierra.server.commands.keys;
 import io.sierra.protocol.id.PartitionKey;
 import io.sierra.protocol.id.Partitioning;
 import io.sierra.protocol.id.StreamId;
-import io.sierra.server.commands.events.EntryPageWriter;
-import io.sierra.server.commands.events.PageWriter;
 import io.sierra.server.commands.events.StreamLists;
 import io.sierra.server.connection.ReadContext;
-import io.sierra.server.resp.EntryFields;
-import io.sierra.server.resp.Frames;
-import io.sierra.server.resp.RespWriter;
 import io.sierra.server.streams.StreamGroups;
 import io.sierra.storage.Features;
 import io.sierra.storage.read.EventReader;
 import io.sierra.storage.read.EventView;
-import io.sierra.storage.read.EventVisitor;
 import io.sierra.storage.read.ListIncompleteException;
 import io.sierra.storage.read.ListedStream;
 import io.sierra.storage.read.ScanRange;
@@ -114,38 +108,5 @@ record ResolvedStream(StreamId id, PartitionKey key, long watermark, long lastVe
                             return false;
                         });
         return isFound[0];
-    }
-
-    /** Writes an array of entries. */
-    void entries(ScanRange range, long count, ReadContext context, RespWriter out)
-            throws IOException {
-        if (count == 0) {
-            out.arrayHeader(0);
-            return;
-        }
-        Frames entries = context.newFrames();
-        try {
-            PageWriter page =
-                    new EntryPageWriter(
-                            entries, out.version(), context.pageBytes(), context.longFromBytes());
-            // Skip erased XADD entries. Other erased events stay visible, marked as erased.
-            EventVisitor visitor =
-                    event ->
-                            (event.isErased() && EntryFields.isEntry(event)) || page.onEvent(event);
-            ScanRange rest = range;
-            boolean hasMore = true;
-            for (int parts = 0; hasMore; parts++) {
-                ReadContext.requirePatience(parts);
-                long remaining = count - page.count();
-                long next =
-                        context.reader().scanStream(id, key, rest, remaining, watermark, visitor);
-                hasMore = next != ScanRange.NO_MORE && !page.isCut() && page.count() < count;
-                rest = hasMore ? rest.from(next) : rest;
-            }
-            out.arrayHeader(page.count());
-            out.frames(entries);
-        } finally {
-            entries.release();
-        }
     }
 }

@@ -9,6 +9,7 @@ import io.sierra.server.commands.workers.GroupInfo;
 import io.sierra.server.connection.ReadContext;
 import io.sierra.server.connection.RefusedException;
 import io.sierra.server.connection.Request;
+import io.sierra.server.connection.internal.PiecewiseRead;
 import io.sierra.server.resp.EntryReplies;
 import io.sierra.server.resp.RespVersion;
 import io.sierra.server.resp.RespWriter;
@@ -19,6 +20,7 @@ import io.sierra.storage.read.EventReader;
 import io.sierra.storage.read.LongRead;
 import io.sierra.storage.read.ScanRange;
 import java.io.IOException;
+import java.util.function.Consumer;
 
 /**
  * {@code XINFO STREAM <stream_id> [FULL [COUNT <n>]]}, {@code XINFO GROUPS <stream_id>} and {@code
@@ -31,7 +33,12 @@ public final class StreamInfoCommand extends KeyCommand {
     private static final String NO_ID = "0-0";
 
     private interface StreamReplyWriter {
-        void write(ResolvedStream stream, ReadContext context, RespWriter out) throws IOException;
+        void write(
+                ResolvedStream stream,
+                ReadContext context,
+                RespWriter out,
+                Consumer<PiecewiseRead> gap)
+                throws IOException;
     }
 
     /** Writes part of the reply about a stream's consumer groups, on the groups' thread. */
@@ -50,28 +57,28 @@ public final class StreamInfoCommand extends KeyCommand {
         StreamGroups groups = client.commands().streamGroups();
         StreamReplyWriter detail =
                 isOfGroups
-                        ? ofGroups(groups, GroupInfo::groups, (_, _, out) -> out.arrayHeader(0))
+                        ? ofGroups(groups, GroupInfo::groups, (_, _, out, _) -> out.arrayHeader(0))
                         : isOfConsumers
                                 ? takeGroup(words, groups)
                                 : takeStreamDetail(words, groups);
         words.requireEnd();
         return new RedisStreamRead(
                 streamId,
-                (stream, context, out) -> {
+                (stream, context, out, gap) -> {
                     if (stream == null) {
                         throw new RefusedException("ERR no such key");
                     }
-                    detail.write(stream, context, out);
+                    detail.write(stream, context, out, gap);
                 });
     }
 
     /** Writes with {@code detail}, or with {@code otherwise} if the stream never had a group. */
     private static StreamReplyWriter ofGroups(
             StreamGroups groups, GroupReplyWriter detail, StreamReplyWriter otherwise) {
-        return (stream, context, out) -> {
+        return (stream, context, out, gap) -> {
             if (!StreamGroups.hasLog(
                     stream.id(), stream.key(), context.reader(), stream.watermark())) {
-                otherwise.write(stream, context, out);
+                otherwise.write(stream, context, out, gap);
                 return;
             }
             if (!LongRead.hasOwnThread()) {
@@ -94,7 +101,7 @@ public final class StreamInfoCommand extends KeyCommand {
         return ofGroups(
                 groups,
                 (stored, out) -> GroupInfo.consumers(stored, group, out),
-                (stream, _, _) -> {
+                (stream, _, _, _) -> {
                     throw GroupInfo.noSuchGroup(stream.id(), group);
                 });
     }
@@ -105,8 +112,8 @@ public final class StreamInfoCommand extends KeyCommand {
                     ofGroups(
                             groups,
                             (stored, out) -> out.integer(stored.all().size()),
-                            (_, _, out) -> out.integer(0));
-            return (stream, context, out) -> ends(stream, number, context, out);
+                            (_, _, out, _) -> out.integer(0));
+            return (stream, context, out, gap) -> ends(stream, number, context, out, gap);
         }
         long given =
                 words.takeKeyword("COUNT")
@@ -117,24 +124,28 @@ public final class StreamInfoCommand extends KeyCommand {
                 ofGroups(
                         groups,
                         (stored, out) -> GroupInfo.inFull(stored, count, out),
-                        (_, _, out) -> out.arrayHeader(0));
-        return (stream, context, out) -> {
+                        (_, _, out, _) -> out.arrayHeader(0));
+        return (stream, context, out, gap) -> {
             out.mapHeader(9);
             summary(stream, context, out);
             out.bulk("entries");
-            stream.entries(ResolvedStream.OLDEST_FIRST, count, context, out);
+            EntryRange.write(stream, ResolvedStream.OLDEST_FIRST, count, context, out, gap);
             out.bulk("groups");
-            inFull.write(stream, context, out);
+            inFull.write(stream, context, out, gap);
         };
     }
 
     private static void ends(
-            ResolvedStream stream, StreamReplyWriter groups, ReadContext context, RespWriter out)
+            ResolvedStream stream,
+            StreamReplyWriter groups,
+            ReadContext context,
+            RespWriter out,
+            Consumer<PiecewiseRead> gap)
             throws IOException {
         out.mapHeader(10);
         summary(stream, context, out);
         out.bulk("groups");
-        groups.write(stream, context, out);
+        groups.write(stream, context, out, gap);
         entry("first-entry", stream, ResolvedStream.OLDEST_FIRST, context.reader(), out);
         entry("last-entry", stream, ResolvedStream.NEWEST_FIRST, context.reader(), out);
     }
