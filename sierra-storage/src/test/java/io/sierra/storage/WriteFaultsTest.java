@@ -8,11 +8,14 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.sierra.protocol.event.NewEvent;
 import io.sierra.protocol.reply.AppendResult;
 import io.sierra.protocol.reply.Failure;
+import io.sierra.storage.FrameScanner.Frame;
 import io.sierra.storage.bucket.BucketStore;
+import io.sierra.storage.io.DeviceFile;
 import io.sierra.storage.io.DiskFaultInjector.Operation;
 import io.sierra.storage.io.DiskOperationPause;
 import io.sierra.storage.io.FaultyDevice;
 import io.sierra.storage.io.MemoryDevice;
+import io.sierra.storage.segment.FrameEncoder;
 import io.sierra.testing.SystemTest;
 import java.io.IOException;
 import java.util.ArrayList;
@@ -147,6 +150,62 @@ final class WriteFaultsTest {
             assertThat(disk.payloads(0)).containsExactly("told", "unknown");
             assertThat(disk.faults().count(Operation.WRITE)).isPositive().isLessThan(writes + 3);
             assertThat(disk.frames(0).getLast().start()).isEqualTo(end);
+        }
+    }
+
+    /** Leaves a durable-end marker only in the page cache, in a page that no later frame shares. */
+    private static void killAfterFailedSyncOfMarker(TestStore disk) throws IOException {
+        disk.append(0, "a");
+        Frame first = disk.entry(0, 0);
+        long overhead = first.end() - first.start() - 8;
+        disk.append(
+                0,
+                "x".repeat((int) (4_096 - FrameEncoder.lengthOfEmpty() - first.end() - overhead)));
+        disk.faults().failOnce(Operation.SYNC, 1);
+        assertThatThrownBy(disk.bucket()::noteDurableEnd).isInstanceOf(IOException.class);
+        assertThat(disk.frames(0).getLast().end()).isEqualTo(4_096);
+        disk.kill();
+    }
+
+    private static void assertAppendSurvivesPowerLoss(TestStore disk, String payload)
+            throws IOException {
+        disk.append(0, payload);
+        disk.losePower();
+        disk.start();
+        assertThat(disk.findings()).isEmpty();
+        assertThat(disk.payloads(0)).hasSize(3);
+        disk.shutDown();
+        assertThat(CheckFindingRecorder.ofVerify(disk.disk()).findings).isEmpty();
+    }
+
+    @Test
+    void restartAfterAFailedSyncOfTheMarker_leavesNoHoleBeforeLaterEvents() throws IOException {
+        try (TestStore disk = new TestStore(1)) {
+            killAfterFailedSyncOfMarker(disk);
+            disk.start();
+
+            assertAppendSurvivesPowerLoss(disk, "told");
+        }
+    }
+
+    /** The longer payload does not fit in the segment, so that nothing more is appended to it. */
+    @ParameterizedTest
+    @ValueSource(ints = {4, 128_000})
+    void restartOnAFullDiskAfterAFailedSyncOfTheMarker_leavesNoHoleOnceSpaceIsFreed(
+            int payloadBytes) throws IOException {
+        try (TestStore disk =
+                new TestStore(TestOptions.smallSegments(1, 1), MemoryDevice.copyingOnWrite())) {
+            killAfterFailedSyncOfMarker(disk);
+            try (DeviceFile file = disk.disk().open(TestStore.dataFile(0))) {
+                file.sync(); // from now on, overwriting the marker needs space
+            }
+            disk.disk().setUsableBytes(0);
+            disk.start();
+            assertThat(disk.payloads(0)).hasSize(2);
+            assertThat(disk.tryAppend(0, "refused")).isInstanceOf(AppendResult.Refused.class);
+            disk.disk().setUsableBytes(1L << 30);
+
+            assertAppendSurvivesPowerLoss(disk, "x".repeat(payloadBytes));
         }
     }
 

@@ -128,6 +128,7 @@ public final class BucketRecovery {
                                     batch,
                                     /* reserve= */ null)
                             : files.resume(segment, recovery.recover(lastSegment), batch);
+            writer.rewriteFirst(recovery.unsyncedTail());
             OpenIndex openIndex = recovery.index();
             long markedDurableEnd = recovery.isEndNoted() ? writer.writtenEnd() : 0;
             logs.values().forEach(log -> confirm(log, openIndex));

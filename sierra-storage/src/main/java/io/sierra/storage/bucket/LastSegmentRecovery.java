@@ -67,6 +67,11 @@ final class LastSegmentRecovery implements LogWalk.Listener {
     /** Exclusive end of the last valid log entry in the last segment. */
     private long entriesEnd;
 
+    /** Exclusive end of the last valid frame in the last segment. */
+    private long framesEnd;
+
+    private @Nullable ByteBuffer unsyncedTail;
+
     /** True if the index may be split at a bookmark, which would hide earlier corruption. */
     private boolean mayCutIndex = true;
 
@@ -105,6 +110,11 @@ final class LastSegmentRecovery implements LogWalk.Listener {
         return entriesEnd <= notedDurableEnd;
     }
 
+    /** Returns the log's last bytes if a full disk kept them from being made durable, or null. */
+    @Nullable ByteBuffer unsyncedTail() {
+        return unsyncedTail;
+    }
+
     /** Reads the last segment and returns the offset at which its writer continues. */
     long recover(LastSegmentFinder lastSegment) throws IOException {
         if (!lastSegment.hasHeader(segment)) {
@@ -129,10 +139,12 @@ final class LastSegmentRecovery implements LogWalk.Listener {
             if (readsBeforeBookmark) {
                 persistDamage();
             }
+            long start = Math.max(notedDurableEnd, SegmentHeader.LENGTH_BYTES);
             if (!isEndNoted()) {
-                long start = Math.max(notedDurableEnd, SegmentHeader.LENGTH_BYTES);
                 long contentEnd = Math.min(search.contentEnd(), file.size());
                 rewrite(file, search.window(), start, Math.min(end, contentEnd), COPY_BYTES);
+            } else if (start < end && end == framesEnd) {
+                rewriteTail(file, search.window(), start, end);
             }
             if (lastCorruption >= 0 && !isEndNoted() && !search.isZeroFrom(end)) {
                 file.sync();
@@ -216,6 +228,23 @@ final class LastSegmentRecovery implements LogWalk.Listener {
         }
     }
 
+    /**
+     * Rewrites the frames after the last entry, such as the durable-end marker itself, which later
+     * frames will claim to be durable. A full copy-on-write disk must not prevent startup, so a
+     * failed write is left to the {@link SegmentWriter}.
+     */
+    private void rewriteTail(DeviceFile file, FileWindow window, long start, long end)
+            throws IOException {
+        try {
+            rewrite(file, window, start, end, COPY_BYTES);
+        } catch (IOException e) {
+            LOG.warn("{}: failed to rewrite the end of the log: {}", fileName, e.toString());
+            ByteBuffer tail = ByteBuffer.allocateDirect(Math.toIntExact(end - start));
+            file.read(tail, start);
+            unsyncedTail = tail.flip();
+        }
+    }
+
     private void checkHead(FrameSearch search) throws IOException {
         try {
             SegmentHeader.read(files.device(), segment, files.storeId());
@@ -268,6 +297,7 @@ final class LastSegmentRecovery implements LogWalk.Listener {
     public void onFrame(FrameReader frame) {
         cutLongIndex(frame.fileOffset());
         notedDurableEnd = Math.max(notedDurableEnd, frame.durableEnd());
+        framesEnd = frame.nextFileOffset();
         if (frame.kind().isLogEntry()) {
             entriesEnd = frame.fileOffset() + frame.storedBytes();
         } else if (frame.kind() == FrameKind.CHECKPOINT) {

@@ -42,6 +42,9 @@ final class SegmentWriter implements AutoCloseable {
     /** Memory of a long frame, which is freed right after the write rather than by the GC. */
     private @Nullable Arena longFrame;
 
+    /** The bytes before {@link #resumedAt} that may exist only in the page cache, or null. */
+    private @Nullable ByteBuffer unsyncedTail;
+
     private final long resumedAt;
     private long durableEnd;
     @Published private volatile long writtenEnd;
@@ -70,6 +73,11 @@ final class SegmentWriter implements AutoCloseable {
     static ByteBuffer newBatch(long segmentSizeBytes) {
         return ByteBuffer.allocateDirect((int) Math.min(BATCH_BYTES, segmentSizeBytes))
                 .order(ByteOrder.LITTLE_ENDIAN);
+    }
+
+    /** Sets the log's last bytes, which {@link #write} must make durable before anything else. */
+    void rewriteFirst(@Nullable ByteBuffer tail) {
+        unsyncedTail = tail;
     }
 
     SegmentId segment() {
@@ -183,6 +191,10 @@ final class SegmentWriter implements AutoCloseable {
      */
     boolean write() throws IOException {
         int length = batch.position();
+        if (!rewriteTail()) {
+            waitsForRoom = length > 0;
+            return false;
+        }
         if (length == 0) {
             return true;
         }
@@ -205,6 +217,23 @@ final class SegmentWriter implements AutoCloseable {
         batch.clear();
         endLongFrame();
         writtenEnd = end;
+        return true;
+    }
+
+    /** Makes the {@link #unsyncedTail} durable. Returns false if the disk is full. */
+    private boolean rewriteTail() throws IOException {
+        ByteBuffer tail = unsyncedTail;
+        if (tail == null) {
+            return true;
+        }
+        try {
+            file.write(tail.duplicate(), resumedAt - tail.remaining());
+        } catch (IOException e) {
+            allocator.noteFullDisk(resumedAt, e);
+            return false;
+        }
+        file.sync();
+        unsyncedTail = null;
         return true;
     }
 
