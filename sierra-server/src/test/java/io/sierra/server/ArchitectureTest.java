@@ -55,7 +55,7 @@ final class ArchitectureTest {
                     "sierra-client",
                     35,
                     "sierra-storage",
-                    167,
+                    168,
                     "sierra-cluster",
                     101,
                     "sierra-server",

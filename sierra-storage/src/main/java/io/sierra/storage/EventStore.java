@@ -21,6 +21,7 @@ import io.sierra.storage.bucket.SegmentLengths;
 import io.sierra.storage.bucket.internal.EventClock;
 import io.sierra.storage.concurrent.Published;
 import io.sierra.storage.index.IndexOptions;
+import io.sierra.storage.internal.TombstoneBudget;
 import io.sierra.storage.io.Device;
 import io.sierra.storage.io.FileDevice;
 import io.sierra.storage.io.MappingCache;
@@ -341,6 +342,7 @@ public final class EventStore implements AutoCloseable {
                 background
                         .indexes()
                         .within(options.indexBytes(), count, options.segmentSizeBytes());
+        TombstoneBudget tombstones = TombstoneBudget.ofHeap(count);
         List<FutureTask<Bucket>> recoveries = new ArrayList<>();
         for (int id = 0; id < count; id++) {
             int bucketId = id;
@@ -356,7 +358,8 @@ public final class EventStore implements AutoCloseable {
                                     options.cacheBytes() / count,
                                     random,
                                     quorum,
-                                    new DamageForwarder())));
+                                    new DamageForwarder(),
+                                    tombstones)));
         }
         background.runAll(recoveries);
         addRecovered(recoveries);

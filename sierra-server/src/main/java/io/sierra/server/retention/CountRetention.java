@@ -29,7 +29,9 @@ final class CountRetention {
     /** Events to scan per partition and step, which takes a few milliseconds. */
     private static final int STEP_EVENTS = 20_000;
 
+    /** Streams to trim per step, which bounds how far a step overshoots the tombstone limit. */
     private static final int STEP_STREAMS = 1_000;
+
     private static final long NOT_LED = -1;
 
     private final Node node;
@@ -118,6 +120,7 @@ final class CountRetention {
             return false;
         }
         Map<StreamIdWithPartitionKey, Rule> due = new LinkedHashMap<>();
+        long[] scannedEnd = {end};
         var _ =
                 node.reader()
                         .scanPartition(
@@ -126,7 +129,15 @@ final class CountRetention {
                                 end - 1,
                                 Long.MAX_VALUE,
                                 watermark,
-                                event -> noteIfDue(event, due));
+                                event -> {
+                                    if (due.size() == STEP_STREAMS) {
+                                        scannedEnd[0] =
+                                                Math.min(scannedEnd[0], event.partitionSequence());
+                                        return false;
+                                    }
+                                    noteIfDue(event, due);
+                                    return true;
+                                });
         List<TombstoneWriter.Tombstone> found = new ArrayList<>();
         for (Map.Entry<StreamIdWithPartitionKey, Rule> entry : due.entrySet()) {
             Rule rule = entry.getValue();
@@ -136,17 +147,17 @@ final class CountRetention {
             addTrim(rule, entry.getKey(), before, /* minEvents= */ 1, found);
         }
         if (tombstoneWriter.write(rules, found)) {
-            nextSequence[partitionId] = end;
+            nextSequence[partitionId] = scannedEnd[0];
             recentlyTrimmed.set(partitionId, recentlyTrimmed.get(partitionId) || !found.isEmpty());
         }
         if (nextSequence[partitionId] == watermark && recentlyTrimmed.get(partitionId)) {
             recentlyTrimmed.clear(partitionId);
             cooldownEndNanos[partitionId] = System.nanoTime() + cooldownNanos;
         }
-        return end < watermark;
+        return scannedEnd[0] < watermark;
     }
 
-    private boolean noteIfDue(EventView event, Map<StreamIdWithPartitionKey, Rule> due) {
+    private void noteIfDue(EventView event, Map<StreamIdWithPartitionKey, Rule> due) {
         int length = event.streamIdLengthBytes();
         event.copyStreamId(name, 0);
         Rule rule = rules.of(name, length);
@@ -156,7 +167,6 @@ final class CountRetention {
                 due.put(StreamIdWithPartitionKey.of(event), rule);
             }
         }
-        return true;
     }
 
     private boolean continueBackfill() throws IOException, RetentionException {

@@ -17,8 +17,12 @@ import java.util.concurrent.ConcurrentHashMap;
  * request.
  */
 final class DeferredTrimQueue {
+    /** Keeps the queue below 2% of the heap, even with the longest stream ids. */
+    private static final int HEAP_BYTES_PER_REQUEST = 25_000;
+
     /** Maximum number of streams with a queued request. Further requests are dropped. */
-    private static final int MAX_WAITING = 20_000;
+    private static final int MAX_WAITING =
+            Math.clamp(Runtime.getRuntime().maxMemory() / HEAP_BYTES_PER_REQUEST, 1, 20_000);
 
     private final Node node;
     private final PolicyStore policyStore;

@@ -4,6 +4,7 @@ import io.sierra.protocol.id.Partitioning;
 import io.sierra.storage.index.IndexOptions;
 import io.sierra.storage.index.IndexRecovery;
 import io.sierra.storage.index.OpenIndex;
+import io.sierra.storage.internal.TombstoneBudget;
 import io.sierra.storage.segment.SegmentId;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -80,12 +81,36 @@ public final class BucketRecovery {
             Quorum quorum,
             DamageListener damageListener)
             throws IOException {
+        return recover(
+                bucketId,
+                partitioning,
+                files,
+                indexOptions,
+                cacheBytes,
+                random,
+                quorum,
+                damageListener,
+                TombstoneBudget.ofHeap(partitioning.bucketCount()));
+    }
+
+    /** Also takes the budget that the store's buckets share. Not public API. */
+    public static Bucket recover(
+            int bucketId,
+            Partitioning partitioning,
+            BucketFiles files,
+            IndexOptions indexOptions,
+            long cacheBytes,
+            RandomGenerator random,
+            Quorum quorum,
+            DamageListener damageListener,
+            TombstoneBudget tombstones)
+            throws IOException {
         BucketRecovery recovery =
                 new BucketRecovery(
                         bucketId, partitioning, files, cacheBytes, random, quorum, damageListener);
         RecoveredBucket recovered;
         try {
-            recovered = recovery.recover(indexOptions);
+            recovered = recovery.recover(indexOptions, tombstones);
         } catch (RuntimeException e) {
             return new Bucket(bucketId, recovery.logs, recovery.notes, e, indexOptions);
         }
@@ -97,7 +122,8 @@ public final class BucketRecovery {
         }
     }
 
-    private RecoveredBucket recover(IndexOptions indexOptions) throws IOException {
+    private RecoveredBucket recover(IndexOptions indexOptions, TombstoneBudget tombstones)
+            throws IOException {
         SpareSegment.deleteStale(files.device(), bucketId);
         int last = lastSegment.find();
         notes.damages().forEach(this::fail);
@@ -143,6 +169,7 @@ public final class BucketRecovery {
                     cacheBytes,
                     random,
                     quorum,
+                    tombstones,
                     findings);
         } catch (IOException | RuntimeException e) {
             indexes.close();

@@ -3,6 +3,8 @@ package io.sierra.storage.bucket;
 import io.sierra.storage.Features;
 import io.sierra.storage.erase.Erasure;
 import io.sierra.storage.erase.Erasures;
+import io.sierra.storage.erase.Expiry;
+import io.sierra.storage.internal.TombstoneBudget;
 import java.util.ArrayDeque;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -24,11 +26,23 @@ import org.jspecify.annotations.Nullable;
  * ids. Expiries start at most one batch per delay, unless they are many or the disk is full.
  */
 final class PendingTombstones {
-    /** Maximum number of pending tombstones, which bounds their heap usage. */
+    /** Maximum number of pending tombstones of one bucket, however large the heap is. */
     private static final int MAX_PENDING = 100_000;
 
-    /** Maximum pending expiries; lower than the overall cap, to leave space for erasures. */
-    private static final int MAX_PENDING_EXPIRIES = MAX_PENDING / 10 * 9;
+    /** Allowed regardless of the budget, so that a stuck bucket cannot block all others. */
+    private static final int MIN_PENDING = 100;
+
+    /** The share of the limits for expiries, which leaves space for erasures. */
+    private static final int EXPIRY_PERCENT = 90;
+
+    /** The share of the limits for retention, which leaves space for the trims of clients. */
+    private static final int RETENTION_PERCENT = 72;
+
+    /** Approximate heap usage of a tombstone for one stream, excluding the stream id. */
+    private static final int TOMBSTONE_BYTES = 600;
+
+    /** Approximate heap usage of a stream that a prefix tombstone exempts, excluding its id. */
+    private static final int EXEMPTION_BYTES = 150;
 
     /** How long an applied tombstone stays in effect, for readers that still use the old file. */
     private static final long READER_GRACE_MILLIS = 60_000;
@@ -61,6 +75,11 @@ final class PendingTombstones {
 
     private final Erasures confirmed;
     private final long delayMillis;
+    private final TombstoneBudget budget;
+    private final int bucketId;
+
+    /** Approximate heap usage of the tombstones in {@link #confirmed}. */
+    private long heldBytes;
 
     /** Tombstones that compaction has not applied, keyed by partition and number. */
     private final Map<Long, PendingEntry> waiting = new LinkedHashMap<>();
@@ -86,7 +105,14 @@ final class PendingTombstones {
 
     private record AppliedEntry(Erasure tombstone, long millis) {}
 
-    PendingTombstones(Erasures hidden, Erasures confirmed, long delayMillis) {
+    PendingTombstones(
+            Erasures hidden,
+            Erasures confirmed,
+            long delayMillis,
+            TombstoneBudget budget,
+            int bucketId) {
+        this.budget = budget;
+        this.bucketId = bucketId;
         this.hidden = hidden;
         this.confirmed = confirmed;
         this.delayMillis = delayMillis;
@@ -98,12 +124,33 @@ final class PendingTombstones {
      */
     synchronized void add(Erasure tombstone, long nowMillis) {
         hidden.add(tombstone);
-        confirmed.add(tombstone);
+        if (confirmed.add(tombstone)) {
+            hold(bytesOf(tombstone));
+        }
         // The tombstone's timestamp may come from a clock that was years ahead.
         long sinceMillis =
                 Math.min(TimeUnit.NANOSECONDS.toMillis(tombstone.timeNanos()), nowMillis);
         waiting.putIfAbsent(
                 keyOf(tombstone), new PendingEntry(tombstone, sinceMillis + delayMillis));
+    }
+
+    private void hold(long moreBytes) {
+        heldBytes += moreBytes;
+        budget.set(bucketId, heldBytes);
+    }
+
+    private static long bytesOf(Erasure tombstone) {
+        long bytes = TOMBSTONE_BYTES + tombstone.streamId().lengthBytes();
+        return switch (tombstone.expiry()) {
+            case null -> bytes;
+            case Expiry.Trim trim -> trim.snapshotsEnd() == 0 ? bytes : 2 * bytes;
+            case Expiry.Prefix prefix ->
+                    bytes
+                            + prefix.prefix().length()
+                            + prefix.except().stream()
+                                    .mapToLong(name -> EXEMPTION_BYTES + name.length())
+                                    .sum();
+        };
     }
 
     private static long keyOf(Erasure tombstone) {
@@ -124,15 +171,21 @@ final class PendingTombstones {
         return confirmed.hasExpiries();
     }
 
-    /** Returns true if retention should pause, leaving the last fifth of the limit to clients. */
+    /** Returns true if retention should pause. */
     boolean shouldPauseRetention() {
-        return confirmed.count() >= MAX_PENDING_EXPIRIES / 5 * 4;
+        return hasReached(RETENTION_PERCENT);
     }
 
     /** Returns true if another tombstone that needs this feature stays within its limit. */
     boolean hasSpace(String feature) {
-        return confirmed.count()
-                < (feature.equals(Features.EXPIRED) ? MAX_PENDING_EXPIRIES : MAX_PENDING);
+        return !hasReached(feature.equals(Features.EXPIRED) ? EXPIRY_PERCENT : 100);
+    }
+
+    /** Returns true if this percentage of the bucket's limit or of the store's budget is used. */
+    private boolean hasReached(int percent) {
+        int count = confirmed.count();
+        return count >= MAX_PENDING / 100 * percent
+                || (count >= MIN_PENDING / 100 * percent && budget.hasReached(percent));
     }
 
     /**
@@ -270,6 +323,7 @@ final class PendingTombstones {
                 if (doneMillis.remove(key, oldest.millis) && !waiting.containsKey(key)) {
                     hidden.remove(oldest.tombstone);
                     confirmed.remove(oldest.tombstone);
+                    hold(-bytesOf(oldest.tombstone));
                 }
             }
         }

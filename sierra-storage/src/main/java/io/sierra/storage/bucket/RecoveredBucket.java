@@ -5,6 +5,7 @@ import io.sierra.storage.index.BucketIndex;
 import io.sierra.storage.index.IndexRecovery;
 import io.sierra.storage.index.OpenIndex;
 import io.sierra.storage.internal.BackPressureCounts;
+import io.sierra.storage.internal.TombstoneBudget;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.HashSet;
@@ -32,6 +33,7 @@ final class RecoveredBucket implements AutoCloseable {
     private final long cacheBytes;
     private final RandomGenerator random;
     private final Quorum quorum;
+    private final TombstoneBudget tombstones;
     private final List<String> findings;
     private final Set<Integer> reported = new HashSet<>();
 
@@ -59,6 +61,7 @@ final class RecoveredBucket implements AutoCloseable {
             long cacheBytes,
             RandomGenerator random,
             Quorum quorum,
+            TombstoneBudget tombstones,
             List<String> findings) {
         this.bucketId = bucketId;
         this.partitioning = partitioning;
@@ -68,6 +71,7 @@ final class RecoveredBucket implements AutoCloseable {
         this.cacheBytes = cacheBytes;
         this.random = random;
         this.quorum = quorum;
+        this.tombstones = tombstones;
         this.findings = new ArrayList<>(findings);
         reportOfflinePartitions();
     }
@@ -132,7 +136,8 @@ final class RecoveredBucket implements AutoCloseable {
                 cacheBytes,
                 random,
                 quorum,
-                backPressure);
+                backPressure,
+                tombstones);
     }
 
     /** Cancels {@link #open}. Any thread. */

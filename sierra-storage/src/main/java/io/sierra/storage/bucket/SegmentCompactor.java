@@ -10,6 +10,7 @@ import io.sierra.storage.erase.Erasures;
 import io.sierra.storage.erase.Expiry;
 import io.sierra.storage.index.BackgroundTask;
 import io.sierra.storage.index.BucketIndex;
+import io.sierra.storage.internal.TombstoneBudget;
 import io.sierra.storage.io.MappedPages;
 import io.sierra.storage.read.BucketReader;
 import io.sierra.storage.read.FrameCursor;
@@ -119,13 +120,16 @@ final class SegmentCompactor implements AutoCloseable {
             Supplier<Catalogue> catalogue,
             Erasures hidden,
             Erasures confirmed,
+            TombstoneBudget budget,
             IntFunction<@Nullable String> damage) {
         this.bucketId = bucketId;
         this.files = files;
         this.index = index;
         this.archive = archive;
         this.catalogue = catalogue;
-        this.waiting = new PendingTombstones(hidden, confirmed, files.eraseDelayMillis());
+        this.waiting =
+                new PendingTombstones(
+                        hidden, confirmed, files.eraseDelayMillis(), budget, bucketId);
         this.lookups = new TombstoneLookup(index, damage);
         this.task =
                 new BackgroundTask(

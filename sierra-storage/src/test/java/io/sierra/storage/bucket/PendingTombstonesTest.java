@@ -3,21 +3,27 @@ package io.sierra.storage.bucket;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.sierra.protocol.id.StreamId;
+import io.sierra.storage.Features;
 import io.sierra.storage.erase.Erasure;
 import io.sierra.storage.erase.Erasures;
 import io.sierra.storage.erase.Expiry;
+import io.sierra.storage.internal.TombstoneBudget;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.TimeUnit;
+import java.util.function.BooleanSupplier;
 import org.junit.jupiter.api.Test;
 
 /** Tests when tombstones become due for compaction, and when they are released. */
 final class PendingTombstonesTest {
     private static final long HOUR = 3_600_000;
+    private static final long BUDGET_BYTES = 1_000_000;
     private static final long NOW = 1_700_000_000_000L;
 
     private final Erasures hidden = new Erasures();
-    private final PendingTombstones waiting = new PendingTombstones(hidden, new Erasures(), HOUR);
+    private final TombstoneBudget budget = new TombstoneBudget(/* buckets= */ 2, BUDGET_BYTES);
+    private final PendingTombstones waiting =
+            new PendingTombstones(hidden, new Erasures(), HOUR, budget, /* bucketId= */ 0);
     private long numbers;
 
     private Erasure trim(long givenMillis) {
@@ -45,6 +51,38 @@ final class PendingTombstonesTest {
         waiting.onBegin(/* hasExpiries= */ true, nowMillis);
         waiting.onEnd(batch, Map.of(), nowMillis);
         return batch;
+    }
+
+    @Test
+    void budgetOfAllBuckets_pausesRetention_thenTrims_thenErasures_untilCompaction() {
+        budget.set(/* bucketId= */ 1, BUDGET_BYTES / 2);
+
+        trimWhile(() -> !waiting.shouldPauseRetention());
+        assertThat(numbers).isBetween(300L, 400L);
+        assertThat(waiting.hasSpace(Features.EXPIRED)).isTrue();
+        trimWhile(() -> waiting.hasSpace(Features.EXPIRED));
+        assertThat(waiting.hasSpace(Features.ERASURES)).isTrue();
+        trimWhile(() -> waiting.hasSpace(Features.ERASURES));
+        assertThat(numbers).isBetween(750L, 850L);
+
+        runBatch(NOW);
+        waiting.removeApplied(NOW + HOUR);
+        assertThat(budget.hasReached(/* percent= */ 51)).isFalse();
+    }
+
+    @Test
+    void budgetThatAnotherBucketHasFilled_stillAllowsAFewTombstones() {
+        budget.set(/* bucketId= */ 1, BUDGET_BYTES);
+
+        trimWhile(() -> waiting.hasSpace(Features.ERASURES));
+
+        assertThat(numbers).isEqualTo(100);
+    }
+
+    private void trimWhile(BooleanSupplier condition) {
+        while (condition.getAsBoolean()) {
+            trim(NOW - HOUR);
+        }
     }
 
     @Test
