@@ -297,9 +297,9 @@ final class LastSegmentRecovery implements LogWalk.Listener {
     public void onFrame(FrameReader frame) {
         cutLongIndex(frame.fileOffset());
         notedDurableEnd = Math.max(notedDurableEnd, frame.durableEnd());
-        framesEnd = frame.nextFileOffset();
+        framesEnd = frame.fileOffset() + frame.storedBytes();
         if (frame.kind().isLogEntry()) {
-            entriesEnd = frame.fileOffset() + frame.storedBytes();
+            entriesEnd = framesEnd;
         } else if (frame.kind() == FrameKind.CHECKPOINT) {
             isReplicated = frame.carriedBytes() > 0;
         } else if (frame.kind() == FrameKind.REPLICAS) {
