@@ -59,7 +59,7 @@ final class ArchitectureTest {
                     "sierra-cluster",
                     101,
                     "sierra-server",
-                    71);
+                    72);
 
     private static final Pattern LOCK =
             Pattern.compile(

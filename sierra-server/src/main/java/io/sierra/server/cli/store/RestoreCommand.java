@@ -37,6 +37,16 @@ import picocli.CommandLine.Parameters;
             "  sierradb restore /mnt/backup --backup 2026-11-21T17-13-01.042Z --dir /tmp/drill"
         })
 final class RestoreCommand extends StoreCommand {
+
+    private static final String CONSUMER_ADVICE =
+            """
+            Consumers that have read events newer than this backup need your attention:
+              EFEED consumers stop with DIVERGED, and Java processors with DivergedException.
+                Rebuild their read models.
+              EPREAD and EPSUB consumers with their own checkpoints silently skip new events.
+                Reset their checkpoints and rebuild their read models before you start them.\
+            """;
+
     @Parameters(paramLabel = "TARGET", description = "Directory that holds the backups.")
     private @Nullable Path target;
 
@@ -89,6 +99,7 @@ final class RestoreCommand extends StoreCommand {
                         manifest.events(),
                         manifest.lengthBytes(),
                         seconds);
+                out.println(CONSUMER_ADVICE);
                 out.flush();
                 return offlineReasons.isEmpty() && manifest.damages().isEmpty() ? 0 : 1;
             }

@@ -14,4 +14,15 @@ abstract class FollowCommand implements ServerCommand {
 
     @Override
     public abstract Request.Follow parse(Words words, Client client);
+
+    /** Returns a request that also runs an action, once the given request has been accepted. */
+    static Request.Follow then(Request.Follow request, Runnable action) {
+        return new Request.Follow(
+                request.streams(),
+                request.latest(),
+                () -> {
+                    request.begin().run();
+                    action.run();
+                });
+    }
 }

@@ -1,5 +1,6 @@
 package io.sierra.server.commands.follow;
 
+import io.sierra.protocol.command.Command.ReadPartitions;
 import io.sierra.server.commands.Client;
 import io.sierra.server.commands.Words;
 import io.sierra.server.connection.Request;
@@ -9,6 +10,9 @@ import io.sierra.server.connection.Request;
  * <prefix>] PARTITIONS <partition> … <sequence> …}.
  */
 public final class PartitionPollCommand extends FollowCommand {
+
+    private final PositionAheadWarning ahead = new PositionAheadWarning();
+
     @Override
     public String insteadInTransaction() {
         return "; use EPSCAN to read inside a transaction";
@@ -17,6 +21,8 @@ public final class PartitionPollCommand extends FollowCommand {
     @Override
     public Request.Follow parse(Words words, Client client) {
         PollArguments poll = new PollArguments(words);
-        return ClientPoll.request(poll.takePartitions(), poll.filter(), poll.text(), client);
+        ReadPartitions command = poll.takePartitions();
+        Request.Follow request = ClientPoll.request(command, poll.filter(), poll.text(), client);
+        return then(request, () -> ahead.check(command, client.node(), client.session().id()));
     }
 }

@@ -15,6 +15,9 @@ import io.sierra.server.connection.Request;
  * [WINDOW <n>] [WITH <option> …]}.
  */
 public final class SubscribeCommand extends FollowCommand {
+
+    private final PositionAheadWarning ahead = new PositionAheadWarning();
+
     @Override
     public Request.Follow parse(Words words, Client client) {
         SubscribeArguments subscribe = new SubscribeArguments(words);
@@ -24,7 +27,12 @@ public final class SubscribeCommand extends FollowCommand {
                         : subscribe.takePartitions();
         String group = subscribe.group();
         if (group == null) {
-            return ClientSubscriptions.request(command, client);
+            Request.Follow request = ClientSubscriptions.request(command, client);
+            return command instanceof SubscribePartitions partitions
+                    ? then(
+                            request,
+                            () -> ahead.check(partitions, client.node(), client.session().id()))
+                    : request;
         }
         if (command instanceof SubscribePartitions all
                 && all.partitions() instanceof PartitionSet.All) {
