@@ -89,11 +89,11 @@ final class TrimPlanner {
     private long firstVersionNeededByGroups(Rule rule, StreamIdWithPartitionKey stream)
             throws IOException {
         if (rule.keep() == Rule.Keep.ASKED) {
-            return workers.unacknowledged(stream.id(), stream.key()).first();
+            return workers.unacknowledgedOrAll(stream.id(), stream.key()).first();
         }
         // This node is the leader, so a local read shows whether groups exist.
         return StreamGroups.hasLog(stream.id(), stream.key(), node.reader(), watermarkOf(stream))
-                ? workers.unacknowledged(stream.id(), stream.key()).firstPending()
+                ? workers.unacknowledgedOrAll(stream.id(), stream.key()).firstPending()
                 : Long.MAX_VALUE;
     }
 

@@ -21,6 +21,7 @@ import org.jspecify.annotations.Nullable;
  */
 final class BlockedConsumerQueue {
     private final Node node;
+    private final StreamGroupBudget memory;
     private final Runnable wake;
     private final List<Waiter> waiters = new ArrayList<>();
     private @Nullable NewEventListener watch;
@@ -28,8 +29,15 @@ final class BlockedConsumerQueue {
     /** The number of waiters after the finished ones were last removed. */
     private int keptWaiters;
 
+    /** True while this queue counts against the limit on streams with blocked consumers. */
+    private boolean isAdmitted;
+
+    /** The time until which only a new event can release a waiter. */
+    private long quietUntilMillis;
+
     /** Creates a queue that calls {@code wake}, from any thread, when entries may be available. */
-    BlockedConsumerQueue(Node node, Runnable wake) {
+    BlockedConsumerQueue(Node node, StreamGroupBudget memory, Runnable wake) {
+        this.memory = memory;
         this.node = node;
         this.wake = wake;
     }
@@ -38,7 +46,22 @@ final class BlockedConsumerQueue {
         return waiters.isEmpty();
     }
 
+    void removeFinished() {
+        waiters.removeIf(waiter -> waiter.ticket().isDone());
+        keptWaiters = waiters.size();
+    }
+
+    /** Returns for how long the waiters certainly do not need the groups; at most 0 if they do. */
+    long quietMillis(long nowMillis) {
+        NewEventListener current = watch;
+        if (waiters.isEmpty()) {
+            return Long.MAX_VALUE;
+        }
+        return current == null || current.end.isDone() ? 0 : quietUntilMillis - nowMillis;
+    }
+
     void add(Waiter waiter) {
+        quietUntilMillis = 0;
         waiters.add(waiter);
     }
 
@@ -58,15 +81,16 @@ final class BlockedConsumerQueue {
             return false;
         }
         if (waiters.size() > 2 * keptWaiters) {
-            waiters.removeIf(other -> other.ticket().isDone());
-            keptWaiters = waiters.size();
+            removeFinished();
         }
+        quietUntilMillis = Math.min(quietUntilMillis, round.dueMillis(take));
         waiters.add(waiter);
         return true;
     }
 
     /** Releases consumers from the head of the queue, as many as there are entries for. */
     void serve(Round round, Consumer<GroupCall> next) {
+        quietUntilMillis = 0;
         waiters.removeIf(waiter -> {
             boolean isGroupDeleted = round.groups().group(waiter.take().group()) == null;
             if ((isGroupDeleted || round.hasEntryFor(waiter.take()))
@@ -80,12 +104,12 @@ final class BlockedConsumerQueue {
 
     /** Returns the time until a blocked consumer can claim a pending entry. */
     long millisUntilDue(Round round) {
-        long due =
+        quietUntilMillis =
                 waiters.stream()
                         .mapToLong(waiter -> round.dueMillis(waiter.take()))
                         .min()
                         .orElse(Long.MAX_VALUE);
-        return due - round.nowMillis();
+        return quietUntilMillis - round.nowMillis();
     }
 
     /** Ensures that the next event in the stream or in its request log wakes this queue. */
@@ -95,6 +119,11 @@ final class BlockedConsumerQueue {
             return;
         }
         watch = null;
+        isAdmitted = isAdmitted || memory.tryBlock();
+        if (!isAdmitted) {
+            fail(memory.tooManyBlocked());
+            return;
+        }
         Command.ReadStreams next =
                 new Command.ReadStreams(
                         List.of(
@@ -118,6 +147,10 @@ final class BlockedConsumerQueue {
     }
 
     void stopWatching() {
+        if (isAdmitted) {
+            isAdmitted = false;
+            memory.onUnblocked();
+        }
         NewEventListener last = watch;
         watch = null;
         if (last != null) {

@@ -6,6 +6,7 @@ import io.sierra.protocol.reply.Failure;
 import io.sierra.server.connection.RefusedException;
 import io.sierra.server.resp.ErrorReplies;
 import io.sierra.server.resp.ReadFailures;
+import io.sierra.server.streams.StreamGroupBudget.Purpose;
 import io.sierra.storage.concurrent.Published;
 import java.io.IOException;
 import java.util.ArrayList;
@@ -16,6 +17,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
+import java.util.function.BooleanSupplier;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -39,10 +41,15 @@ final class GroupCallBatcher {
     /** Idle time after which the node unloads the groups. */
     private static final long IDLE_TIMEOUT_NANOS = TimeUnit.MINUTES.toNanos(1);
 
+    /** Time after a call during which the growth of other streams does not evict large state. */
+    private static final long RECENT_NANOS = TimeUnit.SECONDS.toNanos(10);
+
     private final Node node;
     private final StreamId id;
     private final long maxDeliveries;
     private final long maxPending;
+    private final StreamGroupBudget shared;
+    private final StreamMemory memory;
 
     /** Tasks from other threads. Unbounded, because each connection limits its calls in flight. */
     private final BlockingQueue<Runnable> inbox = new LinkedBlockingQueue<>();
@@ -57,6 +64,18 @@ final class GroupCallBatcher {
     private long waitMillis = TICK_MILLIS;
     private long usedNanos = System.nanoTime();
     private boolean isClosed;
+    private boolean isRetired;
+
+    /** When a client last needed the groups. Other threads read this as a hint for eviction. */
+    private long calledNanos = usedNanos - RECENT_NANOS;
+
+    /** True if the next batch must see all committed events, as they may have freed memory. */
+    private boolean mustAskLeader;
+
+    /** Counts the tasks from {@link #enqueue}, whose callers exclude each other. */
+    private long enqueuedTasks;
+
+    private long finishedTasks;
 
     /**
      * Entries to read ahead: twice as many as other nodes recently took from this node's offers.
@@ -68,27 +87,52 @@ final class GroupCallBatcher {
     /** A call and its planned request, which is null if the call needs none. */
     private record PlannedCall(GroupCall call, @Nullable GroupRequest request) {}
 
-    GroupCallBatcher(Node node, StreamId id, long maxDeliveries, long maxPending) {
+    /** Takes over a reservation of {@link StateSizes#STREAM_BYTES}, until {@link #tryRetire}. */
+    GroupCallBatcher(
+            Node node, StreamId id, long maxDeliveries, long maxPending, StreamGroupBudget shared) {
+        this.shared = shared;
+        this.memory = new StreamMemory(shared, id);
         this.node = node;
         this.id = id;
         this.maxDeliveries = maxDeliveries;
         this.maxPending = maxPending;
-        this.blocked = new BlockedConsumerQueue(node, () -> inbox.add(() -> {}));
+        this.blocked = new BlockedConsumerQueue(node, shared, () -> inbox.add(() -> {}));
     }
 
     // ---- Any thread
 
+    /** Queues a task that prevents {@link #tryRetire}. The caller must exclude that method. */
+    private void enqueue(Runnable task) {
+        enqueuedTasks++;
+        inbox.add(() -> {
+            finishedTasks++;
+            task.run();
+        });
+    }
+
+    StreamId id() {
+        return id;
+    }
+
+    long calledNanos() {
+        return calledNanos;
+    }
+
+    boolean hasBacklog() {
+        return inbox.size() >= MAX_CALLS;
+    }
+
     void submit(GroupCall call) {
-        inbox.add(() -> calls.add(call));
+        enqueue(() -> calls.add(call));
     }
 
     /** Queues calls that are planned in the same batch. */
     void submitAll(List<GroupCall> batch) {
-        inbox.add(() -> calls.addAll(batch));
+        enqueue(() -> calls.addAll(batch));
     }
 
     void lineUp(Waiter waiter) {
-        inbox.add(() -> blocked.add(waiter));
+        enqueue(() -> blocked.add(waiter));
     }
 
     /** Adds a blocked consumer without waking the thread. Returns false if that is not possible. */
@@ -103,25 +147,77 @@ final class GroupCallBatcher {
      * @return the action's result, or false if the groups are in use or not loaded
      */
     boolean borrow(Predicate<StoredGroups> action) {
+        return whileWaiting(() -> {
+            StoredGroups loaded = groups;
+            if (loaded == null || !loaded.isLoaded()) {
+                return false;
+            }
+            usedNanos = System.nanoTime();
+            calledNanos = usedNanos;
+            return action.test(loaded);
+        });
+    }
+
+    private boolean whileWaiting(BooleanSupplier action) {
         if (!waiting.tryAcquire()) {
             return false;
         }
         try {
-            StoredGroups loaded = groups;
-            if (loaded == null || isClosed || !calls.isEmpty() || !inbox.isEmpty()) {
-                return false;
-            }
-            usedNanos = System.nanoTime();
-            return action.test(loaded);
+            return !isClosed && calls.isEmpty() && inbox.isEmpty() && action.getAsBoolean();
         } finally {
             waiting.release();
         }
     }
 
+    /**
+     * Unloads the groups if they are not in use and the purpose allows it. Blocked consumers keep
+     * waiting, and the next event loads the groups again.
+     *
+     * @return true if the stream's thread is no longer needed either
+     */
+    boolean tryEvict(Purpose purpose) {
+        return whileWaiting(() -> {
+            StoredGroups loaded = groups;
+            if (loaded != null) {
+                if ((purpose == Purpose.DELIVER || purpose == Purpose.CREATE)
+                        && memory.isLarge(loaded.sizeBytes())
+                        && System.nanoTime() - calledNanos < RECENT_NANOS) {
+                    return false; // streams that evict each other in turn would do little else
+                }
+                loaded.unload();
+                lastStatus = List.of();
+            }
+            if (purpose == Purpose.LOAD_URGENTLY) {
+                blocked.fail(shared.tooManyBlocked());
+            }
+            blocked.removeFinished();
+            return blocked.isEmpty();
+        });
+    }
+
+    /** Like {@link #tryRetire}, but from another thread, and whenever nothing is left to do. */
+    boolean tryRetireEarly() {
+        return whileWaiting(this::retire);
+    }
+
+    private boolean retire() {
+        if (enqueuedTasks != finishedTasks || !calls.isEmpty() || !blocked.isEmpty()) {
+            return false;
+        }
+        isClosed = true;
+        isRetired = true;
+        groups = null;
+        blocked.stopWatching();
+        memory.settle(0);
+        shared.budget().release(StateSizes.STREAM_BYTES);
+        inbox.add(() -> {});
+        return true;
+    }
+
     /** Requests fresh statistics, without keeping the groups loaded or calling the leader. */
     CompletableFuture<List<GroupStatus>> askForStatus() {
         CompletableFuture<List<GroupStatus>> answer = new CompletableFuture<>();
-        inbox.add(() -> askedForStatus.add(answer));
+        enqueue(() -> askedForStatus.add(answer));
         return answer;
     }
 
@@ -135,7 +231,15 @@ final class GroupCallBatcher {
 
     // ---- The thread of the stream
 
-    /** Returns true if the thread may exit. The caller must prevent concurrent submissions. */
+    boolean isRetired() {
+        return isRetired;
+    }
+
+    /** Frees all memory if the thread may exit. The caller must prevent concurrent submissions. */
+    boolean tryRetire() {
+        return isIdle() && retire();
+    }
+
     boolean isIdle() {
         boolean isNeeded =
                 groups != null && !isClosed && System.nanoTime() - usedNanos < IDLE_TIMEOUT_NANOS;
@@ -145,6 +249,9 @@ final class GroupCallBatcher {
     /** Waits for work, then processes one batch. */
     void work() {
         drainInbox();
+        if (isRetired) {
+            return;
+        }
         if (!calls.isEmpty() || !blocked.isEmpty()) {
             usedNanos = System.nanoTime();
         }
@@ -155,7 +262,9 @@ final class GroupCallBatcher {
             if (isClosed) {
                 throw new RefusedException(new Failure.ShuttingDown());
             }
-            serve(taken);
+            if (!taken.isEmpty() || !staysUnloaded()) {
+                serve(taken);
+            }
         } catch (IOException | RuntimeException | Error e) {
             String error = textOf(e);
             taken.forEach(call -> call.fail(error));
@@ -165,11 +274,30 @@ final class GroupCallBatcher {
         if (loaded != null && loaded.stream().logEnd() == 0 && loaded.all().isEmpty()) {
             groups = null; // the stream may still be created under another partition key
         }
+        loaded = groups;
+        if (loaded == null || !loaded.isLoaded()) {
+            lastStatus = List.of();
+        }
+        memory.settle(loaded == null ? 0 : loaded.sizeBytes());
         if (blocked.isEmpty()) {
             blocked.stopWatching();
         }
         askedForStatus.forEach(answer -> answer.complete(lastStatus));
         askedForStatus.clear();
+    }
+
+    /** Returns true if the groups are not loaded, and no blocked consumer needs them yet. */
+    private boolean staysUnloaded() {
+        StoredGroups known = groups;
+        if (known != null && known.isLoaded()) {
+            return false;
+        }
+        blocked.removeFinished();
+        long quietMillis = blocked.quietMillis(System.currentTimeMillis());
+        if (quietMillis > 0) {
+            waitMillis = Math.min(quietMillis, TICK_MILLIS);
+        }
+        return quietMillis > 0;
     }
 
     private void drainInbox() {
@@ -195,16 +323,36 @@ final class GroupCallBatcher {
 
     /** Serves calls and blocked consumers. On failure, {@code open} holds the unanswered calls. */
     private void serve(List<GroupCall> open) throws IOException {
-        boolean isLatest = node.seesLatest() || open.stream().anyMatch(GroupCall::needsLatest);
-        StoredGroups loaded = load(isLatest);
+        boolean isLatest =
+                mustAskLeader
+                        || node.seesLatest()
+                        || open.stream().anyMatch(GroupCall::needsLatest);
+        mustAskLeader = false;
+        boolean isCalled = !open.stream().allMatch(ObservingCall.class::isInstance);
+        if (isCalled) {
+            calledNanos = usedNanos;
+        }
+        boolean mayEvict = isCalled || blocked.quietMillis(System.currentTimeMillis()) <= 0;
+        StoredGroups loaded;
+        try {
+            loaded = load(isLatest, mayEvict);
+        } catch (NoMemoryException e) {
+            if (mayEvict) {
+                throw e;
+            }
+            open.forEach(call -> call.fail(e.text()));
+            var _ = staysUnloaded(); // blocked consumers keep waiting
+            return;
+        }
         Round round = new Round(loaded);
-        List<PlannedCall> plans = plan(round, open);
+        List<PlannedCall> plans = plan(round, open, isLatest);
         if (!isLatest
                 && !open.isEmpty()
                 && plans.stream().allMatch(plan -> plan.request() == null)) {
-            loaded = load(/* asksLeader= */ true); // without an append, this node may be stale
+            // Without an append, this node may be stale.
+            loaded = load(/* asksLeader= */ true, mayEvict);
             round = new Round(loaded);
-            plans = plan(round, open);
+            plans = plan(round, open, /* isLatest= */ true);
         }
         open.clear();
         loaded.snapshotAndTrim(/* hasStored= */ execute(round, plans));
@@ -219,36 +367,43 @@ final class GroupCallBatcher {
         }
     }
 
-    private StoredGroups load(boolean asksLeader) throws IOException {
+    private StoredGroups load(boolean asksLeader, boolean mayEvict) throws IOException {
         StoredGroups loaded = groups;
         if (loaded == null) {
-            loaded = new StoredGroups(node, id, maxDeliveries, maxPending);
+            loaded = new StoredGroups(node, id, maxDeliveries, maxPending, memory);
             groups = loaded;
         }
         if (asksLeader) {
             loaded.stream().refreshFromLeader();
         }
-        loaded.catchUp();
+        loaded.catchUp(mayEvict);
         return loaded;
     }
 
     /** Plans blocked consumers, then calls. Leaves the planned calls in {@code open}. */
-    private List<PlannedCall> plan(Round round, List<GroupCall> open) {
+    private List<PlannedCall> plan(Round round, List<GroupCall> open, boolean isLatest) {
         List<PlannedCall> plans = new ArrayList<>();
-        blocked.serve(round, call -> plan(round, call, plans));
-        open.forEach(call -> plan(round, call, plans));
+        blocked.serve(round, call -> plan(round, call, isLatest, plans));
+        open.forEach(call -> plan(round, call, isLatest, plans));
         open.clear();
         plans.forEach(plan -> open.add(plan.call()));
         return plans;
     }
 
-    private void plan(Round round, GroupCall call, List<PlannedCall> plans) {
+    private void plan(Round round, GroupCall call, boolean isLatest, List<PlannedCall> plans) {
         try {
             GroupRequest request = call.plan(round);
             if (request != null) {
                 round.add(request);
             }
             plans.add(new PlannedCall(call, request));
+        } catch (NoMemoryException e) {
+            if (isLatest) {
+                call.fail(e.text());
+            } else {
+                mustAskLeader = true;
+                calls.add(call);
+            }
         } catch (IOException | RuntimeException | Error e) {
             call.fail(textOf(e));
         }
@@ -331,6 +486,9 @@ final class GroupCallBatcher {
     private String textOf(Throwable problem) {
         if (problem instanceof RefusedException rejection) {
             return rejection.text();
+        }
+        if (problem instanceof NoMemoryException noMemory) {
+            return noMemory.text();
         }
         if (!(problem instanceof IOException)) {
             LOG.error(

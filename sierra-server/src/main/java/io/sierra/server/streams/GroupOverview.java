@@ -6,13 +6,17 @@ import io.sierra.cluster.Node;
 import io.sierra.protocol.id.PendingStreams;
 import io.sierra.protocol.id.StreamId;
 import io.sierra.protocol.reply.Failure;
+import io.sierra.server.connection.RefusedException;
 import io.sierra.storage.read.EventReader;
 import io.sierra.storage.read.StreamRange;
 import java.io.IOException;
+import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Objects;
+import java.util.Optional;
+import java.util.Queue;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.IntPredicate;
 import java.util.function.Predicate;
@@ -27,6 +31,9 @@ public final class GroupOverview {
     private static final Logger LOG = LoggerFactory.getLogger(GroupOverview.class);
 
     private static final int MAX_STREAMS = 1000;
+
+    /** Memory use of the id of a parked entry in a listing. */
+    private static final long ID_BYTES = 64;
 
     private static final StreamRange LOGS =
             new StreamRange(PendingStreams.PREFIX.getBytes(UTF_8), new byte[0]);
@@ -48,12 +55,34 @@ public final class GroupOverview {
      * @param maxEntries the maximum number of parked entries to list per group
      */
     public List<Shown> all(Predicate<StreamId> isVisible, int maxEntries) throws IOException {
-        List<CompletableFuture<List<Shown>>> answers =
-                streams(node.reader(), _ -> true).stream()
-                        .filter(isVisible)
-                        .map(stream -> describe(stream, maxEntries))
-                        .toList();
-        return answers.stream().flatMap(answer -> answer.join().stream()).toList();
+        List<StreamId> streams =
+                streams(node.reader(), _ -> true).stream().filter(isVisible).toList();
+        Queue<CompletableFuture<Optional<List<Shown>>>> answers = new ArrayDeque<>();
+        streams.forEach(
+                stream -> answers.add(observe(stream, loaded -> summarize(loaded, maxEntries))));
+        List<Shown> all = new ArrayList<>();
+        long bytes = 0;
+        for (StreamId stream : streams) {
+            for (Shown group : answers.remove().join().orElseGet(() -> load(stream, maxEntries))) {
+                bytes += StateSizes.ofListed(group.status()) + (group.setAside().size() * ID_BYTES);
+                if (!all.isEmpty() && bytes > groups.maxListingBytes()) {
+                    throw new RefusedException(
+                            "OOM the list of consumer groups would exceed the %d bytes that limits.memory_bytes allows: name a stream, list fewer ids, or use XINFO GROUPS"
+                                    .formatted(groups.maxListingBytes()));
+                }
+                all.add(group);
+            }
+        }
+        return all;
+    }
+
+    /** Describes a stream that fits only if others are evicted, one stream at a time. */
+    private List<Shown> load(StreamId stream, int maxEntries) {
+        try {
+            return groups.ask(stream, loaded -> summarize(loaded, maxEntries));
+        } catch (RefusedException _) {
+            return List.of();
+        }
     }
 
     /** Returns the groups stored or used on this node, within 500 ms and without remote calls. */
@@ -61,7 +90,7 @@ public final class GroupOverview {
         try {
             EventReader reader = node.reader().nearby();
             for (StreamId stream : streams(reader, reader::isNear)) {
-                var _ = describe(stream, /* maxEntries= */ 0);
+                var _ = observe(stream, _ -> List.of());
             }
         } catch (IOException | RuntimeException e) {
             LOG.debug("cannot list the streams that have consumer groups", e);
@@ -86,19 +115,24 @@ public final class GroupOverview {
                 .toList();
     }
 
-    private CompletableFuture<List<Shown>> describe(StreamId stream, int maxEntries) {
-        CompletableFuture<List<Shown>> answer = new CompletableFuture<>();
+    /** Asks without evicting other streams. The answer is absent if that leaves no room. */
+    private CompletableFuture<Optional<List<Shown>>> observe(
+            StreamId stream, StreamGroups.Question<List<Shown>> question) {
+        CompletableFuture<Optional<List<Shown>>> answer = new CompletableFuture<>();
         groups.submit(
                 stream,
-                new GroupCall() {
+                new ObservingCall() {
                     @Override
                     public void answer(Round round) throws IOException {
-                        answer.complete(summarize(round.groups(), maxEntries));
+                        answer.complete(Optional.of(question.answer(round.groups())));
                     }
 
                     @Override
                     public void fail(String error) {
-                        answer.complete(List.of());
+                        answer.complete(
+                                NoMemoryException.isReply(error)
+                                        ? Optional.empty()
+                                        : Optional.of(List.of()));
                     }
                 });
         return answer;

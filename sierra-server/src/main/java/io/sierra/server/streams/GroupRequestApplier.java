@@ -57,7 +57,7 @@ final class GroupRequestApplier {
         for (Pending old : own) {
             list.put(new Pending(old.entry(), null, nowMillis, old.deliveries(), old.isSetAside()));
         }
-        group.consumers().remove(name);
+        group.remove(name);
         return Outcome.of(own.size());
     }
 
@@ -75,6 +75,7 @@ final class GroupRequestApplier {
 
     private void deliverNew(Take take, Offer offer) {
         Position before = group.position();
+        String consumer = group.sharedName(take.consumer());
         Entry last = before.last();
         long next = Math.max(before.next(), offer.end());
         List<Entry> offered = offer.entries();
@@ -91,8 +92,7 @@ final class GroupRequestApplier {
             }
             last = entry;
             if (!take.needsNoAck()) {
-                list.put(
-                        new Pending(entry, take.consumer(), nowMillis, 1, /* isSetAside= */ false));
+                list.put(new Pending(entry, consumer, nowMillis, 1, /* isSetAside= */ false));
             }
         }
         if (next > before.next()) {
@@ -120,6 +120,7 @@ final class GroupRequestApplier {
     /** Redelivers pending entries to a consumer, and parks entries with too many deliveries. */
     private void redeliver(
             Iterable<Pending> candidates, String consumer, Limit limit, boolean isDelivery) {
+        String owner = group.sharedName(consumer);
         List<Pending> changed = new ArrayList<>();
         for (Pending old : candidates) {
             if (maxDeliveries > 0 && old.isSetAside()) {
@@ -137,8 +138,7 @@ final class GroupRequestApplier {
             } else if (deliver(deliveryOf(old), limit)) {
                 long count = isDelivery ? old.nextDeliveries() : old.deliveries();
                 changed.add(
-                        new Pending(
-                                old.entry(), consumer, nowMillis, count, /* isSetAside= */ false));
+                        new Pending(old.entry(), owner, nowMillis, count, /* isSetAside= */ false));
             } else {
                 break;
             }
@@ -163,7 +163,7 @@ final class GroupRequestApplier {
             list.put(
                     new Pending(
                             old.entry(),
-                            claim.consumer(),
+                            group.sharedName(claim.consumer()),
                             claim.deliveredMillis(),
                             count,
                             /* isSetAside= */ false));
@@ -229,17 +229,20 @@ final class GroupRequestApplier {
     private void touchConsumer(String name) {
         Consumer known = group.consumers().get(name);
         long before = known == null ? Consumer.NEVER : known.activeMillis();
-        group.consumers()
-                .put(
-                        name,
-                        new Consumer(name, nowMillis, deliveries.isEmpty() ? before : nowMillis));
+        group.put(
+                new Consumer(
+                        group.sharedName(name),
+                        nowMillis,
+                        deliveries.isEmpty() ? before : nowMillis));
         if (nowMillis / HOUR_MILLIS != group.sweptHour()) {
             group.onSwept(nowMillis / HOUR_MILLIS);
-            group.consumers()
-                    .values()
-                    .removeIf(other ->
+            group.consumers().values().stream()
+                    .filter(other ->
                             nowMillis - other.seenMillis() > CONSUMER_EXPIRY_MILLIS
-                                    && list.of(other.name()).isEmpty());
+                                    && list.of(other.name()).isEmpty())
+                    .map(Consumer::name)
+                    .toList()
+                    .forEach(group::remove);
         }
     }
 }

@@ -6,6 +6,7 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.function.LongConsumer;
 import java.util.zip.CRC32C;
 import org.jspecify.annotations.Nullable;
 
@@ -78,11 +79,19 @@ record GroupsSnapshot(long end, GroupStateMachine lists) {
 
     /** Decodes a payload; returns null if malformed, and throws if a newer release wrote it. */
     static @Nullable GroupsSnapshot decode(byte[] payload) throws IOException {
+        return decode(payload, _ -> {});
+    }
+
+    /** Decodes a payload, and announces the size of the state to {@code reserve} as it grows. */
+    static @Nullable GroupsSnapshot decode(byte[] payload, LongConsumer reserve)
+            throws IOException {
         try {
             FieldReader in = new FieldReader(payload, FORMAT);
             GroupsSnapshot snapshot = new GroupsSnapshot(in.number(), new GroupStateMachine());
             for (int left = in.count(); left > 0; left--) {
-                snapshot.lists.groups().put(in.name(), readGroup(in));
+                String name = in.name();
+                long before = snapshot.lists.sizeBytes() + StateSizes.ofGroup(name);
+                snapshot.lists.add(name, readGroup(in, bytes -> reserve.accept(before + bytes)));
             }
             return in.number() == snapshot.digest() && in.atEnd() ? snapshot : null;
         } catch (IllegalArgumentException _) {
@@ -90,16 +99,19 @@ record GroupsSnapshot(long end, GroupStateMachine lists) {
         }
     }
 
-    private static StreamGroup readGroup(FieldReader in) {
+    private static StreamGroup readGroup(FieldReader in, LongConsumer reserve) {
         StreamGroup group = new StreamGroup(in.position(), in.number(), in.number(), in.number());
         List<String> names = new ArrayList<>();
         for (int left = in.count(); left > 0; left--) {
             Consumer consumer = new Consumer(in.name(), in.number(), in.number());
-            group.consumers().put(consumer.name(), consumer);
+            group.put(consumer);
+            reserve.accept(group.contentBytes());
             names.add(consumer.name());
         }
+        int count = in.count();
+        reserve.accept(group.contentBytes() + (count * StateSizes.PENDING_BYTES));
         long sinceMillis = 0;
-        for (int left = in.count(); left > 0; left--) {
+        for (int left = count; left > 0; left--) {
             Entry entry = in.entry();
             long index = in.number();
             FieldReader.require(index >= NO_CONSUMER && index < names.size());

@@ -1,15 +1,20 @@
 package io.sierra.server.streams;
 
 import io.sierra.server.streams.RequestLog.Event;
+import io.sierra.server.streams.StreamGroupBudget.Purpose;
 import java.io.IOException;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.SequencedMap;
+import java.util.function.LongConsumer;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Replays a stream's request log into this node's {@link GroupStateMachine}. Not thread-safe. */
+/**
+ * Replays a stream's request log into this node's {@link GroupStateMachine}. A replayer that has
+ * thrown {@link NoMemoryException} must be discarded. Not thread-safe.
+ */
 final class RequestLogReplayer {
     private static final Logger LOG = LoggerFactory.getLogger(RequestLogReplayer.class);
 
@@ -21,6 +26,7 @@ final class RequestLogReplayer {
 
     private final String name;
     private final RequestLog log;
+    private final StreamMemory memory;
     private final SequencedMap<Long, Long> acknowledgedByVersion = new LinkedHashMap<>();
     private GroupStateMachine lists = new GroupStateMachine();
 
@@ -30,16 +36,26 @@ final class RequestLogReplayer {
     private long snapshotEnd;
     private long snapshotBytes;
     private long bytesSinceSnapshot;
+
+    /** The largest size of the state since the last snapshot, which a reload has to hold. */
+    private long peakBytes;
+
     private long snapshotMismatches;
 
     /** Creates a replayer at the start of the log; {@code name} appears in messages. */
-    RequestLogReplayer(String name, RequestLog log) {
+    RequestLogReplayer(String name, RequestLog log, StreamMemory memory) {
         this.name = name;
         this.log = log;
+        this.memory = memory;
     }
 
     GroupStateMachine lists() {
         return lists;
+    }
+
+    long sizeBytes() {
+        return lists.sizeBytes()
+                + (acknowledgedByVersion.size() * StateSizes.ACKNOWLEDGEMENT_BYTES);
     }
 
     long position() {
@@ -113,19 +129,21 @@ final class RequestLogReplayer {
         // The last snapshot may not cover the most, because its node may have lagged.
         Event event = log.lastSnapshot(position, log.end());
         while (event != null) {
-            GroupsSnapshot snapshot = decode(event);
+            GroupsSnapshot snapshot = decode(event, memory::require);
             if (snapshot != null && snapshot.end() > position) {
                 lists = snapshot.lists();
                 position = snapshot.end();
                 snapshotEnd = position;
+                peakBytes = lists.sizeBytes();
             }
             event = log.lastSnapshot(position, event.version());
         }
         return position > before;
     }
 
-    private static @Nullable GroupsSnapshot decode(Event event) throws IOException {
-        GroupsSnapshot snapshot = GroupsSnapshot.decode(event.payload());
+    private static @Nullable GroupsSnapshot decode(Event event, LongConsumer reserve)
+            throws IOException {
+        GroupsSnapshot snapshot = GroupsSnapshot.decode(event.payload(), reserve);
         // An import may have renumbered the events with lower versions.
         return snapshot == null || snapshot.end() <= event.version()
                 ? snapshot
@@ -145,7 +163,8 @@ final class RequestLogReplayer {
     }
 
     private List<Outcome> apply(RequestBatch requests, int payloadBytes) {
-        List<Outcome> outcomes = lists.apply(position, requests);
+        List<Outcome> outcomes = lists.apply(position, requests, memory::require);
+        peakBytes = Math.max(peakBytes, lists.sizeBytes());
         if (requests.millis() == RequestBatch.IN_TRANSACTION && !outcomes.isEmpty()) {
             acknowledgedByVersion.put(position, outcomes.getFirst().count());
             if (acknowledgedByVersion.size() > MAX_REMEMBERED_ACKS) {
@@ -157,14 +176,33 @@ final class RequestLogReplayer {
         return outcomes;
     }
 
-    /** Verifies this node's state against the state that a replay from this snapshot produces. */
     private void onSnapshot(Event event) throws IOException {
-        GroupsSnapshot snapshot = decode(event);
+        snapshotBytes = event.payload().length;
+        bytesSinceSnapshot = 0;
+        peakBytes = lists.sizeBytes();
+        try {
+            verify(event);
+        } catch (NoMemoryException _) {
+            LOG.debug("no memory to verify the snapshot at version {} of {}", position, name);
+        }
+    }
+
+    /** Reserves memory for a second copy of the state, if that needs no eviction. */
+    private void reserveCopy(long bytes) {
+        if (bytes > 0 && !memory.tryReserve(lists.sizeBytes() + bytes, Purpose.OBSERVE)) {
+            throw memory.cannotAdd("a copy of the consumer groups");
+        }
+    }
+
+    /**
+     * Verifies this node's state against the state that a replay from this snapshot produces. The
+     * snapshot wins, which is how an empty snapshot deletes all groups.
+     */
+    private void verify(Event event) throws IOException {
+        GroupsSnapshot snapshot = decode(event, this::reserveCopy);
         if (snapshot == null) {
             return;
         }
-        snapshotBytes = event.payload().length;
-        bytesSinceSnapshot = 0;
         if (snapshot.end() <= snapshotEnd) {
             return;
         }
@@ -172,11 +210,13 @@ final class RequestLogReplayer {
         GroupStateMachine fromSnapshot = snapshot.lists();
         if (replay(fromSnapshot, snapshot.end())
                 && new GroupsSnapshot(position, fromSnapshot).digest() != digest()) {
-            LOG.error(
-                    "the snapshot at version {} of {} differs from the groups in this node's"
-                            + " memory; continuing from the snapshot",
-                    position,
-                    name);
+            if (!fromSnapshot.groups().isEmpty()) {
+                LOG.error(
+                        "the snapshot at version {} of {} differs from the groups in this node's"
+                                + " memory; continuing from the snapshot",
+                        position,
+                        name);
+            }
             snapshotMismatches++;
             lists = fromSnapshot;
         }
@@ -194,7 +234,7 @@ final class RequestLogReplayer {
                 RequestBatch requests =
                         event.isSnapshot() ? null : RequestBatch.decode(event.payload());
                 if (requests != null) {
-                    var _ = other.apply(event.version(), requests);
+                    var _ = other.apply(event.version(), requests, this::reserveCopy);
                 }
             }
             next += events.size();
@@ -206,9 +246,13 @@ final class RequestLogReplayer {
         return new GroupsSnapshot(position, lists).digest();
     }
 
-    /** Returns true if the log has grown by the last snapshot's size and by {@code minBytes}. */
+    /**
+     * Returns true if the log has grown by the last snapshot's size and by {@code minBytes}, or if
+     * large state has shrunk to half its size.
+     */
     boolean needsSnapshot(long minBytes) {
-        return bytesSinceSnapshot >= Math.max(minBytes, snapshotBytes);
+        return bytesSinceSnapshot >= Math.max(minBytes, snapshotBytes)
+                || memory.isLarge(peakBytes - (2 * lists.sizeBytes()));
     }
 
     /** Encodes a snapshot. Resets {@link #needsSnapshot}, even if it is never stored. */
@@ -216,6 +260,7 @@ final class RequestLogReplayer {
         byte[] payload = new GroupsSnapshot(position, lists).encode();
         snapshotBytes = payload.length;
         bytesSinceSnapshot = 0;
+        peakBytes = lists.sizeBytes();
         return payload;
     }
 }

@@ -2,8 +2,10 @@ package io.sierra.server.streams;
 
 import io.sierra.server.streams.GroupRequest.Offer;
 import io.sierra.server.streams.GroupRequest.Take;
+import io.sierra.server.streams.StreamGroupBudget.Purpose;
 import java.io.IOException;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -13,13 +15,22 @@ import java.util.Set;
 
 /**
  * One batch of calls whose requests are stored in the same event. Tracks how many entries the batch
- * demands from each consumer group.
+ * demands from each consumer group, and reserves the memory that the batch adds to the state.
  */
 public final class Round {
     private final StoredGroups groups;
     private final long nowMillis = System.currentTimeMillis();
     private final Map<String, Limit> demand = new LinkedHashMap<>();
     private final Set<String> claimed = new HashSet<>();
+
+    /** How many of the demanded entries would become pending, by group. */
+    private final Map<String, Long> pendingDemand = new HashMap<>();
+
+    /** How many of those entries have their memory reserved, by group. */
+    private final Map<String, Long> reservedEntries = new HashMap<>();
+
+    /** The memory that is reserved for the batch, in addition to the state. */
+    private long addedBytes;
 
     Round(StoredGroups groups) {
         this.groups = groups;
@@ -72,7 +83,10 @@ public final class Round {
     /** Returns true if the group's pending list is full and {@code take} can claim no old entry. */
     public boolean isOverLimit(Take take) {
         StreamGroup group = groups.group(take.group());
-        return group != null && freeCapacity(group) <= 0 && dueMillis(take) > nowMillis;
+        return group != null
+                && !take.needsNoAck()
+                && freeCapacity(group) <= 0
+                && dueMillis(take) > nowMillis;
     }
 
     private long freeCapacity(StreamGroup group) {
@@ -87,8 +101,35 @@ public final class Round {
                 : group.pending().firstDueMillis(take.minIdleMillis(), !groups.setsAside());
     }
 
+    /**
+     * Adds a request to the batch.
+     *
+     * @throws NoMemoryException if the request would grow the state beyond the budget
+     */
     void add(GroupRequest request) {
+        long nameBytes = groups.state().newNameBytes(request);
+        long entries = groups.state().forcedEntries(request);
+        if (request instanceof Take take && !take.needsNoAck() && dueMillis(take) > nowMillis) {
+            entries = 1; // the offer reserves any further entries
+        }
+        long bytes = nameBytes + (entries * StateSizes.PENDING_BYTES);
+        Purpose purpose = entries > 0 ? Purpose.DELIVER : Purpose.CREATE;
+        if (bytes > 0
+                && !groups.memory().tryReserve(groups.sizeBytes() + addedBytes + bytes, purpose)) {
+            throw groups.memory()
+                    .cannotAdd(
+                            entries > 0
+                                    ? "more pending entries"
+                                    : request instanceof GroupRequest.Create
+                                            ? "another consumer group"
+                                            : "another consumer");
+        }
+        addedBytes += bytes;
         if (request instanceof Take take) {
+            if (!take.needsNoAck()) {
+                pendingDemand.merge(take.group(), take.limit().count(), Long::sum);
+                reservedEntries.merge(take.group(), entries, Long::sum);
+            }
             demand.merge(
                     take.group(),
                     take.limit(),
@@ -99,22 +140,48 @@ public final class Round {
         }
     }
 
-    /** Reads the demanded entries that fit each group's capacity, plus {@code spare} more. */
+    /** Reads the demanded entries that fit the limits, plus {@code spare} more. */
     List<Offer> offers(long spare) throws IOException {
         List<Offer> offers = new ArrayList<>();
+        long left = groups.memory().maxBatchEntries();
         for (Map.Entry<String, Limit> takes : demand.entrySet()) {
-            StreamGroup group = Objects.requireNonNull(groups.group(takes.getKey()));
-            long capacity = freeCapacity(group);
-            if (capacity > 0) {
-                Limit limit =
-                        new Limit(
-                                Math.min(takes.getValue().count(), capacity),
-                                takes.getValue().size());
-                offers.add(
-                        groups.stream()
-                                .offer(takes.getKey(), group.position().next(), limit, spare));
+            if (left <= 0) {
+                break; // the other reads are planned again
             }
+            StreamGroup group = Objects.requireNonNull(groups.group(takes.getKey()));
+            Limit limit =
+                    new Limit(Math.min(takes.getValue().count(), left), takes.getValue().size());
+            Offer offer =
+                    groups.stream()
+                            .offer(
+                                    takes.getKey(),
+                                    group.position().next(),
+                                    limit,
+                                    Math.min(spare, left));
+            offers.add(withinLimits(offer, group));
+            left -= offer.entries().size();
         }
         return offers;
+    }
+
+    /**
+     * Reserves memory for the entries that will become pending, and cuts off those without room.
+     */
+    private Offer withinLimits(Offer offer, StreamGroup group) {
+        List<Entry> entries = offer.entries();
+        long wanted = Math.min(pendingDemand.getOrDefault(offer.group(), 0L), entries.size());
+        long allowed = Math.clamp(freeCapacity(group), 0, wanted);
+        long reserved = Math.min(reservedEntries.getOrDefault(offer.group(), 0L), allowed);
+        long added =
+                groups.memory().reserveEntries(groups.sizeBytes() + addedBytes, allowed - reserved);
+        addedBytes += added * StateSizes.PENDING_BYTES;
+        int count = (int) (reserved + added);
+        return count == wanted
+                ? offer
+                : new Offer(
+                        offer.group(),
+                        offer.first(),
+                        entries.get(count).version(),
+                        entries.subList(0, count));
     }
 }

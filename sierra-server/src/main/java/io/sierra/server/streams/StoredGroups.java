@@ -13,7 +13,6 @@ import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.Deque;
-import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.NavigableMap;
@@ -30,21 +29,25 @@ public final class StoredGroups {
     private static final long SNAPSHOT_BYTES = 256 << 10;
 
     private static final int MAX_DROPPED = 10_000;
+    private static final long WARNING_INTERVAL_MILLIS = 10_000;
 
     /** Delay before trimming the log up to a snapshot; other nodes may still be reading it. */
     private static final long TRIM_DELAY_NANOS = TimeUnit.SECONDS.toNanos(3);
 
     private final StoredStream stream;
     private final StoredRequestLog log;
-    private final RequestLogReplayer reader;
+    private final StreamMemory memory;
     private final long maxDeliveries;
     private final long maxPending;
 
-    /** When each consumer last polled on this node and got nothing. Such polls are not logged. */
-    private final Map<ConsumerName, Long> polledMillis = new HashMap<>();
+    private RequestLogReplayer reader;
+    private boolean isLoaded;
 
-    /** The size of {@link #polledMillis} after it was last pruned. */
-    private int keptPolls;
+    /** The memory that the last failed load needed, and the end of the log at that time. */
+    private long neededBytes;
+
+    private long neededAtLogEnd;
+    private long warnedMillis;
 
     /** This node's snapshots up to which the log has yet to be trimmed, oldest first. */
     private final Deque<StoredSnapshot> untrimmed = new ArrayDeque<>();
@@ -52,15 +55,15 @@ public final class StoredGroups {
     /** A stored snapshot that covers the log up to version {@code end}, exclusive. */
     private record StoredSnapshot(long end, long atNanos) {}
 
-    private record ConsumerName(String group, String consumer) {}
-
-    StoredGroups(Node node, StreamId id, long maxDeliveries, long maxPending) throws IOException {
+    /** Locates the stream. The groups are empty until {@link #catchUp} has loaded them. */
+    StoredGroups(Node node, StreamId id, long maxDeliveries, long maxPending, StreamMemory memory)
+            throws IOException {
         this.stream = StoredStream.find(node, id);
-        this.log = new StoredRequestLog(node, stream);
-        this.reader = new RequestLogReplayer(stream.logId().toString(), log);
+        this.log = new StoredRequestLog(node, stream, memory);
+        this.memory = memory;
+        this.reader = new RequestLogReplayer(stream.logId().toString(), log, memory);
         this.maxDeliveries = maxDeliveries;
         this.maxPending = maxPending;
-        reader.catchUp();
     }
 
     public StoredStream stream() {
@@ -86,16 +89,79 @@ public final class StoredGroups {
         return maxPending;
     }
 
-    /** Applies the log events that are visible on this node. */
-    void catchUp() throws IOException {
+    StreamMemory memory() {
+        return memory;
+    }
+
+    GroupStateMachine state() {
+        return reader.lists();
+    }
+
+    long sizeBytes() {
+        return reader.sizeBytes();
+    }
+
+    boolean isLoaded() {
+        return isLoaded;
+    }
+
+    /** Limits the rate of a warning that clients can cause. Returns true if one may be logged. */
+    boolean mayWarn(long nowMillis) {
+        boolean isDue = Math.abs(nowMillis - warnedMillis) >= WARNING_INTERVAL_MILLIS;
+        warnedMillis = isDue ? nowMillis : warnedMillis;
+        return isDue;
+    }
+
+    /** Frees the state. The next {@link #catchUp} loads it again. */
+    void unload() {
+        reader = new RequestLogReplayer(stream.logId().toString(), log, memory);
+        isLoaded = false;
+        memory.settle(0);
+    }
+
+    /**
+     * Applies the log events that are visible on this node.
+     *
+     * @param mayEvict false if the groups are to be loaded only into unused memory
+     * @throws NoMemoryException if the groups do not fit, in which case they are unloaded
+     */
+    void catchUp(boolean mayEvict) throws IOException {
         stream.refresh();
-        reader.catchUp();
+        if (isLoaded) {
+            try {
+                memory.setMode(StreamMemory.Mode.LOAD);
+                reader.catchUp();
+                return;
+            } catch (NoMemoryException _) {
+                unload(); // a later snapshot may be smaller
+            }
+        }
+        memory.setMode(mayEvict ? StreamMemory.Mode.LOAD : StreamMemory.Mode.OBSERVE);
+        try {
+            memory.require(neededAtLogEnd == stream.logEnd() ? neededBytes : 0); // fail early
+            reader.catchUp();
+            isLoaded = true;
+        } catch (NoMemoryException e) {
+            if (memory.isTooLarge(e.neededBytes()) && !memory.isTooLarge(neededBytes)) {
+                LOG.warn(
+                        "the consumer groups of stream {} are unavailable: {}",
+                        stream.id(),
+                        e.text());
+            }
+            neededBytes = e.neededBytes();
+            neededAtLogEnd = stream.logEnd();
+            throw e;
+        } finally {
+            if (!isLoaded) {
+                unload();
+            }
+        }
     }
 
     /** Advances the view of the stream; returns true if the log has no events to apply. */
     boolean isCurrent() throws IOException {
         stream.refresh();
-        return reader.position() == stream.logEnd();
+        return isLoaded && reader.position() == stream.logEnd();
     }
 
     /** Stores requests as one event; returns the outcome of each. */
@@ -122,6 +188,7 @@ public final class StoredGroups {
     private List<Outcome> applyOwn(long version, RequestBatch event, int payloadBytes)
             throws IOException {
         stream.refresh();
+        memory.setMode(StreamMemory.Mode.COMMITTED);
         List<Outcome> outcomes = reader.applyOwn(version, event, payloadBytes);
         if (outcomes == null) {
             throw StoredRequestErrorMapper.outcomeUnknown(
@@ -251,27 +318,17 @@ public final class StoredGroups {
 
     /** Records a consumer's poll that stored no event. */
     public void onPoll(String group, String consumer, long nowMillis) {
-        polledMillis.put(new ConsumerName(group, consumer), nowMillis);
-        if (polledMillis.size() > 2 * keptPolls) {
-            prunePolls();
+        StreamGroup known = group(group);
+        if (known != null) {
+            known.onPoll(consumer, nowMillis);
         }
     }
 
     /** Returns the time of the consumer's last request, as far as this node knows. */
     public long seenMillis(String group, Consumer consumer) {
+        StreamGroup known = group(group);
         return Math.max(
-                consumer.seenMillis(),
-                polledMillis.getOrDefault(new ConsumerName(group, consumer.name()), 0L));
-    }
-
-    private void prunePolls() {
-        polledMillis
-                .keySet()
-                .removeIf(name -> {
-                    StreamGroup group = group(name.group());
-                    return group == null || !group.consumers().containsKey(name.consumer());
-                });
-        keptPolls = polledMillis.size();
+                consumer.seenMillis(), known == null ? 0 : known.polledMillis(consumer.name()));
     }
 
     /** Returns the number of entries that a group has yet to deliver. */

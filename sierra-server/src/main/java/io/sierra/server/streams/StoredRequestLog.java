@@ -30,17 +30,17 @@ final class StoredRequestLog implements RequestLog {
     private static final EventSelection SNAPSHOTS =
             new EventSelection(Long.MIN_VALUE, Long.MAX_VALUE, List.of(SNAPSHOT));
 
-    /** Memory limit of one read, which counts {@link #EVENT_BYTES} of overhead per event. */
-    private static final int PAGE_BYTES = 1 << 20;
-
+    /** Memory use of an event in a page, excluding its payload. */
     private static final int EVENT_BYTES = 64;
 
     private final Node node;
     private final StoredStream stream;
+    private final StreamMemory memory;
 
-    StoredRequestLog(Node node, StoredStream stream) {
+    StoredRequestLog(Node node, StoredStream stream, StreamMemory memory) {
         this.node = node;
         this.stream = stream;
+        this.memory = memory;
     }
 
     @Override
@@ -61,9 +61,9 @@ final class StoredRequestLog implements RequestLog {
                 stream.logId(),
                 new ScanRange(first, end - 1, /* isBackwards= */ false),
                 event -> {
-                    events.add(eventOf(event));
                     bytes[0] += EVENT_BYTES + event.payloadLengthBytes();
-                    return bytes[0] < PAGE_BYTES;
+                    events.add(eventOf(event, bytes[0]));
+                    return bytes[0] < memory.maxPageBytes();
                 });
         return events;
     }
@@ -75,16 +75,20 @@ final class StoredRequestLog implements RequestLog {
                 stream.logId(),
                 new ScanRange(first, end - 1, /* isBackwards= */ true, SNAPSHOTS),
                 event -> {
-                    found[0] = eventOf(event);
+                    found[0] = eventOf(event, event.payloadLengthBytes());
                     return false;
                 });
         return found[0];
     }
 
-    private static Event eventOf(EventView event) {
+    /** Copies an event, with which its page has {@code pageBytes}. */
+    private Event eventOf(EventView event, long pageBytes) {
         byte[] name = event.storedName();
         boolean isSnapshot = Arrays.equals(name, SNAPSHOT);
         boolean isOwn = isSnapshot || Arrays.equals(name, REQUESTS);
+        if (isOwn) {
+            memory.requirePage(pageBytes);
+        }
         byte[] payload = new byte[isOwn ? event.payloadLengthBytes() : 0];
         if (isOwn) {
             event.copyPayload(payload, 0);

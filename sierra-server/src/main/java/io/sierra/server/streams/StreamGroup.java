@@ -1,12 +1,22 @@
 package io.sierra.server.streams;
 
+import java.util.HashMap;
+import java.util.Map;
 import java.util.NavigableMap;
 import java.util.TreeMap;
 
-/** The state of one {@code XREADGROUP} consumer group. Only the request log changes it. */
+/**
+ * The state of one {@code XREADGROUP} consumer group. Only the request log changes it, apart from
+ * the times of polls.
+ */
 public final class StreamGroup {
     private final PendingList pending = new PendingList();
     private final NavigableMap<String, Consumer> consumers = new TreeMap<>();
+
+    /** When each consumer last polled on this node and got nothing. Such polls are not logged. */
+    private final Map<String, Long> polledMillis = new HashMap<>();
+
+    private long consumerBytes;
     private Position position;
     private long epoch;
     private long dropped;
@@ -56,6 +66,41 @@ public final class StreamGroup {
     /** Returns the hour, counted from 1970, in which idle consumers were last removed. */
     long sweptHour() {
         return sweptHour;
+    }
+
+    /** Returns the estimated memory use of the consumers and the pending entries. */
+    long contentBytes() {
+        return consumerBytes + (pending.size() * StateSizes.PENDING_BYTES);
+    }
+
+    /** Returns the group's own copy of a consumer's name, for pending entries to share. */
+    String sharedName(String name) {
+        Consumer known = consumers.get(name);
+        return known == null ? name : known.name();
+    }
+
+    void put(Consumer consumer) {
+        if (consumers.put(consumer.name(), consumer) == null) {
+            consumerBytes += StateSizes.ofConsumer(consumer.name());
+        }
+    }
+
+    void remove(String consumer) {
+        if (consumers.remove(consumer) != null) {
+            consumerBytes -= StateSizes.ofConsumer(consumer);
+            polledMillis.remove(consumer);
+        }
+    }
+
+    void onPoll(String consumer, long nowMillis) {
+        Consumer known = consumers.get(consumer);
+        if (known != null) {
+            polledMillis.put(known.name(), nowMillis);
+        }
+    }
+
+    long polledMillis(String consumer) {
+        return polledMillis.getOrDefault(consumer, 0L);
     }
 
     void moveTo(Position newPosition) {

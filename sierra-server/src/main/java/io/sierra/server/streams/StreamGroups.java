@@ -8,7 +8,9 @@ import io.sierra.protocol.id.PendingStreams;
 import io.sierra.protocol.id.StreamId;
 import io.sierra.protocol.reply.Failure;
 import io.sierra.server.connection.RefusedException;
+import io.sierra.server.internal.StateBudget;
 import io.sierra.server.resp.ErrorReplies;
+import io.sierra.server.streams.StreamGroupBudget.Purpose;
 import io.sierra.storage.read.EventReader;
 import java.io.IOException;
 import java.util.BitSet;
@@ -24,6 +26,8 @@ import java.util.concurrent.Executors;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
+import java.util.function.Predicate;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -37,15 +41,13 @@ public final class StreamGroups implements AutoCloseable {
 
     private static final long STATUS_TIMEOUT_NANOS = TimeUnit.MILLISECONDS.toNanos(500);
 
-    /**
-     * Memory budget per pending entry. An entry uses a quarter of this, and twice as much while a
-     * snapshot is verified; the remainder is left for other groups.
-     */
-    private static final long PENDING_BYTES = 1024;
+    /** A group may have one pending entry for this many bytes of the state budget. */
+    private static final long BUDGET_BYTES_PER_PENDING = 512;
 
     private final Node node;
     private final long maxDeliveries;
     private final long maxPending;
+    private final StreamGroupBudget memory;
 
     /** Submitting a task and ending a thread both use {@code compute}, so no task is lost. */
     private final Map<StreamId, GroupCallBatcher> queues = new ConcurrentHashMap<>();
@@ -64,26 +66,35 @@ public final class StreamGroups implements AutoCloseable {
      * Creates the service for a node.
      *
      * @param maxDeliveries deliveries after which an entry is parked; 0 to never park
-     * @param memoryBytes the node's memory limit, which determines the maximum pending entries per
-     *     group
+     * @param memoryBytes the node's memory limit, which determines the budget for group state
      */
     public StreamGroups(Node node, long maxDeliveries, long memoryBytes) {
+        this(node, maxDeliveries, new StateBudget(memoryBytes));
+    }
+
+    /** Creates a service whose state shares a budget with other state. Not public API. */
+    public StreamGroups(Node node, long maxDeliveries, StateBudget budget) {
         this.node = node;
         this.maxDeliveries = maxDeliveries;
-        this.maxPending = Math.ceilDiv(memoryBytes, PENDING_BYTES);
+        this.maxPending = Math.ceilDiv(budget.limitBytes(), BUDGET_BYTES_PER_PENDING);
+        this.memory = new StreamGroupBudget(budget, this::evictDownTo);
+        budget.addCache(usedBytes -> evictDownTo(usedBytes, Purpose.CREATE));
     }
 
     /** Queues a call for a stream, whose id must satisfy {@link PendingStreams#canHaveGroups}. */
     public void submit(StreamId stream, GroupCall call) {
-        if (!offer(stream, queue -> queue.submit(call))) {
-            call.fail(ErrorReplies.of(new Failure.ShuttingDown()));
+        Purpose purpose = call instanceof ObservingCall ? Purpose.OBSERVE : Purpose.START;
+        String error = offer(stream, purpose, queue -> queue.submit(call));
+        if (error != null) {
+            call.fail(error);
         }
     }
 
     /** Like {@link #submit}, for calls whose requests must be stored atomically. */
     public void submitAll(StreamId stream, List<GroupCall> calls) {
-        if (!offer(stream, queue -> queue.submitAll(calls))) {
-            calls.forEach(call -> call.fail(ErrorReplies.of(new Failure.ShuttingDown())));
+        String error = offer(stream, Purpose.START, queue -> queue.submitAll(calls));
+        if (error != null) {
+            calls.forEach(call -> call.fail(error));
         }
     }
 
@@ -101,36 +112,111 @@ public final class StreamGroups implements AutoCloseable {
         if (known != null && known.tryLineUp(waiter)) {
             return;
         }
-        if (!offer(stream, queue -> queue.lineUp(waiter)) && waiter.ticket().complete(true)) {
-            waiter.call().fail(ErrorReplies.of(new Failure.ShuttingDown()));
+        String error = offer(stream, Purpose.LOAD, queue -> queue.lineUp(waiter));
+        if (error != null && waiter.ticket().complete(true)) {
+            waiter.call().fail(error);
         }
     }
 
-    private boolean offer(StreamId stream, Consumer<GroupCallBatcher> task) {
+    /**
+     * Passes a task to the stream's thread, which starts if necessary. Returns an error or null.
+     */
+    private @Nullable String offer(
+            StreamId stream, Purpose purpose, Consumer<GroupCallBatcher> task) {
+        GroupCallBatcher running =
+                queues.computeIfPresent(
+                        stream,
+                        (_, queue) -> {
+                            task.accept(queue);
+                            return queue;
+                        });
+        if (running != null) {
+            return null;
+        }
+        if (!memory.tryReserve(StateSizes.STREAM_BYTES, purpose, /* exemptBytes= */ 0)) {
+            return memory.budget()
+                    .exhausted(
+                            "the consumer groups of another stream",
+                            "other state is in use, try again");
+        }
+        boolean[] hasBegun = {false};
         try {
             queues.compute(
                     stream,
                     (_, known) -> {
                         GroupCallBatcher queue = known == null ? begin(stream) : known;
+                        hasBegun[0] = known == null;
                         task.accept(queue);
                         return queue;
                     });
-            return true;
+            return null;
         } catch (RejectedExecutionException _) {
-            return false;
+            return ErrorReplies.of(new Failure.ShuttingDown());
+        } finally {
+            if (!hasBegun[0]) {
+                memory.budget().release(StateSizes.STREAM_BYTES);
+            }
         }
     }
 
     private GroupCallBatcher begin(StreamId stream) {
-        GroupCallBatcher queue = new GroupCallBatcher(node, stream, maxDeliveries, maxPending);
+        GroupCallBatcher queue =
+                new GroupCallBatcher(node, stream, maxDeliveries, maxPending, memory);
         threads.execute(() -> {
-            do {
+            while (!queue.isRetired()) {
                 queue.work();
-            } while (!queue.isIdle()
-                    || queues.computeIfPresent(stream, (_, _) -> queue.isIdle() ? null : queue)
-                            != null);
+                if (!queue.isRetired() && queue.isIdle()) {
+                    removeIf(queue, GroupCallBatcher::tryRetire);
+                }
+            }
         });
         return queue;
+    }
+
+    private void removeIf(GroupCallBatcher queue, Predicate<GroupCallBatcher> retire) {
+        queues.computeIfPresent(
+                queue.id(), (_, known) -> known == queue && retire.test(queue) ? null : known);
+    }
+
+    /** Evicts the least recently used streams. */
+    private void evictDownTo(long usedBytes, Purpose purpose) {
+        record Candidate(GroupCallBatcher queue, long idleNanos) {}
+        long nowNanos = System.nanoTime();
+        List<Candidate> candidates =
+                queues.values().stream()
+                        .map(queue -> new Candidate(queue, nowNanos - queue.calledNanos()))
+                        .sorted(Comparator.comparingLong(Candidate::idleNanos).reversed())
+                        .toList();
+        for (Candidate candidate : candidates) {
+            if (memory.budget().usedBytes() <= usedBytes) {
+                return;
+            }
+            if (candidate.queue().tryEvict(purpose)) {
+                removeIf(candidate.queue(), GroupCallBatcher::tryRetireEarly);
+            }
+        }
+    }
+
+    /** Returns the limit on the memory of a listing of groups. */
+    long maxListingBytes() {
+        return 4 * memory.partBytes();
+    }
+
+    /**
+     * Deletes all groups of a stream, even if they do not fit in memory. Blocks.
+     *
+     * @return false if the stream does not exist
+     */
+    public boolean destroyAll(StreamId stream) throws IOException {
+        return GroupLogReset.run(node, stream);
+    }
+
+    /** Logs a warning if the entry that an {@code XADD} has repeated is pending. Does not block. */
+    public void onRepeatedAdd(StreamId stream, Entry entry) {
+        GroupCallBatcher known = queues.get(stream);
+        if (PendingStreams.canHaveGroups(stream) && (known == null || !known.hasBacklog())) {
+            submit(stream, new RequeueCheck(entry));
+        }
     }
 
     /** Throws if any node runs a server version without consumer groups on streams. */
@@ -202,6 +288,22 @@ public final class StreamGroups implements AutoCloseable {
     }
 
     /**
+     * Like {@link #unacknowledged}, but groups that do not fit in memory need the whole stream, so
+     * that a policy can continue with its other streams.
+     */
+    public Unacknowledged unacknowledgedOrAll(StreamId stream, PartitionKey key)
+            throws IOException {
+        try {
+            return unacknowledged(stream, key);
+        } catch (IOException e) {
+            if (NoMemoryException.isReply(String.valueOf(e.getMessage()))) {
+                return new Unacknowledged(/* first= */ 0, /* firstPending= */ 0);
+            }
+            throw e;
+        }
+    }
+
+    /**
      * Removes newly trimmed entries from the pending lists of a stream's groups, because no claim
      * would ever remove parked entries. Blocks. After a failure, the entries stay until they are
      * claimed.
@@ -231,7 +333,8 @@ public final class StreamGroups implements AutoCloseable {
 
     /**
      * Returns the groups used on this node in the last minute, sorted by stream and name. Blocks
-     * for at most half a second; a stream that takes longer reports its previous statistics.
+     * for at most half a second; a stream that takes longer reports its previous statistics. The
+     * list omits evicted groups, and ends when it has used its share of the memory.
      */
     public List<GroupStatus> loaded() {
         Map<GroupCallBatcher, CompletableFuture<List<GroupStatus>>> asked = new HashMap<>();
@@ -247,9 +350,14 @@ public final class StreamGroups implements AutoCloseable {
                 CompletableFuture.allOf(asked.values().toArray(CompletableFuture<?>[]::new))
                         .completeOnTimeout(null, STATUS_TIMEOUT_NANOS, TimeUnit.NANOSECONDS)
                         .join();
+        long[] bytes = {0};
         return asked.keySet().stream()
+                .sorted(Comparator.comparing(queue -> queue.id().toString()))
                 .flatMap(queue -> queue.lastStatus().stream())
-                .sorted(Comparator.comparing(status -> status.stream().toString()))
+                .takeWhile(status -> {
+                    bytes[0] += StateSizes.ofListed(status);
+                    return bytes[0] <= maxListingBytes();
+                })
                 .toList();
     }
 

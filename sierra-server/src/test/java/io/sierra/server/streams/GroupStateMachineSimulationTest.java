@@ -111,6 +111,14 @@ final class GroupStateMachineSimulationTest {
         assertThat(List.copyOf(group.pending().all().keySet()))
                 .as("no entry leaves a pending list without a request")
                 .isEqualTo(List.copyOf(open));
+        assertThat(reference.sizeBytes())
+                .as("the size is maintained")
+                .isEqualTo(
+                        StateSizes.ofGroup(GROUP)
+                                + (open.size() * StateSizes.PENDING_BYTES)
+                                + group.consumers().keySet().stream()
+                                        .mapToLong(StateSizes::ofConsumer)
+                                        .sum());
         outcomes.put(version, results);
         append(/* isSnapshot= */ false, requests.encode());
         return version;
@@ -168,7 +176,8 @@ final class GroupStateMachineSimulationTest {
         private final long maxDeliveries;
         private final long clockAheadMillis = random.nextLong(-1000, 1000);
         private final List<Entry> received = new ArrayList<>();
-        private RequestLogReplayer reader = new RequestLogReplayer("log", this);
+        private RequestLogReplayer reader =
+                new RequestLogReplayer("log", this, TestMemory.plenty());
         private long visibleEnd = 1;
 
         /** The batch in flight to the log; {@link #sentVersion} is set once it is appended. */
@@ -185,7 +194,7 @@ final class GroupStateMachineSimulationTest {
         void step() throws IOException {
             RequestBatch inFlight = sent;
             if (random.nextInt(60) == 0) { // a restart; the reply is lost
-                reader = new RequestLogReplayer("log", this);
+                reader = new RequestLogReplayer("log", this, TestMemory.plenty());
                 sent = null;
                 sentVersion = -1;
             } else if (random.nextInt(8) == 0) {

@@ -171,7 +171,8 @@ final class RequestBatchTest {
                             public @Nullable Event lastSnapshot(long first, long end) {
                                 return null;
                             }
-                        });
+                        },
+                        TestMemory.plenty());
         reader.catchUp();
         events.add(
                 new Event(

@@ -50,7 +50,9 @@ final class StreamGroupReplies {
                         };
                     } catch (IOException | RuntimeException e) {
                         return () -> {
-                            throw GroupReplies.refusal(e);
+                            throw e instanceof RefusedException rejection
+                                    ? rejection
+                                    : GroupReplies.refusal(e);
                         };
                     }
                 });

@@ -20,6 +20,9 @@ public final class ClientCalls implements ClientState {
     /** Maximum number of acknowledgements in flight. Pipelined acknowledgements share events. */
     private static final int MAX_IN_FLIGHT = 1024;
 
+    /** Approximate memory use of a queued call and its reply, excluding the arguments. */
+    private static final int CALL_BYTES = 512;
+
     private int inFlight;
     private long heldBytes;
 
@@ -48,7 +51,7 @@ public final class ClientCalls implements ClientState {
 
     @Override
     public long heldBytes() {
-        return heldBytes;
+        return heldBytes + ((long) CALL_BYTES * inFlight);
     }
 
     /** Unblocks a blocked XREADGROUP with an error, or with an empty reply if that is null. */

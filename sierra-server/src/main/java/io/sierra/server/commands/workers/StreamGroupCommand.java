@@ -8,6 +8,8 @@ import io.sierra.server.commands.keys.EntryId;
 import io.sierra.server.commands.keys.EntryPosition;
 import io.sierra.server.connection.RefusedException;
 import io.sierra.server.connection.Request;
+import io.sierra.server.resp.ErrorReplies;
+import io.sierra.server.resp.ReadFailures;
 import io.sierra.server.streams.GroupRequest;
 import io.sierra.server.streams.GroupRequest.AddConsumer;
 import io.sierra.server.streams.GroupRequest.Create;
@@ -21,12 +23,14 @@ import io.sierra.server.streams.StoredStream;
 import io.sierra.server.streams.StreamGroups;
 import java.io.IOException;
 import java.util.List;
+import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
 /**
  * {@code XGROUP CREATE <stream_id> <group> <id|$> [MKSTREAM] [ENTRIESREAD <n>]}, {@code SETID
- * <stream_id> <group> <id|$> [ENTRIESREAD <n>]}, {@code DESTROY <stream_id> <group>}, and {@code
- * CREATECONSUMER} or {@code DELCONSUMER <stream_id> <group> <consumer>}.
+ * <stream_id> <group> <id|$> [ENTRIESREAD <n>]}, {@code DESTROY <stream_id> <group>}, {@code
+ * DESTROYALL <stream_id>}, and {@code CREATECONSUMER} or {@code DELCONSUMER <stream_id> <group>
+ * <consumer>}.
  */
 public final class StreamGroupCommand extends WorkerCommand {
     private static final String NO_STREAM =
@@ -59,6 +63,11 @@ public final class StreamGroupCommand extends WorkerCommand {
                 lines.forEach(line -> client.reply().bulk(line));
             });
         }
+        if (words.takeKeyword("DESTROYALL")) {
+            StreamId stream = takeStreamToChange(words, client);
+            return new Request.Follow(
+                    List.of(stream), IntStream::empty, () -> destroyAll(stream, client));
+        }
         Subcommand subcommand = takeSubcommand(words);
         StreamId stream = takeStreamToChange(words, client);
         String group = takeName(words, "group");
@@ -77,6 +86,25 @@ public final class StreamGroupCommand extends WorkerCommand {
                 };
         StreamGroups groups = client.commands().streamGroups();
         return request(stream, client, reply -> new ChangeCall(reply, change, groups));
+    }
+
+    private static void destroyAll(StreamId stream, Client client) {
+        StreamGroups groups = client.commands().streamGroups();
+        GroupCallReply reply =
+                begin(client, GroupCallReply.Kind.EXCLUSIVE, client.connection().requestBytes());
+        Thread.startVirtualThread(() -> {
+            try {
+                if (groups.destroyAll(stream)) {
+                    reply.send(out -> out.simple("OK"));
+                } else {
+                    reply.refuse(NO_STREAM);
+                }
+            } catch (RefusedException e) {
+                reply.refuse(e.text());
+            } catch (IOException | RuntimeException e) {
+                reply.refuse(ErrorReplies.of(ReadFailures.of(e)));
+            }
+        });
     }
 
     private static Subcommand takeSubcommand(Words words) {

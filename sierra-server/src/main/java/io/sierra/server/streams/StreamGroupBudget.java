@@ -1,0 +1,103 @@
+package io.sierra.server.streams;
+
+import io.sierra.server.internal.StateBudget;
+import java.util.concurrent.Semaphore;
+
+/**
+ * Divides the {@link StateBudget} among the streams that have consumer groups. Loaded groups are a
+ * cache of their request log, so a stream makes room by evicting others. Thread-safe; no method
+ * blocks.
+ *
+ * <p>Each {@link Purpose} may fill a different part of the budget. Growth stops well before loading
+ * does, so that state that has grown on this node can be loaded again in order to shrink it.
+ */
+final class StreamGroupBudget {
+    private static final int PARTS = 16;
+
+    private final StateBudget budget;
+    private final Evictor evictor;
+
+    /** One permit for each stream with blocked consumers. They may use half of the budget. */
+    private final Semaphore blockedStreams;
+
+    /** Why a stream needs memory, which determines how much it gets and what it may evict. */
+    enum Purpose {
+        /** New pending entries. Evicts all but large state in recent use. */
+        DELIVER(11),
+        /** New groups and consumers, which may be needed to claim entries. Evicts the same. */
+        CREATE(12),
+        /** Statistics and checks. Evicts nothing. */
+        OBSERVE(14),
+        /** Stored state for a call. Evicts any state that is not in use right now. */
+        LOAD(15),
+        /** Like {@link #LOAD}, and also ends the wait of blocked consumers. */
+        LOAD_URGENTLY(15),
+        /** The thread of a stream. Evicts like {@link #LOAD}. */
+        START(PARTS);
+
+        /** How many sixteenths of the budget may be in use afterwards. */
+        private final int parts;
+
+        Purpose(int parts) {
+            this.parts = parts;
+        }
+    }
+
+    interface Evictor {
+        /** Evicts what the purpose allows, until at most {@code usedBytes} are in use. */
+        void evictDownTo(long usedBytes, Purpose purpose);
+    }
+
+    StreamGroupBudget(StateBudget budget, Evictor evictor) {
+        this.budget = budget;
+        this.evictor = evictor;
+        this.blockedStreams =
+                new Semaphore(
+                        Math.clamp(
+                                budget.limitBytes() / 2 / StateSizes.STREAM_BYTES,
+                                1,
+                                Integer.MAX_VALUE));
+    }
+
+    StateBudget budget() {
+        return budget;
+    }
+
+    /** Returns a sixteenth of the budget. */
+    long partBytes() {
+        return budget.limitBytes() / PARTS;
+    }
+
+    long ceilingBytes(Purpose purpose) {
+        return partBytes() * purpose.parts;
+    }
+
+    /** Reserves memory below the purpose's ceiling, which {@code exemptBytes} in use may exceed. */
+    boolean tryReserve(long bytes, Purpose purpose, long exemptBytes) {
+        long ceiling = ceilingBytes(purpose) + exemptBytes;
+        if (budget.tryReserveWithin(bytes, ceiling)) {
+            return true;
+        }
+        if (purpose == Purpose.OBSERVE) {
+            return false;
+        }
+        // Eviction sorts all streams, so make room for later reservations too.
+        evictor.evictDownTo(ceiling - bytes - partBytes(), purpose);
+        return budget.tryReserveWithin(bytes, ceiling);
+    }
+
+    /** Returns true if one more stream may have blocked consumers, until {@link #onUnblocked}. */
+    boolean tryBlock() {
+        return blockedStreams.tryAcquire();
+    }
+
+    void onUnblocked() {
+        blockedStreams.release();
+    }
+
+    String tooManyBlocked() {
+        return budget.exhausted(
+                "consumers that wait on so many streams",
+                "block on fewer streams, or raise the limit");
+    }
+}

@@ -1,0 +1,17 @@
+package io.sierra.server.streams;
+
+import io.sierra.protocol.id.StreamId;
+import io.sierra.server.internal.StateBudget;
+
+/** Memory for a replayer that runs without a server. */
+final class TestMemory {
+    private TestMemory() {}
+
+    static StreamMemory plenty() {
+        return within(new StateBudget(1L << 40));
+    }
+
+    static StreamMemory within(StateBudget budget) {
+        return new StreamMemory(new StreamGroupBudget(budget, (_, _) -> {}), StreamId.of("jobs"));
+    }
+}
