@@ -26,7 +26,7 @@ final class RequeueCheck implements ObservingCall {
             if (named.getValue().pending().find(entry) != null
                     && groups.mayWarn(round.nowMillis())) {
                 LOG.warn(
-                        "XADD to stream {} stored nothing, because its event_id is that of entry"
+                        "an XADD to stream {} stored nothing, because its event_id is that of entry"
                             + " {}, which is pending in consumer group {}: to retry an entry, use"
                             + " XNACK instead of XADD and XACK",
                         groups.stream().id(),

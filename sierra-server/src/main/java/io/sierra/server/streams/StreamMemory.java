@@ -146,7 +146,7 @@ final class StreamMemory {
         String remedy =
                 isTooLarge(bytes)
                         ? "raise the limit, or delete all groups of the stream with XGROUP"
-                              + " DESTROYALL"
+                                + " DESTROYALL"
                         : "other state is in use, try again";
         return new NoMemoryException(
                 shared.budget().exhausted("the consumer groups of '%s'".formatted(stream), remedy),

@@ -18,6 +18,7 @@ import io.sierra.server.connection.AppendReply;
 import io.sierra.server.connection.Request;
 import io.sierra.server.resp.Arguments;
 import io.sierra.server.resp.RespWriter;
+import io.sierra.server.streams.Entry;
 import java.io.IOException;
 import org.jspecify.annotations.Nullable;
 
@@ -39,9 +40,20 @@ public final class AddCommand implements ServerCommand {
                     "strict versioning mode rejects XADD without a version: give the id as"
                             + " 0-<version>");
         }
+        Node node = client.node();
+        long repeatsBelow =
+                event.id() == null || add.hasIdmp()
+                        ? 0
+                        : node.reader().watermark(node.partitioning().partitionOf(add.key()));
         return new Request.Append(
                 new Command.Append(add.key(), event),
-                new AddReply(event, add.id(), add.mayCreateStream(), add.trimArguments(), client));
+                new AddReply(
+                        event,
+                        add.id(),
+                        add.mayCreateStream(),
+                        add.trimArguments(),
+                        repeatsBelow,
+                        client));
     }
 
     /** Redacts the arguments of an XADD to {@code $users}, which may contain passwords. */
@@ -52,18 +64,31 @@ public final class AddCommand implements ServerCommand {
                 : request.count();
     }
 
-    /** Replies with the entry's id, or with Redis's error if the requested id is not available. */
+    /**
+     * Replies with the entry's id, or with Redis's error if the requested id is not available.
+     *
+     * @param repeatsBelow a result below this partition sequence is an earlier event with the same
+     *     {@code event_id} field
+     */
     private record AddReply(
             NewEvent event,
             RequestedEntryId id,
             boolean mayCreateStream,
             @Nullable TrimArguments trimArguments,
+            long repeatsBelow,
             Client client)
             implements AppendReply {
         @Override
         public void write(Command.Write command, Appended appended, int leader, RespWriter out) {
             AppendedEvent stored = appended.events().getFirst();
             out.bulk(new EntryId(stored.timestampMillis(), stored.streamVersion()).toString());
+            if (appended.firstPartitionSequence() < repeatsBelow) {
+                client.commands()
+                        .streamGroups()
+                        .onRepeatedAdd(
+                                event.streamId(),
+                                new Entry(stored.timestampMillis(), stored.streamVersion()));
+            }
             if (trimArguments != null
                     && !tryRequestTrim(
                             trimArguments, command.partitionKey(), stored.streamVersion())) {

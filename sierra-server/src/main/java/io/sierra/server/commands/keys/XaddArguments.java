@@ -62,6 +62,10 @@ final class XaddArguments {
         return id;
     }
 
+    boolean hasIdmp() {
+        return eventId != null;
+    }
+
     boolean mayCreateStream() {
         return mayCreateStream;
     }
