@@ -81,6 +81,7 @@ nav:
       - develop/reading-events.md
       - develop/subscriptions.md
       - develop/pub-sub.md
+      - develop/feed.md
       - develop/polling.md
       - develop/read-models.md
       - develop/consumer-groups.md

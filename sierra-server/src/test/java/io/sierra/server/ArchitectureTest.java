@@ -57,7 +57,7 @@ final class ArchitectureTest {
                     "sierra-storage",
                     168,
                     "sierra-cluster",
-                    101,
+                    102,
                     "sierra-server",
                     72);
 

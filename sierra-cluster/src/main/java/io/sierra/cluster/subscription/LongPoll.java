@@ -1,5 +1,6 @@
 package io.sierra.cluster.subscription;
 
+import io.sierra.cluster.internal.PollControl;
 import io.sierra.cluster.remote.OlderReleaseException;
 import io.sierra.cluster.subscription.ReadySourceQueue.Entry;
 import io.sierra.protocol.event.EventSelection;
@@ -30,7 +31,7 @@ import org.slf4j.LoggerFactory;
  *
  * <p>All reading and all listener calls happen on one thread at a time; other threads only signal.
  */
-public final class LongPoll {
+public final class LongPoll implements PollControl {
     private static final Logger LOG = LoggerFactory.getLogger(LongPoll.class);
 
     /** Number of sources to read before yielding the thread. */
@@ -68,17 +69,20 @@ public final class LongPoll {
     }
 
     /** Starts the poll. Call only once. */
+    @Override
     public void start() {
         worker.signal();
     }
 
     /** Stops waiting, so that the listener gets the available events, if any. Thread-safe. */
+    @Override
     public void endWait() {
         mayWait = false;
         worker.signal();
     }
 
     /** Cancels the poll; returns false if it has completed or is completing. Thread-safe. */
+    @Override
     public boolean cancel() {
         boolean first = ended.compareAndSet(false, true);
         worker.signal();
@@ -86,6 +90,7 @@ public final class LongPoll {
     }
 
     /** Returns the approximate memory use of this poll. */
+    @Override
     public long heldBytes() {
         return sources.heldBytes();
     }

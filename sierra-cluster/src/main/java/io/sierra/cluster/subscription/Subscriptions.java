@@ -1,5 +1,7 @@
 package io.sierra.cluster.subscription;
 
+import io.sierra.cluster.internal.PollControl;
+import io.sierra.cluster.internal.RepeatedRead;
 import io.sierra.protocol.command.Command;
 import io.sierra.protocol.command.Command.PartitionSet;
 import io.sierra.protocol.command.Command.Poll;
@@ -45,6 +47,7 @@ public final class Subscriptions implements AutoCloseable {
     private static final int MAX_SOURCES = 100_000;
 
     private final Partitioning partitioning;
+    private final int[] allPartitionIds;
     private final EventReader reader;
     private final IntFunction<@Nullable Failure> offlineReason;
     private final Supplier<Connectivity> connectivity;
@@ -62,6 +65,7 @@ public final class Subscriptions implements AutoCloseable {
 
     private final ScheduledThreadPoolExecutor timer;
     private final WatcherRegistry tails;
+    private final StoreCommitNotifier commits;
 
     /** Open subscriptions, each with its contribution to {@link #sources}. */
     private final Map<Subscription, Integer> open = new ConcurrentHashMap<>();
@@ -85,6 +89,7 @@ public final class Subscriptions implements AutoCloseable {
             Supplier<Connectivity> connectivity,
             int threadCount) {
         this.partitioning = partitioning;
+        this.allPartitionIds = IntStream.range(0, partitioning.partitionCount()).toArray();
         this.reader = reader;
         this.offlineReason = offlineReason;
         this.connectivity = connectivity;
@@ -102,6 +107,9 @@ public final class Subscriptions implements AutoCloseable {
         this.tails =
                 new WatcherRegistry(
                         partitioning, reader, owner::offlineReason, threads, remoteReadThreads);
+        this.commits =
+                new StoreCommitNotifier(
+                        partitioning.partitionCount(), reader, owner::offlineReason, threads);
     }
 
     /** Selects the executor for these partitions, so that remote reads do not block local reads. */
@@ -118,11 +126,12 @@ public final class Subscriptions implements AutoCloseable {
     /** Signals that a bucket has new visible events or has failed. Cheap; for the bucket thread. */
     public void onBatch(int bucketId) {
         tails.onBatch(bucketId);
+        commits.onBatch();
     }
 
     /** Signals that a bucket has finished loading, successfully or not. Cheap and thread-safe. */
     public void onLoaded(int bucketId) {
-        tails.onBatch(bucketId);
+        onBatch(bucketId);
         open.keySet().forEach(Subscription::resume);
     }
 
@@ -287,6 +296,12 @@ public final class Subscriptions implements AutoCloseable {
         return poll;
     }
 
+    /** Creates a poll of the whole store. The caller handles the timeout. Not public API. */
+    public PollControl open(RepeatedRead read, boolean mayWait) {
+        Executor executor = task -> threadsFor(allPartitionIds).execute(task);
+        return new RepeatedPoll(read, mayWait, owner, commits, executor);
+    }
+
     /** Resolves the start sequences of a partition subscription, indexed by partition id. */
     public long[] startsOf(SubscribePartitions command) throws IOException {
         long[] starts = new long[partitioning.partitionCount()];
@@ -406,8 +421,7 @@ public final class Subscriptions implements AutoCloseable {
                             .toArray();
             case SubscribePartitions partitions ->
                     switch (partitions.partitions()) {
-                        case PartitionSet.All _ ->
-                                IntStream.range(0, partitioning.partitionCount()).toArray();
+                        case PartitionSet.All _ -> allPartitionIds;
                         case PartitionSet.Span(int first, int last) ->
                                 IntStream.rangeClosed(first, last).toArray();
                         case PartitionSet.Some(var selectors) ->

@@ -116,7 +116,8 @@ final class TrafficMetrics {
         out.gauge("subscriptions", "Number of active subscriptions.", node.subscriptions().count());
         out.gauge(
                 "polls_waiting",
-                "Number of connections that are blocked in EREAD, EPREAD, XREAD or XREADGROUP.",
+                "Number of connections that are blocked in EREAD, EPREAD, EFEED, XREAD or"
+                    + " XREADGROUP.",
                 metrics.blocked());
         out.counter(
                 "pushed_events",

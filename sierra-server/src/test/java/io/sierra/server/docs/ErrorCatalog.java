@@ -57,6 +57,13 @@ final class ErrorCatalog {
                             The console also gets this error if the server requires a client certificate, or requires TLS for remote clients.
                             """),
                     new Code(
+                            "DIVERGED",
+                            "The store no longer has the events that an `EFEED` token has passed.",
+                            NO,
+                            "The store was restored from a backup, or the token is from another"
+                                + " store. [Rebuild the read model](../develop/feed.md#divergence)"
+                                + " with an empty token."),
+                    new Code(
                             "ERR",
                             "A general error, as in Redis.",
                             NO,

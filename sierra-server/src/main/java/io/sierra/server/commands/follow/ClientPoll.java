@@ -2,6 +2,7 @@ package io.sierra.server.commands.follow;
 
 import io.netty.util.concurrent.ScheduledFuture;
 import io.sierra.cluster.Node;
+import io.sierra.cluster.internal.PollControl;
 import io.sierra.cluster.subscription.EventFilter;
 import io.sierra.cluster.subscription.LongPoll;
 import io.sierra.cluster.subscription.PollSearch;
@@ -14,6 +15,7 @@ import io.sierra.protocol.id.StreamId;
 import io.sierra.protocol.reply.Failure;
 import io.sierra.server.commands.Client;
 import io.sierra.server.commands.internal.ClientState;
+import io.sierra.server.commands.internal.PollReply;
 import io.sierra.server.connection.RefusedException;
 import io.sierra.server.connection.Request;
 import io.sierra.server.resp.ErrorReplies;
@@ -26,8 +28,8 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A client's blocking read (EREAD, EPREAD or XREAD). A client has at most one, because, as in
- * Redis, its further commands wait until the read is answered.
+ * A client's blocking read (EREAD, EPREAD, EFEED or XREAD). A client has at most one, because, as
+ * in Redis, its further commands wait until the read is answered.
  */
 @OwnedBy(OwnedBy.Role.EVENT_LOOP)
 public final class ClientPoll implements ClientState {
@@ -38,8 +40,8 @@ public final class ClientPoll implements ClientState {
 
     private final Client client;
     private final int maxBlockMillis;
-    private @Nullable PendingPoll pending;
-    private @Nullable LongPoll poll;
+    private @Nullable PollReply pending;
+    private @Nullable PollControl poll;
 
     /** The timer that ends the wait, or null. */
     private @Nullable ScheduledFuture<?> deadline;
@@ -110,8 +112,15 @@ public final class ClientPoll implements ClientState {
                 client.node()
                         .subscriptions()
                         .open(seen, client.access().seen(filter), search, includesNext, reply);
-        long millis = command.blockMillis();
-        start(opened, reply, millis == 0 ? maxBlockMillis : Math.min(millis, maxBlockMillis));
+        startWithLimit(opened, reply, command.blockMillis());
+    }
+
+    /** Starts a poll that waits for at most {@code limits.max_block_ms}. Not public API. */
+    public void startWithLimit(PollControl opened, PollReply reply, long blockMillis) {
+        start(
+                opened,
+                reply,
+                blockMillis == 0 ? maxBlockMillis : Math.min(blockMillis, maxBlockMillis));
     }
 
     private void beginEntries(ReadStreams command, Map<Integer, StartSearch> starts) {
@@ -139,11 +148,11 @@ public final class ClientPoll implements ClientState {
                 Objects.requireNonNull(client.current()),
                 command,
                 includesNext,
-                asEntries,
-                this::onDone);
+                asEntries);
     }
 
-    private void start(LongPoll opened, PendingPoll reply, long waitMillis) {
+    private void start(PollControl opened, PollReply reply, long waitMillis) {
+        reply.whenAnswered(this::onDone);
         pending = reply;
         poll = opened;
         client.connection().add(reply);
@@ -165,7 +174,7 @@ public final class ClientPoll implements ClientState {
 
     @Override
     public long heldBytes() {
-        LongPoll current = poll;
+        PollControl current = poll;
         return current == null ? 0 : current.heldBytes();
     }
 
@@ -181,7 +190,7 @@ public final class ClientPoll implements ClientState {
 
     @Override
     public void endWait() {
-        LongPoll current = poll;
+        PollControl current = poll;
         if (current != null) {
             current.endWait();
         }
@@ -189,7 +198,7 @@ public final class ClientPoll implements ClientState {
 
     /** Cancels any in-flight poll, replying with {@code reason} unless that is null. */
     public void cancel(@Nullable Failure reason) {
-        LongPoll current = poll;
+        PollControl current = poll;
         if (current == null || !current.cancel()) {
             // No poll is in flight, or its reply is already on the way.
             return;
@@ -197,7 +206,7 @@ public final class ClientPoll implements ClientState {
         if (reason == null) {
             onDone();
         } else {
-            PendingPoll reply = Objects.requireNonNull(pending);
+            PollReply reply = Objects.requireNonNull(pending);
             reply.fail(ErrorReplies.of(reason));
             reply.onEventLoop();
         }

@@ -3,14 +3,12 @@ package io.sierra.server.commands.follow;
 import io.sierra.cluster.subscription.PollListener;
 import io.sierra.protocol.command.Command.Poll;
 import io.sierra.protocol.reply.Failure;
+import io.sierra.server.commands.internal.PollReply;
 import io.sierra.server.connection.ClientConnection;
-import io.sierra.server.connection.CompletionQueue;
-import io.sierra.server.connection.EncodedReply;
 import io.sierra.server.connection.FrontEnd;
 import io.sierra.server.connection.KnownCommand;
 import io.sierra.server.connection.MemoryBudget;
 import io.sierra.server.resp.ErrorReplies;
-import io.sierra.server.resp.RespWriter;
 import io.sierra.storage.read.EventView;
 import java.util.function.IntToLongFunction;
 import org.jspecify.annotations.Nullable;
@@ -21,12 +19,11 @@ import org.slf4j.LoggerFactory;
  * An in-flight EREAD, EPREAD or XREAD, whose latency includes the time blocked. A subscription
  * thread calls the {@link PollListener} methods. A blocked poll holds no buffer.
  */
-final class PendingPoll extends EncodedReply implements PollListener {
+final class PendingPoll extends PollReply implements PollListener {
     private static final Logger LOG = LoggerFactory.getLogger(PendingPoll.class);
 
     private final Poll command;
     private final FrontEnd frontEnd;
-    private final Runnable onAnswered;
     private final boolean includesNext;
     private final boolean asEntries;
 
@@ -38,7 +35,6 @@ final class PendingPoll extends EncodedReply implements PollListener {
      *
      * @param includesNext true if the reply includes the next position of each stream or partition
      * @param asEntries true to encode events as Redis Streams entries
-     * @param onAnswered called on the event loop when the result has arrived
      */
     PendingPoll(
             ClientConnection connection,
@@ -46,29 +42,17 @@ final class PendingPoll extends EncodedReply implements PollListener {
             KnownCommand knownCommand,
             Poll command,
             boolean includesNext,
-            boolean asEntries,
-            Runnable onAnswered) {
-        super(connection, knownCommand, /* isTimed= */ command.blockMillis() == Poll.NO_WAIT);
+            boolean asEntries) {
+        super(connection, frontEnd.metrics(), knownCommand, command.blockMillis() != Poll.NO_WAIT);
         this.frontEnd = frontEnd;
-        this.onAnswered = onAnswered;
         this.command = command;
         this.includesNext = includesNext;
         this.asEntries = asEntries;
     }
 
-    /** A poll can block for a long time, so pushes must not wait for it. */
-    @Override
-    protected boolean mayBeOvertaken() {
-        return true;
-    }
-
     @Override
     public void onWaiting() {
         setBlocked(true);
-    }
-
-    private void setBlocked(boolean isBlocked) {
-        frontEnd.metrics().setBlocked(connection().session().id(), isBlocked);
     }
 
     @Override
@@ -129,23 +113,5 @@ final class PendingPoll extends EncodedReply implements PollListener {
             page = null;
             current.release();
         }
-    }
-
-    private void report() {
-        setBlocked(false);
-        CompletionQueue completions = connection().completions();
-        completions.completed(this);
-        completions.flush();
-    }
-
-    @Override
-    protected void onDone() {
-        onAnswered.run();
-        connection().onEncoded(this);
-    }
-
-    @Override
-    protected void writeNothing(RespWriter out) {
-        out.nullArray();
     }
 }

@@ -11,6 +11,7 @@ import io.sierra.protocol.command.Command.StreamStart;
 import io.sierra.protocol.id.PartitionKey;
 import io.sierra.protocol.id.StreamId;
 import io.sierra.server.commands.Words;
+import io.sierra.server.commands.internal.FilterArguments;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Supplier;

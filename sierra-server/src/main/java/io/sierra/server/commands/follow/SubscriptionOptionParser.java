@@ -2,6 +2,7 @@ package io.sierra.server.commands.follow;
 
 import io.sierra.protocol.command.SubscriptionOptions;
 import io.sierra.server.commands.Words;
+import io.sierra.server.commands.internal.FilterArguments;
 import io.sierra.server.groups.Groups;
 import java.nio.charset.StandardCharsets;
 import java.util.Locale;

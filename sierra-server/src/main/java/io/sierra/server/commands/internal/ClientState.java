@@ -12,6 +12,7 @@ public interface ClientState {
     enum Kind {
         SUBSCRIPTIONS,
         POLL,
+        FEED,
         GROUP_CALLS,
         CHANNELS
     }

@@ -1,6 +1,7 @@
 package io.sierra.server.commands.push;
 
 import io.sierra.cluster.subscription.Positions;
+import io.sierra.server.commands.internal.EventJsonEncoder;
 import io.sierra.server.resp.Frames;
 import io.sierra.server.resp.RespWriter;
 import io.sierra.storage.read.EventView;

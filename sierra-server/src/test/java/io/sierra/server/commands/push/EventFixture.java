@@ -7,18 +7,18 @@ import io.sierra.server.testing.StoredEvent;
 import java.nio.charset.StandardCharsets;
 import java.util.UUID;
 
-final class EventFixture {
+public final class EventFixture {
     static final String ID = "018bcfe5-687b-7abc-bb95-4123456789ab";
     static final String KEY = "7e124fe8-fe28-5398-bb95-53973100148f";
     static final String TRANSACTION = "550e8400-e29b-41d4-a716-446655440000";
 
     private EventFixture() {}
 
-    static StoredEvent of(String streamId, String name) {
+    public static StoredEvent of(String streamId, String name) {
         return of(streamId, utf8(name), utf8(""), utf8(""));
     }
 
-    static StoredEvent of(String streamId, byte[] name, byte[] metadata, byte[] payload) {
+    public static StoredEvent of(String streamId, byte[] name, byte[] metadata, byte[] payload) {
         return new StoredEvent(
                 EventId.of(UUID.fromString(ID)),
                 PartitionKey.of(UUID.fromString(KEY)),
@@ -33,7 +33,7 @@ final class EventFixture {
                 payload);
     }
 
-    static byte[] utf8(String text) {
+    public static byte[] utf8(String text) {
         return text.getBytes(StandardCharsets.UTF_8);
     }
 }

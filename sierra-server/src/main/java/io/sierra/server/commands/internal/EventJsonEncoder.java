@@ -1,4 +1,4 @@
-package io.sierra.server.commands.push;
+package io.sierra.server.commands.internal;
 
 import com.fasterxml.jackson.core.Base64Variants;
 import com.fasterxml.jackson.core.JsonFactory;
@@ -44,7 +44,7 @@ import java.util.function.Supplier;
  * thread has one instance with about 100 KiB of buffers, so a caller must consume each result
  * before the thread encodes another event.
  */
-final class EventJsonEncoder {
+public final class EventJsonEncoder {
     private static final SerializableString SUBSCRIPTION_ID = field("subscription_id");
     private static final SerializableString CURSOR = field("cursor");
     private static final SerializableString EVENT_ID = field("event_id");
@@ -96,26 +96,33 @@ final class EventJsonEncoder {
         }
     }
 
-    static EventJsonEncoder ofThread() {
+    public static EventJsonEncoder ofThread() {
         return OF_THREAD.get();
     }
 
-    /** Encodes an event as JSON for {@code out}. The result is valid until the next call. */
-    Frames event(UUID subscriptionId, long cursor, EventView event, RespWriter out) {
-        longFromBytes = Math.min(out.longFromBytes(), LONG_BYTES);
+    /** Encodes a subscription's event for {@code out}. The result is valid until the next call. */
+    public Frames event(UUID subscriptionId, long cursor, EventView event, RespWriter out) {
         try {
             begin(subscriptionId);
             number(CURSOR, cursor);
-            fixedParts(event);
-            variableParts(event);
-            return end();
+            return endWith(event, out);
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
+    }
+
+    /** Encodes an event without {@code subscription_id} and {@code cursor}. */
+    public Frames event(EventView event, RespWriter out) {
+        try {
+            begin();
+            return endWith(event, out);
         } catch (IOException e) {
             throw new UncheckedIOException(e);
         }
     }
 
     /** Encodes {@code {"subscription_id":…,"error":problem}}. Valid until the next call. */
-    Frames error(UUID subscriptionId, String problem) {
+    public Frames error(UUID subscriptionId, String problem) {
         try {
             begin(subscriptionId);
             generator.writeFieldName(ERROR);
@@ -126,7 +133,7 @@ final class EventJsonEncoder {
         }
     }
 
-    private void begin(UUID subscriptionId) throws IOException {
+    private void begin() throws IOException {
         text.cut(0); // release any large values left by an event that failed
         data = forReuse(data);
         out = forReuse(out);
@@ -137,10 +144,21 @@ final class EventJsonEncoder {
             generator = newGenerator();
         }
         generator.writeStartObject();
+    }
+
+    private void begin(UUID subscriptionId) throws IOException {
+        begin();
         uuid(
                 SUBSCRIPTION_ID,
                 subscriptionId.getMostSignificantBits(),
                 subscriptionId.getLeastSignificantBits());
+    }
+
+    private Frames endWith(EventView event, RespWriter writer) throws IOException {
+        longFromBytes = Math.min(writer.longFromBytes(), LONG_BYTES);
+        fixedParts(event);
+        variableParts(event);
+        return end();
     }
 
     private Frames end() throws IOException {

@@ -1,4 +1,4 @@
-package io.sierra.server.commands.push;
+package io.sierra.server.commands.internal;
 
 import static io.sierra.server.commands.push.EventFixture.utf8;
 import static org.assertj.core.api.Assertions.assertThat;
@@ -8,6 +8,7 @@ import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
+import io.sierra.server.commands.push.EventFixture;
 import io.sierra.server.resp.Frames;
 import io.sierra.server.resp.RespVersion;
 import io.sierra.server.resp.RespWriter;

@@ -1,4 +1,4 @@
-package io.sierra.server.commands.follow;
+package io.sierra.server.commands.internal;
 
 import io.sierra.cluster.subscription.EventFilter;
 import io.sierra.protocol.id.StreamId;
@@ -7,7 +7,7 @@ import io.sierra.server.commands.push.EventMatcher;
 import java.util.List;
 
 /** Parses the event filter options {@code NAMES} and {@code STREAMPREFIX}, each allowed once. */
-final class FilterArguments {
+public final class FilterArguments {
     private static final String NAMES = "NAMES";
     private static final String STREAMPREFIX = "STREAMPREFIX";
     private static final int MAX_PREFIX_LENGTH_BYTES = StreamId.MAX_LENGTH_BYTES;
@@ -16,12 +16,12 @@ final class FilterArguments {
     private List<byte[]> names = List.of();
     private byte[] streamPrefix = {};
 
-    FilterArguments(Words words) {
+    public FilterArguments(Words words) {
         this.words = words;
     }
 
     /** Consumes {@code NAMES <n> <event name> …} and returns true if that option is next. */
-    boolean takeNames() {
+    public boolean takeNames() {
         if (!words.takeKeyword(NAMES)) {
             return false;
         }
@@ -31,7 +31,7 @@ final class FilterArguments {
     }
 
     /** Consumes {@code STREAMPREFIX <prefix>} and returns true if that option is next. */
-    boolean takeStreamPrefix() {
+    public boolean takeStreamPrefix() {
         if (!words.takeKeyword(STREAMPREFIX)) {
             return false;
         }
@@ -52,17 +52,17 @@ final class FilterArguments {
     }
 
     /** Returns the event names in UTF-8, or an empty list for all names. */
-    List<byte[]> names() {
+    public List<byte[]> names() {
         return names;
     }
 
     /** Returns the stream prefix in UTF-8, or an empty array for all streams. */
-    byte[] streamPrefix() {
+    public byte[] streamPrefix() {
         return streamPrefix;
     }
 
     /** Returns the combined filter, which is {@link EventFilter#ALL} if no option was given. */
-    EventFilter filter() {
+    public EventFilter filter() {
         return EventMatcher.of(names, streamPrefix);
     }
 }

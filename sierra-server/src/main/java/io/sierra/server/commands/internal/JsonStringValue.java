@@ -1,4 +1,4 @@
-package io.sierra.server.commands.push;
+package io.sierra.server.commands.internal;
 
 import com.fasterxml.jackson.core.io.CharTypes;
 import io.netty.buffer.ByteBuf;

@@ -1,0 +1,16 @@
+package io.sierra.cluster.internal;
+
+/** Controls one blocking read that runs on the subscription threads. Thread-safe. */
+public interface PollControl {
+    /** Starts the poll. Call only once. */
+    void start();
+
+    /** Stops waiting, so that the poll completes with the available events, if any. */
+    void endWait();
+
+    /** Cancels the poll; returns false if it has completed or is completing. */
+    boolean cancel();
+
+    /** Returns the approximate memory use of the poll. */
+    long heldBytes();
+}

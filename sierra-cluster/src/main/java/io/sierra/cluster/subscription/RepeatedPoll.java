@@ -1,0 +1,131 @@
+package io.sierra.cluster.subscription;
+
+import io.sierra.cluster.internal.PollControl;
+import io.sierra.cluster.internal.RepeatedRead;
+import io.sierra.cluster.remote.OlderReleaseException;
+import io.sierra.protocol.reply.Failure;
+import io.sierra.storage.read.PartitionUnreachableException;
+import java.io.IOException;
+import java.util.concurrent.Executor;
+import java.util.concurrent.Future;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicReference;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** Runs a {@link RepeatedRead} after each commit. While waiting, the poll holds no thread. */
+final class RepeatedPoll extends CoalescingTask implements PollControl {
+    private static final Logger LOG = LoggerFactory.getLogger(RepeatedPoll.class);
+    private static final long RETRY_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
+
+    private enum State {
+        MAY_WAIT,
+        MUST_NOT_WAIT,
+        /** Completed or cancelled, whichever happened first. */
+        ENDED
+    }
+
+    private final RepeatedRead read;
+    private final SubscriptionContext owner;
+    private final StoreCommitNotifier commits;
+    private final AtomicReference<State> state;
+    private final Runnable resume = this::signal;
+
+    private @Nullable Future<?> retryTimer;
+    private boolean isWatching;
+    private boolean isClosed;
+
+    RepeatedPoll(
+            RepeatedRead read,
+            boolean mayWait,
+            SubscriptionContext owner,
+            StoreCommitNotifier commits,
+            Executor executor) {
+        super(executor, owner.archiveThreads());
+        this.read = read;
+        this.owner = owner;
+        this.commits = commits;
+        this.state = new AtomicReference<>(mayWait ? State.MAY_WAIT : State.MUST_NOT_WAIT);
+    }
+
+    @Override
+    public void start() {
+        signal();
+    }
+
+    @Override
+    public void endWait() {
+        state.compareAndSet(State.MAY_WAIT, State.MUST_NOT_WAIT);
+        signal();
+    }
+
+    @Override
+    public boolean cancel() {
+        boolean isFirst = state.getAndSet(State.ENDED) != State.ENDED;
+        signal();
+        return isFirst;
+    }
+
+    @Override
+    public long heldBytes() {
+        return EventSource.HELD_BYTES + read.waitingBytes();
+    }
+
+    @Override
+    protected void work() {
+        if (state.get() == State.ENDED) {
+            close(read::onCancelled);
+            return;
+        }
+        try {
+            read(this::attempt);
+        } catch (PartitionUnreachableException e) {
+            end(() -> read.onFailure(new Failure.PartitionUnreachable(e.partitionId())));
+        } catch (OlderReleaseException e) {
+            end(() -> read.onFailure(new Failure.InvalidArgument(String.valueOf(e.getMessage()))));
+        } catch (IOException | RuntimeException | Error e) {
+            LOG.warn("a poll failed to read the log", e);
+            end(() -> read.onFailure(new Failure.ReadFailed(String.valueOf(e.getMessage()))));
+        }
+    }
+
+    private void attempt() throws IOException {
+        boolean mayWait = state.get() == State.MAY_WAIT;
+        switch (read.attempt(owner.reader(), mayWait, resume)) {
+            case DONE -> end(read::onEnd);
+            case UNFINISHED -> signal();
+            case RETRY_SOON -> {
+                cancelRetry();
+                retryTimer = owner.signalAfter(RETRY_NANOS, resume);
+            }
+            case WAITING -> {
+                if (mayWait && !isWatching) {
+                    isWatching = true;
+                    commits.add(resume);
+                    read.onWaiting();
+                    signal(); // a commit may have preceded the registration
+                }
+            }
+        }
+    }
+
+    private void end(Runnable notification) {
+        close(state.getAndSet(State.ENDED) == State.ENDED ? read::onCancelled : notification);
+    }
+
+    private void close(Runnable notification) {
+        if (!isClosed) {
+            isClosed = true;
+            commits.remove(resume);
+            cancelRetry();
+            notification.run();
+        }
+    }
+
+    private void cancelRetry() {
+        if (retryTimer != null) {
+            retryTimer.cancel(false);
+        }
+    }
+}

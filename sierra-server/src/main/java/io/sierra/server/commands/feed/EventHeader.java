@@ -1,0 +1,73 @@
+package io.sierra.server.commands.feed;
+
+import io.sierra.protocol.internal.EventHash;
+import io.sierra.storage.read.EventReader;
+import io.sierra.storage.read.EventView;
+import io.sierra.storage.read.EventVisitor;
+import java.io.IOException;
+
+/**
+ * The fields of an event that determine its place in a feed.
+ *
+ * @param sizeBytes an estimate of the event's size in a reply
+ * @param isSelected true if the event passes the filter and the permissions
+ */
+record EventHeader(
+        long sequence,
+        long timestampNanos,
+        long idHigh,
+        long idLow,
+        long transactionHigh,
+        long transactionLow,
+        long sizeBytes,
+        boolean isSelected) {
+    /** Upper bound on the encoded size of an event's fixed-length fields. */
+    static final int FIXED_BYTES = 512;
+
+    private static final long NANOS_PER_MILLI = 1_000_000;
+
+    static EventHeader of(EventView event, boolean isSelected) {
+        return new EventHeader(
+                event.partitionSequence(),
+                event.timestampNanos(),
+                event.eventIdMostSignificantBits(),
+                event.eventIdLeastSignificantBits(),
+                event.transactionIdMostSignificantBits(),
+                event.transactionIdLeastSignificantBits(),
+                (long) FIXED_BYTES
+                        + event.streamIdLengthBytes()
+                        + event.nameLengthBytes()
+                        + event.metadataLengthBytes()
+                        + event.payloadLengthBytes(),
+                isSelected);
+    }
+
+    /** Returns the hash of the event before a position; unknown if that event has expired. */
+    static int hashBefore(EventReader reader, int partitionId, long position) throws IOException {
+        int[] hash = {EventHash.UNKNOWN};
+        if (position > 0) {
+            EventVisitor visitor =
+                    event -> {
+                        hash[0] = of(event, /* isSelected= */ false).hash();
+                        return false;
+                    };
+            var _ =
+                    reader.scanPartition(
+                            partitionId, position - 1, position - 1, 1, position, visitor);
+        }
+        return hash[0];
+    }
+
+    int hash() {
+        return EventHash.of(idHigh, idLow, Math.floorDiv(timestampNanos, NANOS_PER_MILLI));
+    }
+
+    /** Returns true if the server assigned the time. Other times are whole milliseconds. */
+    boolean hasServerTime() {
+        return timestampNanos % NANOS_PER_MILLI != 0;
+    }
+
+    boolean isInTransactionOf(EventHeader other) {
+        return transactionHigh == other.transactionHigh && transactionLow == other.transactionLow;
+    }
+}

@@ -1,0 +1,145 @@
+package io.sierra.server.commands.feed;
+
+import io.sierra.cluster.subscription.EventFilter;
+import io.sierra.protocol.internal.FeedToken;
+import io.sierra.storage.read.EventReader;
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.PriorityQueue;
+import java.util.stream.IntStream;
+
+/**
+ * Chooses the events of one page by merging the partitions, a transaction at a time. It keeps only
+ * event headers, so its memory does not depend on the size of the events.
+ */
+final class FeedMerger {
+    /** A page ends after skipping this many events, which bounds the time that it takes. */
+    private static final int MAX_SKIPPED_EVENTS = 10_000;
+
+    private static final long MAX_SKIPPED_BYTES = 64L << 20;
+
+    private static final Comparator<PartitionCursor> BY_TIME =
+            Comparator.comparingLong(PartitionCursor::sortTime)
+                    .thenComparingInt(PartitionCursor::partitionId);
+
+    private final EventReader reader;
+    private final EventFilter filter;
+    private final PageLimit limit;
+    private final FeedSession session;
+
+    private final List<FeedPage.Entry> events = new ArrayList<>();
+
+    /** By partition id, the last event that the page has passed. */
+    private final Map<Integer, EventHeader> passed = new HashMap<>();
+
+    private long bytes;
+    private int skippedEvents;
+    private long skippedBytes;
+    private boolean skipsExpired;
+
+    FeedMerger(EventReader reader, EventFilter filter, PageLimit limit, FeedSession session) {
+        this.reader = reader;
+        this.filter = filter;
+        this.limit = limit;
+        this.session = session;
+    }
+
+    /**
+     * Returns the page after a token. Call only once.
+     *
+     * @param ends by partition id, the exclusive end to read up to
+     */
+    FeedPage merge(FeedToken start, long[] ends) throws IOException {
+        PriorityQueue<PartitionCursor> heads = open(start, ends);
+        boolean isFull = false;
+        while (!isFull && !heads.isEmpty()) {
+            PartitionCursor cursor = heads.remove();
+            if (cursor.isSortTimeCached()) {
+                if (cursor.peek() == null) {
+                    continue;
+                }
+            } else if (!takeTransaction(cursor)) {
+                heads.add(cursor);
+                break;
+            }
+            requeue(cursor, heads);
+            isFull = skippedEvents >= MAX_SKIPPED_EVENTS || skippedBytes >= MAX_SKIPPED_BYTES;
+        }
+        FeedToken token = passed.isEmpty() ? start : start.copy();
+        passed.forEach((partitionId, last) -> {
+            token.next()[partitionId] = last.sequence() + 1;
+            token.hashes()[partitionId] = last.hash();
+        });
+        return new FeedPage(events, token, heads.isEmpty(), skipsExpired);
+    }
+
+    private PriorityQueue<PartitionCursor> open(FeedToken start, long[] ends) throws IOException {
+        long[] next = start.next();
+        int[] active = IntStream.range(0, next.length).filter(id -> next[id] < ends[id]).toArray();
+        PriorityQueue<PartitionCursor> heads = new PriorityQueue<>(BY_TIME);
+        for (int id : active) {
+            PageLimit share = limit.dividedBy(active.length);
+            PartitionLookahead lookahead = session.lookahead(id);
+            requeue(
+                    new PartitionCursor(id, next[id], ends[id], reader, filter, lookahead, share),
+                    heads);
+        }
+        return heads;
+    }
+
+    private void requeue(PartitionCursor cursor, PriorityQueue<PartitionCursor> heads)
+            throws IOException {
+        if (cursor.updateSortTime()) {
+            heads.add(cursor);
+        } else {
+            session.onCaughtUp(cursor.partitionId());
+        }
+    }
+
+    /**
+     * Adds the next transaction of a partition; returns false if the page is full. A transaction
+     * that does not fit is left for the next page, unless this page would then be empty.
+     */
+    private boolean takeTransaction(PartitionCursor cursor) throws IOException {
+        int countBefore = events.size();
+        EventHeader first = Objects.requireNonNull(cursor.peek());
+        boolean hasGap = false;
+        boolean fits = true;
+        for (EventHeader next = first;
+                next != null && next.isInTransactionOf(first);
+                next = cursor.peek()) {
+            fits = tryAdd(cursor.partitionId(), next);
+            if (!fits) {
+                break;
+            }
+            hasGap |= next.sequence() != cursor.position();
+            cursor.advance();
+        }
+        if (!fits && countBefore > 0) {
+            events.subList(countBefore, events.size()).clear();
+        } else {
+            passed.put(cursor.partitionId(), Objects.requireNonNull(cursor.last()));
+            skipsExpired |= hasGap;
+        }
+        return fits;
+    }
+
+    private boolean tryAdd(int partitionId, EventHeader event) {
+        if (!event.isSelected()) {
+            skippedEvents++;
+            skippedBytes += event.sizeBytes();
+            return true;
+        }
+        bytes += event.sizeBytes();
+        if (!events.isEmpty() && (events.size() >= limit.events() || bytes > limit.bytes())) {
+            return false;
+        }
+        events.add(new FeedPage.Entry(partitionId, event.sequence()));
+        return true;
+    }
+}

@@ -1,0 +1,16 @@
+package io.sierra.server.commands.feed;
+
+import io.sierra.protocol.internal.FeedToken;
+import java.util.List;
+
+/**
+ * The events that {@link FeedMerger} has chosen for a page.
+ *
+ * @param events the events to deliver, in order
+ * @param token the positions after the page, which also pass the events that were filtered out
+ * @param isCaughtUp true if the page reaches the end of all partitions
+ * @param skipsExpired true if the page passes a sequence whose event has expired
+ */
+record FeedPage(List<Entry> events, FeedToken token, boolean isCaughtUp, boolean skipsExpired) {
+    record Entry(int partitionId, long sequence) {}
+}

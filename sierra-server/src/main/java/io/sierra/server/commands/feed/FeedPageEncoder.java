@@ -1,0 +1,199 @@
+package io.sierra.server.commands.feed;
+
+import io.netty.buffer.ByteBuf;
+import io.netty.buffer.ByteBufAllocator;
+import io.netty.buffer.ByteBufUtil;
+import io.sierra.cluster.subscription.EventFilter;
+import io.sierra.server.commands.internal.EventJsonEncoder;
+import io.sierra.server.resp.EventReplies;
+import io.sierra.server.resp.Frames;
+import io.sierra.server.resp.ReplyKey;
+import io.sierra.server.resp.RespVersion;
+import io.sierra.server.resp.RespWriter;
+import io.sierra.storage.read.EventReader;
+import io.sierra.storage.read.EventView;
+import io.sierra.storage.read.EventVisitor;
+import java.io.IOException;
+import java.util.HashMap;
+import java.util.Map;
+import java.util.Objects;
+import org.agrona.collections.IntArrayList;
+import org.agrona.collections.LongArrayList;
+
+/**
+ * Encodes the reply to EFEED, as a map or as one JSON text. It scans each partition once, and then
+ * interleaves the encoded events in the order of the page.
+ */
+final class FeedPageEncoder {
+    private static final ReplyKey EVENTS = ReplyKey.of("events");
+    private static final ReplyKey TOKEN = ReplyKey.of("token");
+    private static final ReplyKey CAUGHT_UP = ReplyKey.of("caught_up");
+    private static final ReplyKey EXPIRED = ReplyKey.of("expired");
+    private static final String JSON_START = "{\"events\":[";
+
+    private final EventReader reader;
+    private final EventFilter filter;
+    private final boolean isJson;
+    private final RespVersion version;
+    private final ByteBufAllocator allocator;
+    private final int longFromBytes;
+
+    /** The events of one partition in the page, and their encoded form. */
+    private final class Section implements EventVisitor {
+        final LongArrayList sequences = new LongArrayList();
+
+        /** The encoded length of each event of {@link #sequences}; 0 if it was left out. */
+        final IntArrayList lengths = new IntArrayList();
+
+        final Frames encoded = new Frames(allocator.buffer(EventHeader.FIXED_BYTES));
+        final RespWriter writer = new RespWriter(encoded, version, longFromBytes);
+        int moved;
+
+        void read(int partitionId, long end) throws IOException {
+            long last = sequences.getLong(sequences.size() - 1);
+            encoded.bytes().ensureWritable(sequences.size() * EventHeader.FIXED_BYTES);
+            var _ =
+                    reader.scanPartition(
+                            partitionId, sequences.getLong(0), last, Long.MAX_VALUE, end, this);
+            markExpiredBefore(Long.MAX_VALUE);
+        }
+
+        @Override
+        public boolean onEvent(EventView event) {
+            markExpiredBefore(event.partitionSequence());
+            if (sequences.getLong(lengths.size()) == event.partitionSequence()) {
+                int before = encoded.bytes().writerIndex();
+                if (filter.matches(event)) { // an erasure since the merge changes the event name
+                    write(event);
+                    count++;
+                }
+                lengths.addInt(encoded.bytes().writerIndex() - before);
+            }
+            return true;
+        }
+
+        private void write(EventView event) {
+            if (isJson) {
+                writer.frames(EventJsonEncoder.ofThread().event(event, writer));
+            } else {
+                EventReplies.event(event, writer);
+            }
+        }
+
+        /** Accounts for chosen events that compaction has removed since the merge. */
+        private void markExpiredBefore(long sequence) {
+            while (lengths.size() < sequences.size()
+                    && sequences.getLong(lengths.size()) < sequence) {
+                lengths.addInt(0);
+                skipsExpired = true;
+            }
+        }
+    }
+
+    private final Map<Integer, Section> sections = new HashMap<>();
+    private int count;
+    private boolean skipsExpired;
+
+    /**
+     * Creates an encoder for one page.
+     *
+     * @param longFromBytes the size from which metadata and payloads are streamed instead of copied
+     */
+    FeedPageEncoder(
+            EventReader reader,
+            EventFilter filter,
+            boolean isJson,
+            RespVersion version,
+            ByteBufAllocator allocator,
+            int longFromBytes) {
+        this.reader = reader;
+        this.filter = filter;
+        this.isJson = isJson;
+        this.version = version;
+        this.allocator = allocator;
+        this.longFromBytes = longFromBytes;
+    }
+
+    /**
+     * Returns the reply, which the caller must release.
+     *
+     * @param ends the watermarks that the page was merged at
+     * @param token the text of the reply's token
+     */
+    Frames encode(FeedPage page, long[] ends, String token) throws IOException {
+        skipsExpired = page.skipsExpired();
+        Frames out = new Frames(allocator.buffer(0));
+        try {
+            for (FeedPage.Entry event : page.events()) {
+                sections.computeIfAbsent(event.partitionId(), _ -> new Section())
+                        .sequences
+                        .addLong(event.sequence());
+            }
+            int capacity = EventHeader.FIXED_BYTES + token.length() + page.events().size();
+            for (Map.Entry<Integer, Section> section : sections.entrySet()) {
+                section.getValue().read(section.getKey(), ends[section.getKey()]);
+                capacity += section.getValue().encoded.bytes().readableBytes();
+            }
+            RespWriter reply = new RespWriter(out, version, longFromBytes);
+            reply.reserve(capacity);
+            if (isJson) {
+                writeJson(page, token, reply, out.bytes());
+            } else {
+                writeMap(page, token, reply, out.bytes());
+            }
+            return out;
+        } catch (IOException | RuntimeException | Error e) {
+            out.release();
+            throw e;
+        } finally {
+            sections.values().forEach(section -> section.encoded.release());
+        }
+    }
+
+    private void writeMap(FeedPage page, String token, RespWriter reply, ByteBuf out) {
+        reply.mapHeader(4);
+        reply.key(EVENTS);
+        reply.arrayHeader(count);
+        moveEvents(page, reply, out);
+        reply.key(TOKEN);
+        reply.bulk(token);
+        reply.key(CAUGHT_UP);
+        reply.bool(page.isCaughtUp());
+        reply.key(EXPIRED);
+        reply.bool(skipsExpired);
+    }
+
+    /** Writes the bulk string piece by piece, which avoids another copy of the events. */
+    private void writeJson(FeedPage page, String token, RespWriter reply, ByteBuf out) {
+        String end =
+                "],\"token\":\""
+                        + token
+                        + "\",\"caught_up\":"
+                        + page.isCaughtUp()
+                        + ",\"expired\":"
+                        + skipsExpired
+                        + "}";
+        long length = JSON_START.length() + end.length() + Math.max(0L, count - 1L);
+        for (Section section : sections.values()) {
+            length += section.encoded.lengthBytes();
+        }
+        ByteBufUtil.writeAscii(out, "$" + length + "\r\n" + JSON_START);
+        moveEvents(page, reply, out);
+        ByteBufUtil.writeAscii(out, end + "\r\n");
+    }
+
+    private void moveEvents(FeedPage page, RespWriter reply, ByteBuf out) {
+        boolean needsComma = false;
+        for (FeedPage.Entry event : page.events()) {
+            Section section = Objects.requireNonNull(sections.get(event.partitionId()));
+            int length = section.lengths.getInt(section.moved++);
+            if (length > 0) {
+                if (needsComma) {
+                    out.writeByte(',');
+                }
+                reply.frames(section.encoded, length);
+                needsComma = isJson;
+            }
+        }
+    }
+}

@@ -1,0 +1,9 @@
+package io.sierra.server.commands.feed;
+
+/** The maximum size of a page. A page exceeds {@code bytes} only if it has a single event. */
+record PageLimit(long events, long bytes) {
+    PageLimit dividedBy(int parts) {
+        return new PageLimit(
+                Math.min(events, bytes / EventHeader.FIXED_BYTES) / parts, bytes / parts);
+    }
+}
