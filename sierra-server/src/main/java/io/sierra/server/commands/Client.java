@@ -268,13 +268,22 @@ public final class Client implements RequestHandler {
         return switch (request) {
             case Request.Now now -> now.mustWait();
             case Request.Append(var write, _) ->
-                    mustWait(write) ? () -> mustWait(write) : Client::never;
+                    mustWait(write)
+                            ? waitConditionOfAppend(hasClientEventIds(write))
+                            : Client::never;
             case Read read -> read.isOfOneInstant() ? connection::hasAppends : Client::never;
             case Request.Follow follow ->
                     hasRequestsUnderWay() || latest.isReached(follow.latest())
                             ? this::hasRequestsUnderWay
                             : latest::isSearching;
         };
+    }
+
+    /**
+     * Like {@link #mustWait}, but retains no events, whose memory is not counted while they wait.
+     */
+    private BooleanSupplier waitConditionOfAppend(boolean hasEventIds) {
+        return () -> connection.hasUnboundedReads() || (hasEventIds && connection.hasEventReads());
     }
 
     private static boolean never() {

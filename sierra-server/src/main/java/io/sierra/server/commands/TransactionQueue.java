@@ -11,10 +11,12 @@ import io.sierra.server.connection.Read;
 import io.sierra.server.connection.RefusedException;
 import io.sierra.server.connection.Request;
 import io.sierra.server.resp.Arguments;
+import io.sierra.server.resp.EntryFields;
 import io.sierra.server.resp.ErrorReplies;
 import io.sierra.server.resp.RespLimits;
 import io.sierra.storage.concurrent.OwnedBy;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
@@ -141,6 +143,11 @@ final class TransactionQueue {
             checks.add(new StreamCheck(check.streamId(), check.expectedVersion(), events.size()));
         }
         events.addAll(write.events());
+        for (NewEvent event : write.events()) {
+            if (Arrays.equals(event.name(), EntryFields.eventName())) {
+                heldBytes += event.payload().length; // a copy of the arguments of XADD
+            }
+        }
     }
 
     private void requireWithinLimits(Arguments words) {

@@ -342,6 +342,7 @@ public final class ClientConnection extends ChannelInboundHandlerAdapter {
 
     void onAppendDone(PendingAppend append) {
         inFlight.remove(append.lengthBytes());
+        replies.onDone(append);
         boolean failed = false;
         if (append.result() instanceof Refused(var failure) && !append.isNil(failure)) {
             failed = true;

@@ -31,6 +31,7 @@ public class PendingAppend extends AppendRequest implements PendingReply, Comple
     private @Nullable AppendResult result;
 
     private boolean done;
+    private int blockedBytes;
 
     /** Creates the append for the connection's current command, with the default reply format. */
     public PendingAppend(
@@ -78,7 +79,12 @@ public class PendingAppend extends AppendRequest implements PendingReply, Comple
 
     @Override
     public final int heldBytes() {
-        return 0; // the result is small; lengthBytes() covers the events
+        return blockedBytes; // the result is small, and lengthBytes() covers in-flight events
+    }
+
+    /** Counts the events as held memory until the reply is written. */
+    final void block() {
+        blockedBytes = (int) Math.min(lengthBytes, Integer.MAX_VALUE);
     }
 
     @Override

@@ -208,6 +208,14 @@ public final class ReplyQueue {
         }
     }
 
+    /** Counts the events of a finished append if its reply must wait for the client to read. */
+    void onDone(PendingAppend append) {
+        if (isStreaming()) {
+            append.block();
+            blockedBytes += append.heldBytes();
+        }
+    }
+
     /** Counts the memory of an encoded reply until it has been written. */
     void onEncoded(Frames encoded) {
         blockedBytes += encoded.heldBytes();

@@ -1,6 +1,5 @@
 package io.sierra.server.resp;
 
-import io.sierra.server.text.JsonDocument;
 import io.sierra.server.text.Utf8;
 import io.sierra.storage.read.EventView;
 import java.nio.ByteBuffer;
@@ -10,21 +9,29 @@ import java.util.Arrays;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
+import java.util.function.LongConsumer;
 import org.jspecify.annotations.Nullable;
 
 /**
  * Losslessly encodes the fields of a Redis Streams entry as the payload of an event named {@value
  * #EVENT_NAME}. Fields are passed as a list of alternating names and values.
  *
- * <p>The payload is a JSON object (see {@link JsonFieldCodec}). If a name is duplicated or a name
- * or value is not UTF-8, the payload is instead the byte 1, followed by each name and value with a
- * 4-byte big-endian length prefix.
+ * <p>The payload is a JSON object (see {@link JsonFieldCodec}). If a name is duplicated, a name or
+ * value is not UTF-8, or escapes would inflate the object, the payload is instead the byte 1,
+ * followed by each name and value with a 4-byte big-endian length prefix.
  */
 public final class EntryFields {
     public static final String EVENT_NAME = "$entry";
 
     private static final byte[] NAME = EVENT_NAME.getBytes(StandardCharsets.US_ASCII);
-    private static final byte BINARY = 1;
+
+    /** Escapes may add this much to a JSON payload, or a quarter of its size if that is more. */
+    private static final int ALLOWED_ESCAPE_BYTES = 64 << 10;
+
+    private static final int ESCAPE_DIVISOR = 4;
+
+    /** Larger payloads are never decoded on the heap. */
+    private static final int MAX_COPIED_BYTES = 256 << 10;
 
     /** Up to this many names are checked for duplicates pairwise; more names use a hash set. */
     private static final int FEW_NAMES = 16;
@@ -42,33 +49,63 @@ public final class EntryFields {
                 && Arrays.equals(event.storedName(), NAME);
     }
 
-    /** Returns an event's fields, or null if the event is not a valid entry or has metadata. */
-    static @Nullable List<byte[]> of(EventView event) {
+    /** Writes an event's fields as an array; false if it is not a valid entry or has metadata. */
+    static boolean write(EventView event, RespWriter out) {
         if (!isEntry(event) || event.metadataLengthBytes() > 0) {
-            return null;
+            return false;
+        }
+        if (event.payloadLengthBytes() >= Math.min(out.longFromBytes(), MAX_COPIED_BYTES)) {
+            return LongEntryFields.write(event.keepPayload(), out);
         }
         byte[] payload = new byte[event.payloadLengthBytes()];
         event.copyPayload(payload, 0);
-        return decode(payload);
+        List<byte[]> fields = decode(payload);
+        if (fields != null) {
+            out.arrayHeader(fields.size());
+            fields.forEach(out::bulk);
+        }
+        return fields != null;
     }
 
     public static byte[] encode(List<byte[]> fields) {
+        return encode(fields, _ -> {});
+    }
+
+    /**
+     * Encodes fields as a payload.
+     *
+     * @param reserve receives the length of the payload before it is allocated, and may throw
+     */
+    public static byte[] encode(List<byte[]> fields, LongConsumer reserve) {
         assert !fields.isEmpty() && fields.size() % 2 == 0 : fields.size();
         boolean isText = true;
-        for (int i = 0; i < fields.size() && isText; i++) {
-            isText = Utf8.isValid(fields.get(i));
+        long binaryBytes = 1;
+        for (byte[] field : fields) {
+            isText = isText && Utf8.isValid(field);
+            binaryBytes += (long) Integer.BYTES + field.length;
         }
-        return isText && !repeatsName(fields)
-                ? JsonFieldCodec.write(fields, new JsonDocument())
-                : binary(fields);
+        long maxEscapeBytes = Math.max(ALLOWED_ESCAPE_BYTES, binaryBytes / ESCAPE_DIVISOR);
+        byte[] json =
+                isText && !repeatsName(fields)
+                        ? JsonFieldCodec.write(fields, maxEscapeBytes, reserve)
+                        : null;
+        if (json != null) {
+            return json;
+        }
+        reserve.accept(binaryBytes);
+        return binary(fields, Math.toIntExact(binaryBytes));
     }
 
     /** Decodes the fields of a payload, or returns null if it is in neither format. */
     static @Nullable List<byte[]> decode(byte[] payload) {
-        if (payload.length > 0 && payload[0] == BINARY) {
-            return fromBinary(ByteBuffer.wrap(payload).position(1));
+        FieldCursor cursor = new FieldCursor(payload);
+        List<byte[]> fields = new ArrayList<>();
+        for (FieldCursor.Field field = cursor.next(); field != null; field = cursor.next()) {
+            byte[] bytes = new byte[field.lengthBytes()];
+            var _ = cursor.copy(field, field.start(), ByteBuffer.wrap(bytes));
+            fields.add(bytes);
         }
-        return Utf8.isValid(payload) ? JsonFieldCodec.read(payload, new JsonDocument()) : null;
+        return cursor.isComplete() && (cursor.isBinary() || Utf8.isValid(payload)) ? fields : null;
     }
 
     private static boolean repeatsName(List<byte[]> fields) {
@@ -89,30 +126,12 @@ public final class EntryFields {
         return false;
     }
 
-    private static byte[] binary(List<byte[]> fields) {
-        int length = 1;
-        for (byte[] field : fields) {
-            length = Math.addExact(length, Integer.BYTES + field.length);
-        }
+    private static byte[] binary(List<byte[]> fields, int length) {
         byte[] payload = new byte[length];
-        ByteBuffer out = ByteBuffer.wrap(payload).put(BINARY);
+        ByteBuffer out = ByteBuffer.wrap(payload).put(FieldCursor.BINARY);
         for (byte[] field : fields) {
             out.putInt(field.length).put(field);
         }
         return payload;
-    }
-
-    private static @Nullable List<byte[]> fromBinary(ByteBuffer in) {
-        List<byte[]> fields = new ArrayList<>();
-        while (in.hasRemaining()) {
-            int length = in.remaining() < Integer.BYTES ? -1 : in.getInt();
-            if (length < 0 || length > in.remaining()) {
-                return null;
-            }
-            byte[] field = new byte[length];
-            in.get(field);
-            fields.add(field);
-        }
-        return fields.isEmpty() || fields.size() % 2 != 0 ? null : fields;
     }
 }

@@ -1,7 +1,6 @@
 package io.sierra.server.resp;
 
 import io.sierra.storage.read.EventView;
-import java.util.List;
 import java.util.UUID;
 import java.util.concurrent.TimeUnit;
 
@@ -28,12 +27,8 @@ public final class EntryReplies {
 
     /** Writes only the field array of an {@link #entry}. */
     public static void fields(EventView event, RespWriter writer) {
-        List<byte[]> fields = EntryFields.of(event);
-        if (fields == null) {
+        if (!EntryFields.write(event, writer)) {
             namedEvent(event, writer);
-        } else {
-            writer.arrayHeader(fields.size());
-            fields.forEach(writer::bulk);
         }
     }
 

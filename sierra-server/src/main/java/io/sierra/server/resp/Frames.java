@@ -58,7 +58,11 @@ public final class Frames {
 
     /** Returns the memory that the frames use until they are sent. */
     public int heldBytes() {
-        return bytes.capacity() + longValues.size() * LONG_VALUE_BYTES;
+        long held = bytes.capacity();
+        for (LongValueSlot slot : longValues) {
+            held += (long) LONG_VALUE_BYTES + slot.value.heapBytes();
+        }
+        return (int) Math.min(held, Integer.MAX_VALUE);
     }
 
     /** Appends a large value and takes ownership of it. */

@@ -10,6 +10,11 @@ import java.io.IOException;
 public interface LongValue extends AutoCloseable {
     long lengthBytes();
 
+    /** Returns the heap memory that the value holds until it is closed. */
+    default int heapBytes() {
+        return 0;
+    }
+
     /** Writes the next chunk: about {@code wantedBytes} bytes, and at least one. */
     void writeNext(ByteBuf out, int wantedBytes) throws IOException;
 

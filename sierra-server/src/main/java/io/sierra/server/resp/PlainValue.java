@@ -20,6 +20,11 @@ public final class PlainValue implements LongValue {
     }
 
     @Override
+    public int heapBytes() {
+        return bytes.heapBytes();
+    }
+
+    @Override
     public void writeNext(ByteBuf out, int wantedBytes) throws IOException {
         int length = Math.min(wantedBytes, bytes.lengthBytes() - offset);
         out.ensureWritable(length);

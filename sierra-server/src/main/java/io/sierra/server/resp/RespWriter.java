@@ -170,6 +170,11 @@ public final class RespWriter {
         out.writeShort(CRLF);
     }
 
+    /** Ends a bulk string whose contents were written as a large value. */
+    void lineEnd() {
+        out.writeShort(CRLF);
+    }
+
     /** Reserves bytes that the caller fills before calling {@link #endBytes}. */
     private ByteBuffer beginBytes(int lengthBytes) {
         out.ensureWritable(lengthBytes + Short.BYTES);
@@ -281,7 +286,7 @@ public final class RespWriter {
         encoded.moveTo(this, lengthBytes);
     }
 
-    /** Appends a large value from other {@link Frames}, and takes ownership of it. */
+    /** Appends a large value, and takes ownership of it. */
     void longValue(LongValue value) {
         if (frames != null && value.lengthBytes() >= longFromBytes) {
             frames.add(value);

@@ -65,6 +65,23 @@ public final class JsonDocument {
         return isMatch ? position : -1;
     }
 
+    /** Like {@link #endOfMember(byte[], int)}, for data that is read in chunks. */
+    public int endOfMember(StoredBytes utf8, int start) {
+        data = new byte[CHUNK_BYTES];
+        end = 0;
+        position = 0;
+        depth = 1;
+        rest = utf8;
+        restOffset = start;
+        try {
+            boolean isMatch = peek() == '{' ? object() : array();
+            return isMatch ? restOffset - end + position : -1;
+        } finally {
+            rest = null;
+            data = NOTHING;
+        }
+    }
+
     private boolean isDocument() {
         position = 0;
         depth = 0;

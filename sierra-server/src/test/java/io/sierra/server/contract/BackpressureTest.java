@@ -6,6 +6,7 @@ import ch.qos.logback.classic.Level;
 import ch.qos.logback.classic.Logger;
 import io.netty.buffer.PooledByteBufAllocator;
 import io.sierra.protocol.reply.Failure;
+import io.sierra.server.testing.RealServer;
 import io.sierra.server.testing.RespClient;
 import io.sierra.server.testing.TestServer;
 import io.sierra.testing.PollingSupport;
@@ -42,6 +43,30 @@ class BackpressureTest {
             assertThat(used).isLessThan(64L * MEBIBYTE);
             greedy.reset();
             asking.join();
+        }
+    }
+
+    @Test
+    void appendsBehindAnUnreadLargeReply_areThrottled() throws Exception {
+        try (RealServer server = RealServer.withLongSegments();
+                RespClient other = server.connect();
+                RespClient greedy = new RespClient(server.address(), 4096)) {
+            other.call("XADD", "large", "*", "a", "x".repeat(16 * MEBIBYTE));
+            greedy.send("XREAD", "STREAMS", "large", "0");
+            assertThat(greedy.readOnce()).startsWith("*1");
+            for (int length = 1; length <= 2; length++) {
+                greedy.send("XADD", "s", "*", "a", "x".repeat(MEBIBYTE / 2));
+                while (!other.call("XLEN", "s").equals(":" + length + "\r\n")) {
+                    Thread.onSpinWait();
+                }
+            }
+            other.call("XADD", "s", "*", "a", "b");
+
+            greedy.send("XADD", "s", "*", "a", "b");
+            for (int i = 0; i < 5; i++) {
+                other.call("XADD", "s", "*", "a", "b");
+            }
+            assertThat(other.call("XLEN", "s")).isEqualTo(":8\r\n");
         }
     }
 

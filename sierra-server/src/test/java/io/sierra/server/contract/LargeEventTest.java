@@ -73,6 +73,29 @@ class LargeEventTest {
     }
 
     @Test
+    void everyStreamCommand_returnsLargeEntriesIntact() throws IOException {
+        String zeros = "\0".repeat(2 * MEBIBYTE);
+        String first = RespClient.request("text", PAYLOAD, "empty", "");
+        String second = RespClient.request("zeros", zeros);
+        client.call("XADD", "t", "*", "text", PAYLOAD, "empty", "");
+        client.call("XADD", "t", "*", "zeros", zeros);
+        client.call("XGROUP", "CREATE", "t", "g", "0");
+
+        for (String line :
+                List.of(
+                        "XRANGE t - +",
+                        "XREVRANGE t + -",
+                        "XINFO STREAM t",
+                        "XINFO STREAM t FULL")) {
+            String reply = client.call(line.split(" ", -1));
+            assertThat(reply.contains(first) && reply.contains(second)).as(line).isTrue();
+        }
+        for (String line : List.of("XREAD STREAMS t 0", "XREADGROUP GROUP g c STREAMS t >")) {
+            assertThat(client.call(line.split(" ", -1)).endsWith(first)).as(line).isTrue();
+        }
+    }
+
+    @Test
     void jsonFormat_returnsLargeEventsIntact() throws IOException {
         client.call("SUBSCRIBE", "sierra:stream:s?from=0");
         String message = RespReply.parse(client.readFrame()).elements().getLast().string();

@@ -3,11 +3,16 @@ package io.sierra.server.resp;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.netty.buffer.ByteBuf;
+import io.netty.buffer.Unpooled;
 import io.sierra.server.text.JsonDocument;
+import io.sierra.storage.read.StoredBytes;
+import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Random;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -86,8 +91,79 @@ class EntryFieldsTest {
                 "{\"a\":\"\\ud83d\"}", "{\"a\":\"\\u12\"}", "{\"a\":{", "{\"a\":", "\1",
                         "\1\0\0\0\0", "\1\0\0\0\7a"
             })
-    void decode_invalidPayload_returnsNull(String payload) {
+    void decode_invalidPayload_returnsNull(String payload) throws IOException {
         assertThat(EntryFields.decode(payload.getBytes(UTF_8))).isNull();
+        assertThat(streamed(payload.getBytes(UTF_8), /* chunkBytes= */ 100)).isNull();
+    }
+
+    @Test
+    void encode_inflatingEscapes_usesTheBinaryFormatAndReservesItsSize() {
+        List<Long> reserved = new ArrayList<>();
+        byte[] payload = EntryFields.encode(fields("a", "\0".repeat(100_000)), reserved::add);
+
+        assertThat(payload).hasSize(100_010).startsWith(1);
+        assertThat(reserved).containsExactly(100_010L);
+        assertThat(EntryFields.encode(fields("a", "\0".repeat(10_000)))).startsWith('{');
+        assertThat(EntryFields.encode(fields("a", "some text\n".repeat(100_000)))).startsWith('{');
+    }
+
+    @Test
+    void largeRandomFields_areStreamedIntact() throws IOException {
+        Random random = new Random(2);
+        for (int round = 0; round < 60; round++) {
+            List<byte[]> fields = new ArrayList<>();
+            for (int i = random.nextInt(8); i >= 0; i--) {
+                StringBuilder text = new StringBuilder();
+                for (int pieces = random.nextInt(3) * random.nextInt(3_000); pieces > 0; pieces--) {
+                    text.append(PIECES.get(random.nextInt(PIECES.size())));
+                }
+                String array = "[" + "\"größe\", ".repeat(text.length() / 4) + "1]";
+                String name = round % 5 == 0 ? "same" : "name" + i;
+                fields.addAll(fields(name, random.nextBoolean() ? array : text.toString()));
+            }
+            assertThat(streamed(EntryFields.encode(fields), 1 + random.nextInt(300)))
+                    .isEqualTo(array(fields));
+        }
+    }
+
+    @Test
+    void inflatedPayloadOfAnEarlierRelease_isStreamedIntact() throws IOException {
+        String json = "{\"a\":\"" + "\\u0000\\ud83d\\ude00".repeat(20_000) + "\",\"b\":\"\"}";
+        assertThat(streamed(json.getBytes(UTF_8), /* chunkBytes= */ 1_001))
+                .isEqualTo(array(fields("a", "\0😀".repeat(20_000), "b", "")));
+    }
+
+    @Test
+    void streamedPayloadOnTheHeap_countsAsHeldMemory() {
+        Frames frames = new Frames(Unpooled.buffer());
+        StoredBytes payload = StoredBytes.of(EntryFields.encode(fields("a", "x".repeat(100_000))));
+        assertThat(LongEntryFields.write(payload, new RespWriter(frames, RespVersion.RESP2, 0)))
+                .isTrue();
+        assertThat(frames.heldBytes()).isGreaterThan(100_000);
+        assertThat(frames.bytes().capacity()).isLessThan(1_000);
+    }
+
+    /** Returns the RESP array that is streamed for a payload, or null if the payload is invalid. */
+    private static @Nullable ByteBuf streamed(byte[] payload, int chunkBytes) throws IOException {
+        Frames frames = new Frames(Unpooled.buffer());
+        RespWriter writer = new RespWriter(frames, RespVersion.RESP2, /* longFromBytes= */ 0);
+        if (!LongEntryFields.write(StoredBytes.of(payload), writer)) {
+            assertThat(frames.lengthBytes()).isZero();
+            return null;
+        }
+        ByteBuf sent = Unpooled.buffer();
+        while (frames.lengthBytes() > 0) {
+            frames.writeNext(sent, chunkBytes);
+        }
+        return sent;
+    }
+
+    private static ByteBuf array(List<byte[]> fields) {
+        ByteBuf bytes = Unpooled.buffer();
+        RespWriter writer = new RespWriter(bytes, RespVersion.RESP2);
+        writer.arrayHeader(fields.size());
+        fields.forEach(writer::bulk);
+        return bytes;
     }
 
     private static List<byte[]> fields(String... texts) {

@@ -10,6 +10,11 @@ import java.nio.ByteBuffer;
 public interface StoredBytes extends AutoCloseable {
     int lengthBytes();
 
+    /** Returns the heap memory that the bytes occupy, which is 0 if they are read from a file. */
+    default int heapBytes() {
+        return 0;
+    }
+
     /** Fills {@code target} with the bytes from {@code offset} on; throws on a disk read error. */
     void copy(int offset, ByteBuffer target) throws IOException;
 
@@ -22,6 +27,11 @@ public interface StoredBytes extends AutoCloseable {
         return new StoredBytes() {
             @Override
             public int lengthBytes() {
+                return bytes.length;
+            }
+
+            @Override
+            public int heapBytes() {
                 return bytes.length;
             }
 

@@ -58,6 +58,11 @@ final class JsonStringValue implements LongValue {
     }
 
     @Override
+    public int heapBytes() {
+        return data.heapBytes();
+    }
+
+    @Override
     public void writeNext(ByteBuf out, int wantedBytes) throws IOException {
         if (offset == 0) {
             out.writeByte('"');

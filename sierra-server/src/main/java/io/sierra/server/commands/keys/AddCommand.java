@@ -15,6 +15,8 @@ import io.sierra.server.commands.Client;
 import io.sierra.server.commands.ServerCommand;
 import io.sierra.server.commands.Words;
 import io.sierra.server.connection.AppendReply;
+import io.sierra.server.connection.ClientConnection;
+import io.sierra.server.connection.RefusedException;
 import io.sierra.server.connection.Request;
 import io.sierra.server.resp.Arguments;
 import io.sierra.server.resp.RespWriter;
@@ -34,7 +36,7 @@ public final class AddCommand implements ServerCommand {
     public Request parse(Words words, Client client) {
         words.requireCount();
         XaddArguments add = new XaddArguments(words);
-        NewEvent event = add.takeEvent();
+        NewEvent event = add.takeEvent(bytes -> reserve(bytes, client.connection()));
         if (words.options().strictVersioning() && add.id().version() == RequestedEntryId.ANY) {
             throw Words.invalidArgument(
                     "strict versioning mode rejects XADD without a version: give the id as"
@@ -54,6 +56,14 @@ public final class AddCommand implements ServerCommand {
                         add.trimArguments(),
                         repeatsBelow,
                         client));
+    }
+
+    private static void reserve(long payloadBytes, ClientConnection connection) {
+        Failure noMemory =
+                connection.takeMemory(payloadBytes, connection.requestBytes() + payloadBytes);
+        if (noMemory != null) {
+            throw new RefusedException(noMemory);
+        }
     }
 
     /** Redacts the arguments of an XADD to {@code $users}, which may contain passwords. */

@@ -14,6 +14,7 @@ import java.security.NoSuchAlgorithmException;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
+import java.util.function.LongConsumer;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -74,7 +75,8 @@ final class XaddArguments {
         return trimArguments;
     }
 
-    NewEvent takeEvent() {
+    /** Parses the fields; {@code reserve} receives the size of the copy that encoding makes. */
+    NewEvent takeEvent(LongConsumer reserve) {
         if (words.atEnd() || words.remaining() % 2 != 0) {
             throw Words.wrongCount("xadd");
         }
@@ -84,7 +86,8 @@ final class XaddArguments {
             fields.add(takeWord("field or value"));
         }
         if (!isNamedEvent(fields)) {
-            return event(EntryFields.eventName(), eventId, EntryFields.encode(fields), NONE);
+            return event(
+                    EntryFields.eventName(), eventId, EntryFields.encode(fields, reserve), NONE);
         }
         if (eventId != null) {
             throw Words.invalidArgument(
