@@ -258,7 +258,7 @@ public final class LongPoll implements PollControl {
             }
             watched.source.advancePast(event);
             found = true;
-            taken++;
+            taken = listener.hasEnoughOf(watched.index) ? count : taken + 1;
             return taken < count;
         }
 

@@ -19,6 +19,13 @@ public interface PollListener {
     boolean onEvent(int index, EventView event);
 
     /**
+     * Called after each accepted event; returns true to go on with the next stream or partition.
+     */
+    default boolean hasEnoughOf(int index) {
+        return false;
+    }
+
+    /**
      * Called when the poll completes, possibly without events.
      *
      * @param next maps the index of each stream or partition in the command to the version or

@@ -8,6 +8,7 @@ import io.sierra.server.testing.RealServer;
 import io.sierra.server.testing.RespClient;
 import io.sierra.testing.IntegrationTest;
 import java.io.IOException;
+import java.util.List;
 import java.util.concurrent.TimeUnit;
 import java.util.regex.MatchResult;
 import java.util.regex.Pattern;
@@ -104,6 +105,30 @@ class XreadTest extends AbstractServerTest<RealServer> {
         append("short", 1);
 
         assertThat(ids("XREAD STREAMS long short 6-0 0")).isEqualTo("7-25000 1-0");
+    }
+
+    @Test
+    void streamWithABacklog_leavesRoomForLaterStreams() throws IOException {
+        for (int i = 0; i < 15; i++) {
+            client.call("XADD", "busy", "*", "a", "x".repeat(100_000));
+        }
+        append("quiet", 7);
+
+        assertThat(call("XREAD STREAMS busy quiet 0 0").endsWith("[quiet [[7-0 [a b]]]]]"))
+                .isTrue();
+    }
+
+    @Test
+    void streamsThatAFullReplyLeftOut_areReadFirstByTheNextCall() throws IOException {
+        for (String stream : List.of("a", "b", "c")) {
+            for (int millis = 1; millis <= 2; millis++) {
+                client.call("XADD", stream, millis + "-*", "f", "x".repeat(600_000));
+            }
+        }
+
+        for (String start : List.of("a [[1-0", "b [[2-1", "c [[1-0", "a [[1-0")) {
+            assertThat(call("XREAD STREAMS a b c 0 1-0 0").substring(2, 9)).isEqualTo(start);
+        }
     }
 
     @Test

@@ -20,6 +20,9 @@ import io.sierra.server.connection.RefusedException;
 import io.sierra.server.connection.Request;
 import io.sierra.server.resp.ErrorReplies;
 import io.sierra.storage.concurrent.OwnedBy;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -45,6 +48,9 @@ public final class ClientPoll implements ClientState {
 
     /** The timer that ends the wait, or null. */
     private @Nullable ScheduledFuture<?> deadline;
+
+    /** The first stream that a full reply to XREAD left out, or null. */
+    private @Nullable StreamId leftOut;
 
     public ClientPoll(Client client) {
         this.client = client;
@@ -123,12 +129,38 @@ public final class ClientPoll implements ClientState {
                 blockMillis == 0 ? maxBlockMillis : Math.min(blockMillis, maxBlockMillis));
     }
 
+    /** Begins XREAD with the stream that the last full reply left out, so that none starves. */
     private void beginEntries(ReadStreams command, Map<Integer, StartSearch> starts) {
+        List<StreamStart> streams = command.streams();
+        int first =
+                leftOut == null
+                        ? -1
+                        : streams.stream().map(StreamStart::streamId).toList().indexOf(leftOut);
+        if (first < 0) {
+            beginInOrder(command, starts);
+            return;
+        }
+        leftOut = null;
+        List<StreamStart> rotated = new ArrayList<>(streams);
+        Collections.rotate(rotated, -first);
+        Map<Integer, StartSearch> rotatedStarts = new HashMap<>();
+        starts.forEach((index, search) ->
+                rotatedStarts.put(Math.floorMod(index - first, streams.size()), search));
+        beginInOrder(
+                new ReadStreams(rotated, command.count(), command.blockMillis()), rotatedStarts);
+    }
+
+    private void beginInOrder(ReadStreams command, Map<Integer, StartSearch> starts) {
         ReadStreams seen = (ReadStreams) authorize(command);
         PendingPoll reply = newReply(command, /* includesNext= */ false, /* asEntries= */ true);
         EventFilter filter = client.access().seen(NOT_ERASED);
         LongPoll opened = client.node().subscriptions().open(seen, starts, filter, reply);
         start(opened, reply, command.blockMillis() == 0 ? NO_DEADLINE : command.blockMillis());
+        reply.whenAnswered(() -> {
+            onDone();
+            StreamId next = reply.firstLeftOut();
+            leftOut = next == null ? leftOut : next;
+        });
     }
 
     /** Applies the client's permissions to the poll and validates the result. */

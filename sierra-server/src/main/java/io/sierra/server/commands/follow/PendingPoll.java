@@ -2,6 +2,8 @@ package io.sierra.server.commands.follow;
 
 import io.sierra.cluster.subscription.PollListener;
 import io.sierra.protocol.command.Command.Poll;
+import io.sierra.protocol.command.Command.ReadStreams;
+import io.sierra.protocol.id.StreamId;
 import io.sierra.protocol.reply.Failure;
 import io.sierra.server.commands.internal.PollReply;
 import io.sierra.server.connection.ClientConnection;
@@ -30,6 +32,9 @@ final class PendingPoll extends PollReply implements PollListener {
     /** The events collected so far. Confined to the subscription thread. */
     private @Nullable PollPage page;
 
+    /** Published through the completion queue. */
+    private int leftOutIndex = Integer.MAX_VALUE;
+
     /**
      * Creates a poll.
      *
@@ -57,7 +62,25 @@ final class PendingPoll extends PollReply implements PollListener {
 
     @Override
     public boolean onEvent(int index, EventView event) {
-        return page().add(index, event);
+        boolean isAdded = page().add(index, event);
+        if (!isAdded) {
+            leftOutIndex = page().endIndex();
+        }
+        return isAdded;
+    }
+
+    @Override
+    public boolean hasEnoughOf(int index) {
+        return asEntries && page().isShareUsed(index);
+    }
+
+    /**
+     * Returns the first stream that a full page left out, or null. Call after the reply is done.
+     */
+    @Nullable StreamId firstLeftOut() {
+        return command instanceof ReadStreams(var streams, _, _) && leftOutIndex < streams.size()
+                ? streams.get(leftOutIndex).streamId()
+                : null;
     }
 
     private PollPage page() {

@@ -29,6 +29,7 @@ final class PollPage {
     private final boolean includesNext;
     private final RespVersion version;
     private final ByteBufAllocator allocator;
+    private final int maxBytes;
     private final int longFromBytes;
 
     /** The encoded events, buffered separately because their count must precede them. */
@@ -57,6 +58,7 @@ final class PollPage {
         this.includesNext = includesNext;
         this.version = version;
         this.allocator = allocator;
+        this.maxBytes = maxBytes;
         this.longFromBytes = longFromBytes;
         this.events = new Frames(allocator.buffer(FIRST_CAPACITY));
         this.writer =
@@ -79,6 +81,20 @@ final class PollPage {
         section.count++;
         section.endOffset = events.bytes().writerIndex();
         return true;
+    }
+
+    /**
+     * Returns true if the rest of the page should be left to later streams. The first half of the
+     * page goes to the streams in order, and each stream adds an equal share of the second half.
+     */
+    boolean isShareUsed(int index) {
+        long half = maxBytes / 2;
+        return index + 1 < size() && events.lengthBytes() >= half + (half * (index + 1) / size());
+    }
+
+    /** Returns the index that follows the last stream or partition with an event in the page. */
+    int endIndex() {
+        return sections.getLast().index + 1;
     }
 
     /**
