@@ -36,6 +36,7 @@ public final class BucketReader {
     private final IntFunction<@Nullable String> offlineReason;
     private final LongConsumer onCorruptFrame;
     private final SegmentTimes times = new SegmentTimes();
+    private final StreamTimes streamTimes = new StreamTimes();
     @Published private volatile StreamLister lister = StreamLister.NONE;
     @Published private volatile ArchivedFrames archived = ArchivedFrames.NONE;
 
@@ -308,7 +309,15 @@ public final class BucketReader {
                                     lastVersionUpTo(stream.key(), range.last(), new FoundEvent()))
                             : range;
             return visit(
-                    new StreamScanner(index, times, offlineReason, cursor, stream, bounded, count),
+                    new StreamScanner(
+                            index,
+                            times,
+                            streamTimes,
+                            offlineReason,
+                            cursor,
+                            stream,
+                            bounded,
+                            count),
                     count,
                     visitor);
         }

@@ -49,6 +49,11 @@ final class EventMatcher {
         return search == null ? 1 : TextSearch.costOf(event);
     }
 
+    /** Returns true if events with times in this inclusive range may match. */
+    boolean mayMatch(long earliestNanos, long latestNanos) {
+        return earliestNanos <= lastNanos && fromNanos <= latestNanos;
+    }
+
     /** Returns true if a segment may contain matching events, or its time range is unknown. */
     boolean mayMatch(SegmentTimes times, int segmentNumber) {
         return isEverything

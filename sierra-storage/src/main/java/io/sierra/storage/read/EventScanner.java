@@ -70,6 +70,17 @@ abstract class EventScanner {
     /** Returns where to resume after an unindexed number; the same number to try again. */
     abstract long skipMissing(long missing) throws IOException;
 
+    /**
+     * Returns {@code wanted}, or a later number if all events before that are known not to match.
+     */
+    long skipUnselected(long wanted) {
+        return wanted;
+    }
+
+    final EventMatcher selector() {
+        return selector;
+    }
+
     final boolean isBackwards() {
         return range.isBackwards();
     }
@@ -91,6 +102,10 @@ abstract class EventScanner {
     /** Moves the cursor to the current event; if none is visible, skips ahead and returns false. */
     final boolean moveToCurrent() throws IOException {
         long wanted = number;
+        number = skipUnselected(wanted);
+        if (number != wanted) {
+            return false;
+        }
         long location = currentLocation();
         if (location == FrameLocation.NONE) {
             number = skipMissing(wanted);

@@ -1,5 +1,6 @@
 package io.sierra.storage.read;
 
+import io.sierra.protocol.event.EventSelection;
 import io.sierra.protocol.id.OwnStreams;
 import io.sierra.protocol.id.PartitionKey;
 import io.sierra.protocol.id.StreamId;
@@ -24,6 +25,7 @@ final class StreamScanner extends EventScanner {
     private final IntFunction<@Nullable String> offlineReason;
     private final ScanTarget stream;
     private final StreamKey key;
+    private final StreamTimes.@Nullable Search timeSearch;
 
     /** The last version not found in the index. It is retried once, as indexing may lag. */
     private long lastMissing = END;
@@ -32,6 +34,7 @@ final class StreamScanner extends EventScanner {
     StreamScanner(
             BucketIndex index,
             SegmentTimes times,
+            StreamTimes streamTimes,
             IntFunction<@Nullable String> offlineReason,
             FrameCursor cursor,
             ScanTarget stream,
@@ -42,6 +45,15 @@ final class StreamScanner extends EventScanner {
         this.offlineReason = offlineReason;
         this.stream = stream;
         this.key = stream.key();
+        EventSelection selection = range.selection();
+        boolean isByTime = selection.fromMillis() > 0 || selection.toMillis() < Long.MAX_VALUE;
+        this.timeSearch =
+                isByTime ? streamTimes.new Search(key, selector(), range.isBackwards()) : null;
+    }
+
+    @Override
+    long skipUnselected(long wanted) {
+        return timeSearch == null ? wanted : timeSearch.skip(wanted);
     }
 
     @Override
@@ -77,6 +89,9 @@ final class StreamScanner extends EventScanner {
             return mayFollow ? next : END;
         }
         if (frame.partitionSequence() < stream.watermark()) {
+            if (timeSearch != null) {
+                timeSearch.onEvent(wanted, frame.timestampNanos());
+            }
             return wanted;
         }
         return isBackwards() ? next : END;
