@@ -126,6 +126,25 @@ class XaddTest extends AbstractServerTest<RealServer> {
     }
 
     @Test
+    void idGreaterThanTheLastId_isNeverCalledADuplicate() throws IOException {
+        assertThat(call("XADD s 101-0 a b")).isEqualTo("101-0");
+        assertThat(call("XADD s 101-1 a b")).isEqualTo("101-1");
+        for (String id : List.of("102-0", "102-1", "102-7", "101-3")) {
+            assertThat(call("XADD s " + id + " a b"))
+                    .startsWith("ERR entry " + id + " was not stored")
+                    .endsWith("use the id " + id.substring(0, 3) + "-*");
+        }
+        for (String id : List.of("101-0", "101-1", "100-0", "100-2", "100-7", "*-0", "0-1")) {
+            assertThat(call("XADD s " + id + " a b")).as(id).isEqualTo(TAKEN);
+        }
+        assertThat(transaction("XADD s 102-2 a b", "XADD s 103-0 a b")).endsWith("103-*");
+
+        call("XTRIM s MAXLEN 0");
+        assertThat(call("XADD s 102 a b")).endsWith("use the id 102-*");
+        assertThat(call("XADD s 101-1 a b")).isEqualTo(TAKEN);
+    }
+
+    @Test
     void entryTimestamp_neverPrecedesTheLastEvent() throws IOException {
         assertThat(call("XADD s 7 a b")).isEqualTo("7-0");
         assertThat(call("XADD s 7-* a b")).isEqualTo("7-1");

@@ -169,15 +169,17 @@ final class AppendValidator {
                     partitionId, event.streamId(), event.expectedVersion(), key, head);
         }
         Failure failure = XaddValidator.validateFirstEntry(event, key, head);
-        if (failure != null) {
+        if (failure == null) {
+            failure =
+                    validateVersion(
+                            partitionId, event.streamId(), event.expectedVersion(), key, head);
+        }
+        if (!(failure instanceof Failure.WrongExpectedVersion conflict)) {
             return failure;
         }
-        failure =
-                validateVersion(partitionId, event.streamId(), event.expectedVersion(), key, head);
-        return failure instanceof Failure.WrongExpectedVersion
-                        && xadd.existsThroughGroups(partitionId, event, key)
+        return xadd.existsThroughGroups(partitionId, event, key)
                 ? null
-                : failure;
+                : xadd.explain(conflict, partitionId, event, head);
     }
 
     private @Nullable Failure validateVersion(

@@ -10,6 +10,7 @@ import io.sierra.protocol.version.CurrentVersion;
 import io.sierra.protocol.version.ExpectedVersion;
 import io.sierra.storage.bucket.StreamHeadCache.StreamHead;
 import io.sierra.storage.concurrent.OwnedBy;
+import io.sierra.storage.internal.EntryIdFailures;
 import io.sierra.storage.read.StreamKey;
 import java.io.IOException;
 import org.jspecify.annotations.Nullable;
@@ -60,6 +61,33 @@ final class XaddValidator {
                     event.streamId(), key, expected, new CurrentVersion(head.streamVersion()));
         }
         return null;
+    }
+
+    /**
+     * Explains the version conflict of an id {@code <ms>-<n>} by its order relative to the stream's
+     * last id. Returns {@code conflict} for any other id, and for a duplicate.
+     */
+    Failure explain(
+            Failure.WrongExpectedVersion conflict,
+            int partitionId,
+            NewEvent event,
+            @Nullable StreamHead head)
+            throws IOException {
+        long millis = requestedMillis(event);
+        long version =
+                switch (event.expectedVersion()) {
+                    case ExpectedVersion.Empty _ -> 0;
+                    case ExpectedVersion.Exactly(long last) -> last + 1;
+                    default -> -1;
+                };
+        if (millis == NewEvent.NOW || version < 0 || head == null || conflict.actual().isEmpty()) {
+            return conflict;
+        }
+        long lastMillis = heads.notBeforeLast(millis - 1, partitionId, event.streamId(), head);
+        if (version <= head.streamVersion()) {
+            return millis > lastMillis ? EntryIdFailures.notNextVersion(millis, version) : conflict;
+        }
+        return millis < lastMillis ? OrderedTime.TOO_EARLY : conflict;
     }
 
     /**

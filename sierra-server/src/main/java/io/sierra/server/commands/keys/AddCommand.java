@@ -21,6 +21,7 @@ import io.sierra.server.connection.Request;
 import io.sierra.server.resp.Arguments;
 import io.sierra.server.resp.RespWriter;
 import io.sierra.server.streams.Entry;
+import io.sierra.storage.internal.EntryIdFailures;
 import java.io.IOException;
 import org.jspecify.annotations.Nullable;
 
@@ -140,6 +141,9 @@ public final class AddCommand implements ServerCommand {
             if (failure.equals(OrderedTime.TOO_EARLY)) {
                 return ID_TOO_SMALL;
             }
+            if (id.hasTime() && failure.equals(notNextVersion())) {
+                return "ERR " + notNextVersion().problem();
+            }
             CurrentVersion actual = unexpectedVersionIn(failure);
             if (actual == null) {
                 return null;
@@ -148,9 +152,16 @@ public final class AddCommand implements ServerCommand {
                 return "ERR no such key";
             }
             long next = actual.isEmpty() ? 0 : actual.streamVersion() + 1;
-            return id.version() < next
-                    ? ID_TOO_SMALL
+            if (id.version() < next) {
+                return ID_TOO_SMALL;
+            }
+            return id.hasTime()
+                    ? "ERR " + notNextVersion().problem()
                     : "ERR entry ids must be consecutive: the next id is *-" + next;
+        }
+
+        private Failure.InvalidArgument notNextVersion() {
+            return EntryIdFailures.notNextVersion(OrderedTime.plain(id.time()), id.version());
         }
 
         @Override

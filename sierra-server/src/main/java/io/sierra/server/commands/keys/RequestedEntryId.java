@@ -57,6 +57,11 @@ record RequestedEntryId(long time, long version) {
         return UnsignedNumber.parseCut(digits);
     }
 
+    /** Returns true if the client chose the time. */
+    boolean hasTime() {
+        return time != OrderedTime.NOW;
+    }
+
     /** Returns the expected version of the stream before this entry is appended. */
     ExpectedVersion expectation(boolean mayCreateStream) {
         if (version == ANY) {
