@@ -5,9 +5,13 @@ import io.sierra.client.internal.aggregate.SnapshotStore;
 import io.sierra.client.internal.aggregate.StreamReplayer;
 import io.sierra.client.internal.aggregate.VersionedState;
 import io.sierra.client.internal.connection.RetryingDispatcher;
+import io.sierra.client.internal.history.Checkpoint;
+import io.sierra.client.internal.history.HistoryCheck;
 import io.sierra.client.internal.request.AppendRequest;
 import io.sierra.client.internal.request.EventIds;
 import io.sierra.client.internal.request.EventLookup;
+import io.sierra.client.internal.request.ScanTarget;
+import io.sierra.client.internal.subscription.ClientContext;
 import io.sierra.client.resp.StoredEvent;
 import io.sierra.protocol.version.ExpectedVersion;
 import java.util.ArrayList;
@@ -25,7 +29,8 @@ import org.jspecify.annotations.Nullable;
  * {@link TypedEvents#handler}. Thread-safe.
  *
  * <p>The 1,000 most recently used states are cached, so most commands take one round trip: the
- * expected version of the append detects a stale state.
+ * expected version of the append detects a stale state. After a reconnect, a cached state is
+ * checked against the store before its next use.
  */
 public final class CommandHandler<C, S, E> {
     private static final int DEFAULT_ATTEMPTS = 5;
@@ -35,11 +40,13 @@ public final class CommandHandler<C, S, E> {
     private static final long OLDER_SERVER_NANOS = TimeUnit.SECONDS.toNanos(10);
 
     private final TypedEvents<E> events;
+    private final ClientContext context;
     private final RetryingDispatcher dispatcher;
+    private final HistoryCheck history;
     private final Decider<C, S, E> decider;
     private final int attempts;
     private final @Nullable SnapshotStore<S> snapshots;
-    private final Map<String, VersionedState<S>> states;
+    private final Map<String, CachedState<S>> states;
 
     /** Until this time, appends omit {@code IF_EXISTS}, because an older server rejected it. */
     @Published private volatile long omitIfExistsUntilNanos = System.nanoTime();
@@ -55,25 +62,34 @@ public final class CommandHandler<C, S, E> {
      */
     public record Outcome<S, E>(S state, List<E> events, long version, boolean repeated) {}
 
-    CommandHandler(TypedEvents<E> events, RetryingDispatcher dispatcher, Decider<C, S, E> decider) {
-        this(events, dispatcher, decider, DEFAULT_ATTEMPTS, /* snapshots= */ null);
+    /** A state, and the connection epoch in which the store was known to have its events. */
+    private record CachedState<S>(VersionedState<S> known, long epoch) {}
+
+    CommandHandler(TypedEvents<E> events, ClientContext context, Decider<C, S, E> decider) {
+        this(events, context, decider, DEFAULT_ATTEMPTS, /* snapshots= */ null);
     }
 
     private CommandHandler(
             TypedEvents<E> events,
-            RetryingDispatcher dispatcher,
+            ClientContext context,
             Decider<C, S, E> decider,
             int attempts,
             @Nullable SnapshotStore<S> snapshots) {
         this.events = events;
-        this.dispatcher = dispatcher;
+        this.context = context;
+        this.dispatcher = context.dispatcher();
+        this.history =
+                new HistoryCheck(
+                        dispatcher,
+                        "a command handler",
+                        "Restart the application to discard its cached states");
         this.decider = decider;
         this.attempts = attempts;
         this.snapshots = snapshots;
         this.states = Collections.synchronizedMap(new StateCache<>());
     }
 
-    private static final class StateCache<S> extends LinkedHashMap<String, VersionedState<S>> {
+    private static final class StateCache<S> extends LinkedHashMap<String, CachedState<S>> {
         private static final long serialVersionUID = 1L;
 
         private StateCache() {
@@ -81,7 +97,7 @@ public final class CommandHandler<C, S, E> {
         }
 
         @Override
-        protected boolean removeEldestEntry(Map.Entry<String, VersionedState<S>> eldest) {
+        protected boolean removeEldestEntry(Map.Entry<String, CachedState<S>> eldest) {
             return size() > CACHED_STATES;
         }
     }
@@ -92,7 +108,7 @@ public final class CommandHandler<C, S, E> {
             throw new IllegalArgumentException(
                     "attempts must be at least 1, but got " + newAttempts);
         }
-        return new CommandHandler<>(events, dispatcher, decider, newAttempts, snapshots);
+        return new CommandHandler<>(events, context, decider, newAttempts, snapshots);
     }
 
     /**
@@ -108,7 +124,7 @@ public final class CommandHandler<C, S, E> {
     public CommandHandler<C, S, E> snapshots(int everyEvents, Class<S> state, int version) {
         return new CommandHandler<>(
                 events,
-                dispatcher,
+                context,
                 decider,
                 attempts,
                 new SnapshotStore<>(
@@ -132,14 +148,12 @@ public final class CommandHandler<C, S, E> {
      * @param id makes the call idempotent; null if the caller never retries the command
      * @throws ConflictException if every attempt conflicted with another writer
      * @throws ExpiredEventsException if events have expired that no snapshot covers
+     * @throws DivergedException if the store no longer has the events of the stream's cached state
      * @throws RuntimeException whatever the decider throws to reject the command
      */
     public Outcome<S, E> handle(
             String stream, C command, @Nullable CommandId id, Metadata metadata) {
-        VersionedState<S> known = states.get(stream);
-        if (known == null) {
-            known = load(stream);
-        }
+        VersionedState<S> known = cachedOrLoaded(stream);
         int attempt = 1;
         boolean wasDeleted = false;
         while (true) {
@@ -195,6 +209,7 @@ public final class CommandHandler<C, S, E> {
             @Nullable CommandId id,
             Metadata metadata) {
         IdConflictException conflict = null;
+        long epoch = dispatcher.connectionEpoch();
         try {
             Appended appended = store(stream, known, decided, id, metadata);
             long version = appended.lastVersion();
@@ -205,7 +220,13 @@ public final class CommandHandler<C, S, E> {
                 for (E event : decided) {
                     state = decider.evolve(state, event);
                 }
-                cache(stream, known.version(), new VersionedState<>(state, version));
+                Checkpoint end =
+                        Checkpoint.afterVersion(version, appended.ids().get(decided.size() - 1));
+                cache(
+                        stream,
+                        known.version(),
+                        new VersionedState<>(state, version, /* isEmpty= */ false, end),
+                        epoch);
                 return new Outcome<>(state, decided, version, /* repeated= */ false);
             }
             if (!lookup().hasVersion(stream, version)
@@ -303,10 +324,39 @@ public final class CommandHandler<C, S, E> {
      * Returns the current state of a stream.
      *
      * @throws ExpiredEventsException if events have expired that no snapshot covers
+     * @throws DivergedException if the store no longer has the events of the stream's cached state
      */
     public S state(String stream) {
-        VersionedState<S> known = states.get(stream);
-        return current(stream, known == null ? load(stream) : known).state();
+        return current(stream, cachedOrLoaded(stream)).state();
+    }
+
+    private VersionedState<S> cachedOrLoaded(String stream) {
+        VersionedState<S> known = verifiedState(stream);
+        return known == null ? load(stream) : known;
+    }
+
+    /** Returns the cached state or null, after checking it if the client has reconnected since. */
+    private @Nullable VersionedState<S> verifiedState(String stream) {
+        long epoch = dispatcher.connectionEpoch();
+        CachedState<S> cached = states.get(stream);
+        if (cached == null) {
+            return null;
+        }
+        if (cached.epoch() != epoch) {
+            VersionedState<S> known = cached.known();
+            try {
+                var unused =
+                        dispatcher.await(
+                                history.verify(
+                                        ScanTarget.ofStream(stream, AppendRequest.keyOf(stream)),
+                                        known.checkpoint().withPosition(known.version() + 1)));
+            } catch (DivergedException e) {
+                context.divergences().put(CommandHandler.class, e);
+                throw e;
+            }
+            states.replace(stream, cached, new CachedState<>(known, epoch));
+        }
+        return cached.known();
     }
 
     /** Updates a state to the last version on the stream's leader, because followers may lag. */
@@ -315,6 +365,7 @@ public final class CommandHandler<C, S, E> {
         // If the state's last event has expired, the state may be of an earlier generation.
         boolean isAlive = known.isEmpty() || lookup().hasVersion(stream, known.version());
         long last = dispatcher.await(leaderVersion);
+        var unused = verifiedState(stream); // the calls may have reconnected
         boolean isCurrent =
                 last == known.version()
                         && (isAlive || lookup().generation(stream).firstRetained() <= last);
@@ -333,8 +384,10 @@ public final class CommandHandler<C, S, E> {
 
     /** Updates {@code known} to at least {@code version}, and caches the new state. */
     private VersionedState<S> catchUp(String stream, VersionedState<S> known, long version) {
+        long epoch = dispatcher.connectionEpoch();
+        var unused = verifiedState(stream); // an earlier call of this command may have reconnected
         VersionedState<S> current = replay(stream).catchUp(known, version);
-        cache(stream, known.version(), current);
+        cache(stream, known.version(), current, epoch);
         return current;
     }
 
@@ -348,13 +401,18 @@ public final class CommandHandler<C, S, E> {
                 version -> snapshots == null ? null : snapshots.covering(stream, version));
     }
 
-    private void cache(String stream, long before, VersionedState<S> known) {
+    private void cache(String stream, long before, VersionedState<S> known, long epoch) {
         if (known.version() < 0) {
             return; // an append would expect "empty", which also holds after a write and a deletion
         }
         // Emptiness is not cached, because deleting a stream does not change its version.
-        VersionedState<S> kept = new VersionedState<>(known.state(), known.version());
-        states.merge(stream, kept, (old, now) -> old.version() > now.version() ? old : now);
+        VersionedState<S> kept =
+                new VersionedState<>(
+                        known.state(), known.version(), /* isEmpty= */ false, known.checkpoint());
+        states.merge(
+                stream,
+                new CachedState<>(kept, epoch),
+                (old, now) -> old.known().version() > now.known().version() ? old : now);
         if (snapshots != null && !known.isEmpty()) {
             snapshots.store(
                     stream,

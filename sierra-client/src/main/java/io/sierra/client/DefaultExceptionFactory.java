@@ -35,6 +35,11 @@ final class DefaultExceptionFactory implements ExceptionFactory {
     }
 
     @Override
+    public DivergedException diverged(String message) {
+        return new DivergedException(message);
+    }
+
+    @Override
     public ExpiredEventsException expiredEvents(
             String stream, long firstVersion, long lastVersion) {
         return new ExpiredEventsException(stream, firstVersion, lastVersion);

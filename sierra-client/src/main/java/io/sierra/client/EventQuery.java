@@ -3,6 +3,7 @@ package io.sierra.client;
 import io.sierra.client.internal.aggregate.EventCursor;
 import io.sierra.client.internal.connection.RemoteCall;
 import io.sierra.client.internal.connection.RetryingDispatcher;
+import io.sierra.client.internal.history.Checkpoint;
 import io.sierra.client.internal.request.EventLookup;
 import io.sierra.client.internal.request.ScanTarget;
 import io.sierra.client.resp.RespConnection;
@@ -15,6 +16,7 @@ import java.util.ArrayList;
 import java.util.Iterator;
 import java.util.List;
 import java.util.NoSuchElementException;
+import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
 import java.util.stream.Stream;
@@ -139,6 +141,7 @@ public final class EventQuery<E> implements Iterable<Recorded<E>> {
      *
      * @param events the visible events, without erased events and events of other tags
      * @param lastVersion the version of the last event, visible or not; -1 if there is none
+     * @param checkpoint the stream checkpoint after the last event, visible or not
      * @param count the number of events, visible or not
      * @param next the start of the next page; null on the last page
      */
@@ -146,6 +149,7 @@ public final class EventQuery<E> implements Iterable<Recorded<E>> {
             List<StoredEvent> events,
             boolean hasGaps,
             long lastVersion,
+            Checkpoint checkpoint,
             long count,
             @Nullable String next) {
         private List<StoredEvent> first(long count) {
@@ -164,6 +168,7 @@ public final class EventQuery<E> implements Iterable<Recorded<E>> {
     private final class PageCursor implements EventCursor<E> {
         private Iterator<StoredEvent> page = List.<StoredEvent>of().iterator();
         private long lastVersion = -1;
+        private Checkpoint checkpoint = Checkpoint.START;
         private long count;
         private @Nullable CompletableFuture<Page> nextPage =
                 limit == 0 ? null : fetch(first(), limit);
@@ -180,6 +185,7 @@ public final class EventQuery<E> implements Iterable<Recorded<E>> {
                 nextPage = pending;
                 page = events.iterator();
                 lastVersion = Math.max(lastVersion, fetched.lastVersion());
+                checkpoint = checkpoint.max(fetched.checkpoint());
                 count += fetched.count();
             }
             return page.hasNext();
@@ -188,6 +194,11 @@ public final class EventQuery<E> implements Iterable<Recorded<E>> {
         @Override
         public long lastVersion() {
             return lastVersion;
+        }
+
+        @Override
+        public Checkpoint checkpoint() {
+            return checkpoint;
         }
 
         @Override
@@ -241,6 +252,7 @@ public final class EventQuery<E> implements Iterable<Recorded<E>> {
         boolean hasMore = false;
         boolean hasGaps = false;
         long last = -1;
+        UUID lastId = null;
         long count = 0;
         List<StoredEvent> events = new ArrayList<>();
         String next = null;
@@ -252,6 +264,7 @@ public final class EventQuery<E> implements Iterable<Recorded<E>> {
                     for (long remaining = in.number(); remaining > 0; remaining--) {
                         StoredEvent event = StoredEvent.read(in);
                         last = range.numberOf(event);
+                        lastId = event.id();
                         count++;
                         if (types.isVisible(event) && range.includes(event)) {
                             events.add(event);
@@ -267,7 +280,8 @@ public final class EventQuery<E> implements Iterable<Recorded<E>> {
         if (next == null && hasMore && last >= 0) {
             next = Long.toString(isBackwards ? last - 1 : last + 1);
         }
-        return new Page(events, hasGaps, last, count, hasMore ? next : null);
+        Checkpoint end = lastId == null ? Checkpoint.START : Checkpoint.afterVersion(last, lastId);
+        return new Page(events, hasGaps, last, end, count, hasMore ? next : null);
     }
 
     private static @Nullable String skipped(RespReader in) throws IOException {

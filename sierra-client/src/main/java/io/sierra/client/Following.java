@@ -1,5 +1,8 @@
 package io.sierra.client;
 
+import io.sierra.client.internal.history.AnchoredPositions;
+import io.sierra.client.internal.history.Checkpoint;
+import io.sierra.client.internal.history.HistoryCheck;
 import io.sierra.client.internal.request.ScanTarget;
 import io.sierra.client.internal.subscription.ClientContext;
 import io.sierra.client.internal.subscription.SubscriptionFilter;
@@ -15,6 +18,10 @@ import org.jspecify.annotations.Nullable;
  * Processor} to have them stored automatically. Immutable: each option returns a new builder.
  */
 public final class Following<E> {
+    private static final String ADVICE =
+            "Discard its checkpoint and what was built from its events, and subscribe from the"
+                    + " start";
+
     private final SierraClient client;
     private final EventTypes<E> types;
     private final SubscriptionFilter scope;
@@ -112,7 +119,8 @@ public final class Following<E> {
     /**
      * Starts the subscription on its own thread. The handler receives one event at a time, in order
      * within each partition. A slow handler applies back-pressure to the server. If the handler
-     * throws, the subscription ends and {@link Subscription#join} rethrows the exception.
+     * throws, the subscription ends and {@link Subscription#join} rethrows the exception. It ends
+     * with a {@link DivergedException} if the store no longer has the events that it has passed.
      */
     public Subscription start(Consumer<Recorded<E>> handler) {
         if (scope.stream() != null && !start.equals(Positions.START)) {
@@ -127,13 +135,17 @@ public final class Following<E> {
         if (range != null) {
             int partition = range.partitionIn(client::partitionOf);
             followed = new SubscriptionFilter(null, 0, scope.prefix(), Set.of(partition));
-            positions =
-                    new Positions(Map.of(partition, positions.next().getOrDefault(partition, 0L)));
+            Checkpoint checkpoint =
+                    AnchoredPositions.checkpointsOf(positions.next())
+                            .getOrDefault(partition, Checkpoint.START);
+            positions = new Positions(new AnchoredPositions(Map.of(partition, checkpoint)));
         }
+        String name = "the subscription to " + followed;
         SubscriptionRunner runner =
                 new SubscriptionRunner(
-                        "the subscription to " + followed,
+                        name,
                         context,
+                        new HistoryCheck(context.dispatcher(), name, ADVICE),
                         followed,
                         types.names(),
                         positions,

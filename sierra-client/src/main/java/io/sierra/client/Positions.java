@@ -1,13 +1,14 @@
 package io.sierra.client;
 
+import io.sierra.client.internal.history.AnchoredPositions;
+import io.sierra.client.internal.history.Checkpoint;
 import java.util.Arrays;
 import java.util.Map;
-import java.util.TreeMap;
 import java.util.stream.Collectors;
 
 /**
- * A checkpoint from which a subscription resumes. Store it with {@link #toString} and restore it
- * with {@link #parse}.
+ * A checkpoint from which a subscription resumes. Store it with {@link #toCheckpoint} and restore
+ * it with {@link #parse}.
  *
  * @param next the next sequence to read, by partition; other partitions are read from the start
  */
@@ -19,7 +20,7 @@ public record Positions(Map<Integer, Long> next) {
 
     /** Copies the map and sorts it by partition. */
     public Positions {
-        next = java.util.Collections.unmodifiableMap(new TreeMap<>(next));
+        next = new AnchoredPositions(AnchoredPositions.checkpointsOf(next));
     }
 
     /** Returns a marker that starts a subscription after all existing events. */
@@ -32,24 +33,36 @@ public record Positions(Map<Integer, Long> next) {
     }
 
     /**
-     * Parses the format of {@link #toString}.
+     * Parses the format of {@link #toCheckpoint} or {@link #toString}.
      *
      * @throws IllegalArgumentException if the text is malformed
      */
     public static Positions parse(String text) {
         try {
             return new Positions(
-                    Arrays.stream(text.split(" ", -1))
-                            .filter(word -> !word.isEmpty())
-                            .map(word -> word.split("=", 2))
-                            .collect(
-                                    Collectors.toMap(
-                                            pair -> Integer.valueOf(pair[0]),
-                                            pair -> Long.valueOf(pair[1]))));
+                    new AnchoredPositions(
+                            Arrays.stream(text.split(" ", -1))
+                                    .filter(word -> !word.isEmpty())
+                                    .map(word -> word.split("=", 2))
+                                    .collect(
+                                            Collectors.toMap(
+                                                    pair -> Integer.valueOf(pair[0]),
+                                                    pair -> Checkpoint.parse(pair[1])))));
         } catch (NumberFormatException | ArrayIndexOutOfBoundsException e) {
             throw new IllegalArgumentException(
                     "invalid positions \"" + text + "\": expected a form like \"0=17 5=3\"");
         }
+    }
+
+    /**
+     * Returns the positions with a hash of each partition's last event, such as {@code
+     * 0=17:16:9f6b507b}. The hashes let a subscription that resumes here detect a restored store,
+     * even after the store has grown past these positions again.
+     */
+    public String toCheckpoint() {
+        return AnchoredPositions.checkpointsOf(next).entrySet().stream()
+                .map(entry -> entry.getKey() + "=" + entry.getValue())
+                .collect(Collectors.joining(" "));
     }
 
     /** Returns the positions in the format {@code 0=17 5=3}, which {@link #parse} reads. */

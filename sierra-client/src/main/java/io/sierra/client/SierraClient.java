@@ -26,6 +26,7 @@ import java.util.Arrays;
 import java.util.Collections;
 import java.util.List;
 import java.util.Locale;
+import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
@@ -86,7 +87,12 @@ public final class SierraClient implements AutoCloseable {
                 new RetryingDispatcher(
                         nodes, connector, new DefaultExceptionFactory(), timeout, partitions);
         this.context =
-                new ClientContext(nodes, connector, dispatcher, ConcurrentHashMap.newKeySet());
+                new ClientContext(
+                        nodes,
+                        connector,
+                        dispatcher,
+                        ConcurrentHashMap.newKeySet(),
+                        new ConcurrentHashMap<>());
     }
 
     /** Returns a builder for a new client. */
@@ -258,6 +264,15 @@ public final class SierraClient implements AutoCloseable {
                 return SierraClient.this.trimmer(stream);
             }
         };
+    }
+
+    /**
+     * Returns the failure of a subscription, processor or command handler that has found the
+     * store's history replaced. Report the application as not ready while this is present. Closing
+     * a failed {@link Subscription} withdraws its failure.
+     */
+    public Optional<DivergedException> divergence() {
+        return context.divergences().values().stream().findAny();
     }
 
     ClientContext context() {

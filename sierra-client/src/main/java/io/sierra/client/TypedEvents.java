@@ -150,7 +150,7 @@ public final class TypedEvents<E> {
 
     /** Creates a command handler for the aggregates that {@code decider} defines. */
     public <C, S> CommandHandler<C, S, E> handler(Decider<C, S, E> decider) {
-        return new CommandHandler<>(this, dispatcher, decider);
+        return new CommandHandler<>(this, client.context(), decider);
     }
 
     EventTypes<E> types() {

@@ -69,9 +69,10 @@ final class ArchitectureTest {
 
     @ArchTest static final ArchRule protocol = mayOnlyUse("protocol");
 
-    /** The client shares only ids and versions with the server; the rest goes over the wire. */
+    /** The client shares only ids, versions and feed tokens with the server. */
     @ArchTest
-    static final ArchRule client = mayOnlyUse("client", "protocol.id", "protocol.version");
+    static final ArchRule client =
+            mayOnlyUse("client", "protocol.id", "protocol.version", "protocol.internal");
 
     /** Storage may use events and append results, but no commands or wire formats. */
     @ArchTest

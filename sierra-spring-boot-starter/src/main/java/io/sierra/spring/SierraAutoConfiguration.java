@@ -27,6 +27,7 @@ import org.springframework.boot.context.properties.EnableConfigurationProperties
 import org.springframework.boot.health.autoconfigure.contributor.ConditionalOnEnabledHealthIndicator;
 import org.springframework.boot.ssl.SslBundle;
 import org.springframework.boot.ssl.SslBundles;
+import org.springframework.context.ApplicationContext;
 import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Configuration;
 import org.springframework.context.annotation.Fallback;
@@ -149,6 +150,11 @@ public final class SierraAutoConfiguration {
         var settings = properties.processors();
         return new Processors(
                 beans, new ProcessorFactory(beans, typed, settings), settings.enabled());
+    }
+
+    @Bean
+    ReadinessMonitor sierraReadiness(ApplicationContext context) {
+        return new ReadinessMonitor(context);
     }
 
     @Configuration(proxyBeanMethods = false)

@@ -8,7 +8,10 @@ import java.util.concurrent.TimeoutException;
 import org.springframework.boot.health.contributor.Health;
 import org.springframework.boot.health.contributor.HealthIndicator;
 
-/** Reports down if no node responds or a processor has ended. A waiting processor counts as up. */
+/**
+ * Reports down if no node responds, a processor has ended, or the store has diverged from a
+ * consumer. A waiting processor counts as up.
+ */
 record SierraHealthIndicator(SierraClient client, Processors processors)
         implements HealthIndicator {
     private static final int TIMEOUT_SECONDS = 2;
@@ -20,6 +23,9 @@ record SierraHealthIndicator(SierraClient client, Processors processors)
         if (states.values().stream().anyMatch(state -> state.status() == Status.ENDED)) {
             health.down();
         }
+        client.divergence()
+                .ifPresent(failure ->
+                        health.down().withDetail("diverged", String.valueOf(failure.getMessage())));
         try {
             client.command("PING").get(TIMEOUT_SECONDS, TimeUnit.SECONDS);
         } catch (ExecutionException e) {

@@ -403,7 +403,7 @@ class MemoryStore {
     }
 
     /** Returns the sequence of a partition's last event, or -1. */
-    long lastSequence(int partition) {
+    long lastSequence(int partition) throws CommandException {
         return partitions.get(partition).end() - 1;
     }
 

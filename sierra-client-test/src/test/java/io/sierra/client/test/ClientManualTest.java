@@ -270,7 +270,7 @@ class ClientManualTest {
                     orders.follow()
                             .streamsWithPrefix("order-")
                             .from(saved == null ? Positions.START : Positions.parse(saved))
-                            .onCaughtUp(positions -> save(positions.toString()))
+                            .onCaughtUp(positions -> save(positions.toCheckpoint()))
                             .start(order ->
                                     System.out.println(order.stream() + " " + order.event()));
             Appended placed = orders.append("order-17", ExpectedVersion.empty(), PLACED);

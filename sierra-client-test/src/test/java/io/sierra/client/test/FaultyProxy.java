@@ -15,7 +15,7 @@ import java.util.concurrent.atomic.AtomicInteger;
 /** A TCP proxy whose connections can be cut, silenced or frozen. */
 final class FaultyProxy implements AutoCloseable {
     private final ServerSocket listener = new ServerSocket(0, 50, InetAddress.getLoopbackAddress());
-    private final InetSocketAddress server;
+    private volatile InetSocketAddress server;
     private final Set<Socket> open = ConcurrentHashMap.newKeySet();
 
     private final Set<Socket> silent = ConcurrentHashMap.newKeySet();
@@ -37,6 +37,11 @@ final class FaultyProxy implements AutoCloseable {
         return "127.0.0.1:" + listener.getLocalPort();
     }
 
+    /** Sends new connections to another server. */
+    void redirect(InetSocketAddress other) {
+        server = other;
+    }
+
     private void accept() {
         try {
             while (true) {
@@ -46,7 +51,8 @@ final class FaultyProxy implements AutoCloseable {
                     client.close();
                     continue;
                 }
-                Socket target = new Socket(server.getAddress(), server.getPort());
+                InetSocketAddress current = server;
+                Socket target = new Socket(current.getAddress(), current.getPort());
                 client.setTcpNoDelay(true);
                 target.setTcpNoDelay(true);
                 open.add(client);

@@ -110,7 +110,8 @@ public record StreamReplayer<S, E>(
                 return null;
             }
             long version = Math.max(start.version(), Math.min(readUpTo(), lastVersion));
-            return new VersionedState<>(state, version, isEmpty);
+            return new VersionedState<>(
+                    state, version, isEmpty, start.checkpoint().max(pages.checkpoint()));
         }
 
         private boolean hasExpired() {

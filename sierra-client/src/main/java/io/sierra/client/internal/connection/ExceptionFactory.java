@@ -1,6 +1,7 @@
 package io.sierra.client.internal.connection;
 
 import io.sierra.client.ConflictException;
+import io.sierra.client.DivergedException;
 import io.sierra.client.ExpiredEventsException;
 import io.sierra.client.IdConflictException;
 import io.sierra.client.MissedEventsException;
@@ -21,6 +22,8 @@ public interface ExceptionFactory {
     IdConflictException idConflict(String message);
 
     MissedEventsException missedEvents(String message);
+
+    DivergedException diverged(String message);
 
     ExpiredEventsException expiredEvents(String stream, long firstVersion, long lastVersion);
 }

@@ -21,6 +21,7 @@ import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.ThreadFactory;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Function;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
@@ -92,6 +93,8 @@ public final class RetryingDispatcher implements AutoCloseable {
 
     /** Completes when the partition count is known or the client is closed. */
     private final CompletableFuture<Void> connected = new CompletableFuture<>();
+
+    private final AtomicLong connectionEpoch = new AtomicLong();
 
     @Published private volatile Route route;
 
@@ -209,6 +212,14 @@ public final class RetryingDispatcher implements AutoCloseable {
         return exceptions;
     }
 
+    /**
+     * Returns a number that changes whenever a connection is opened or lost. While it is unchanged,
+     * the store's history cannot have been replaced.
+     */
+    public long connectionEpoch() {
+        return connectionEpoch.get();
+    }
+
     public long timeoutNanos() {
         return timeoutNanos;
     }
@@ -276,6 +287,7 @@ public final class RetryingDispatcher implements AutoCloseable {
 
     RespConnection open(NodeAddress node) throws IOException {
         OpenedConnection opened = connector.open(node);
+        connectionEpoch.incrementAndGet();
         if (!hasConnected()) {
             runOnTimer(() -> onPartitions(opened.partitions()));
             connected.join(); // the partition count must be known before any call completes
@@ -427,6 +439,9 @@ public final class RetryingDispatcher implements AutoCloseable {
     }
 
     void onEnd(NodeSession session, IOException reason) {
+        if (!isClosed()) {
+            connectionEpoch.incrementAndGet();
+        }
         route.leaders().forget(session);
         runOnTimer(() -> {
             if (session == route.current()) {

@@ -1,6 +1,7 @@
 package io.sierra.client.internal.projection;
 
 import io.sierra.client.ParkedEvents;
+import io.sierra.client.internal.history.Checkpoint;
 import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
@@ -8,14 +9,16 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Properties;
 import java.util.UUID;
+import org.jspecify.annotations.Nullable;
 
 /**
- * A processor's state as properties, with the keys {@code selections}, {@code position.<partition>}
- * and {@code parked.<partition>.<sequence>}. The value for a parked event is its id, reason and
- * stream, separated by line feeds.
+ * A processor's state as properties, with the keys {@code selections}, {@code
+ * position.<partition>}, {@code anchor.<partition>} and {@code parked.<partition>.<sequence>}. The
+ * value for a parked event is its id, reason and stream, separated by line feeds.
  */
 record CheckpointProperties(Properties properties) implements CheckpointStore.Operations {
     static final String POSITION = "position.";
+    static final String ANCHOR = "anchor.";
     private static final String SELECTIONS = "selections";
     private static final String PARKED = "parked.";
     private static final Comparator<ParkedEvents.Entry> ORDER =
@@ -53,6 +56,17 @@ record CheckpointProperties(Properties properties) implements CheckpointStore.Op
     @Override
     public boolean move(int partition, long from, long to) {
         return properties.replace(POSITION + partition, Long.toString(from), Long.toString(to));
+    }
+
+    @Override
+    public @Nullable Checkpoint anchor(int partition) {
+        String text = properties.getProperty(ANCHOR + partition);
+        return text == null ? null : Checkpoint.parse(text);
+    }
+
+    @Override
+    public void setAnchor(int partition, Checkpoint checkpoint) {
+        properties.setProperty(ANCHOR + partition, checkpoint.toString());
     }
 
     @Override

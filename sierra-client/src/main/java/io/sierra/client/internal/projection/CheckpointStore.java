@@ -1,10 +1,12 @@
 package io.sierra.client.internal.projection;
 
 import io.sierra.client.ParkedEvents;
+import io.sierra.client.internal.history.Checkpoint;
 import io.sierra.client.resp.StoredEvent;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import org.jspecify.annotations.Nullable;
 
 /** Stores the checkpoints, event selections and parked events of one processor. */
 public interface CheckpointStore {
@@ -53,6 +55,18 @@ public interface CheckpointStore {
 
         /** Compares and sets a checkpoint. Returns false if it is no longer {@code from}. */
         boolean move(int partition, long from, long to) throws Exception;
+
+        /**
+         * Returns the checkpoint that was last recorded for its anchor, or null. Older clients and
+         * operators change positions without updating it.
+         */
+        @Nullable Checkpoint anchor(int partition) throws Exception;
+
+        /** Makes room for a partition's anchor, which {@link #anchor} then returns as the start. */
+        default void createAnchor(int partition) throws Exception {}
+
+        /** Records a checkpoint's anchor. The caller must have moved the position. */
+        void setAnchor(int partition, Checkpoint checkpoint) throws Exception;
 
         /** Returns all parked events, ordered by partition and sequence. */
         List<ParkedEvents.Entry> parked() throws Exception;

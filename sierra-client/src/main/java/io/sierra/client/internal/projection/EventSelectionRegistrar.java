@@ -3,6 +3,7 @@ package io.sierra.client.internal.projection;
 import io.sierra.client.MissedEvents;
 import io.sierra.client.MissedEventsException;
 import io.sierra.client.Positions;
+import io.sierra.client.internal.history.HistoryCheck;
 import io.sierra.client.internal.subscription.ClientContext;
 import io.sierra.client.internal.subscription.SubscriptionFilter;
 import io.sierra.client.internal.subscription.SubscriptionRunner;
@@ -26,6 +27,7 @@ public final class EventSelectionRegistrar {
     private static final long POLL_MILLIS = 10;
 
     final EventSelection own;
+    final HistoryCheck history;
     private final ClientContext context;
     private final CheckpointStore store;
     private final String processor;
@@ -41,6 +43,12 @@ public final class EventSelectionRegistrar {
         this.store = store;
         this.processor = processor;
         this.own = own;
+        this.history =
+                new HistoryCheck(
+                        context.dispatcher(),
+                        processor,
+                        "Increase the version of the processor to replay all events into an empty"
+                                + " read model");
         this.policy = policy;
     }
 
@@ -172,6 +180,7 @@ public final class EventSelectionRegistrar {
                 new SubscriptionRunner(
                                 /* name= */ "",
                                 context,
+                                history,
                                 scope,
                                 names,
                                 Positions.START,

@@ -1,6 +1,7 @@
 package io.sierra.client.internal.projection;
 
 import io.sierra.client.internal.Published;
+import io.sierra.client.internal.history.Checkpoint;
 import io.sierra.client.internal.subscription.PositionWaitList;
 import io.sierra.client.resp.StoredEvent;
 import java.util.ArrayList;
@@ -29,9 +30,6 @@ final class PartitionQueue {
     private static final int CLOSED = Integer.MIN_VALUE;
 
     final int partition;
-
-    /** The checkpoint at the time the queue was opened. */
-    final long start;
 
     /** The event selections that the subscription covers. */
     final SelectionRegistry selections;
@@ -63,31 +61,44 @@ final class PartitionQueue {
      *
      * @param epoch the checkpoint epoch in which the events were subscribed to
      * @param waiting the unhandled events by sequence; each epoch has its own map
-     * @param end the position after the last received event
+     * @param checkpoint the checkpoint after the last received event
      * @param unsupported an event that only another release can handle, at which receiving stops
      */
     private record ReceivedEvents(
             int epoch,
             ConcurrentNavigableMap<Long, StoredEvent> waiting,
-            long end,
+            Checkpoint checkpoint,
             @Nullable StoredEvent unsupported) {
-        static ReceivedEvents nothing(int epoch, long position) {
+        static ReceivedEvents nothing(int epoch, Checkpoint position) {
             return new ReceivedEvents(
                     epoch, new ConcurrentSkipListMap<>(), position, /* unsupported= */ null);
         }
 
-        ReceivedEvents upTo(long newEnd, @Nullable StoredEvent newUnsupported) {
+        long end() {
+            return checkpoint.position();
+        }
+
+        ReceivedEvents upTo(Checkpoint newEnd, @Nullable StoredEvent newUnsupported) {
             return new ReceivedEvents(epoch, waiting, newEnd, newUnsupported);
         }
     }
 
     /** The last known stored checkpoint. {@code epoch} counts how often it was rewound. */
-    private record StoredCheckpoint(int epoch, long position) {}
+    private record StoredCheckpoint(int epoch, Checkpoint checkpoint) {
+        long position() {
+            return checkpoint.position();
+        }
+    }
 
     PartitionQueue(int partition, long stored, SelectionRegistry selections, MemoryBudget memory) {
+        this(partition, Checkpoint.at(stored), selections, memory);
+    }
+
+    PartitionQueue(
+            int partition, Checkpoint stored, SelectionRegistry selections, MemoryBudget memory) {
         this.partition = partition;
         this.selections = selections;
-        this.start = stored;
+
         this.stored = new StoredCheckpoint(/* epoch= */ 0, stored);
         this.received = ReceivedEvents.nothing(/* epoch= */ 0, stored);
         this.memory = memory;
@@ -102,7 +113,7 @@ final class PartitionQueue {
         }
         memory.add(event);
         received.waiting().put(event.sequence(), event);
-        received = received.upTo(event.sequence() + 1, /* newUnsupported= */ null);
+        received = received.upTo(Checkpoint.after(event), /* newUnsupported= */ null);
         if (isOutdated(
                 event)) { // the checkpoint moved concurrently, perhaps without dropping the event
             finish(event);
@@ -129,14 +140,24 @@ final class PartitionQueue {
         if (!isAwaited(event)) {
             return false;
         }
-        received = received.upTo(event.sequence(), event);
+        received = received.upTo(before(event), event);
         return true;
     }
 
-    /** Advances past events that the subscription filtered out. */
+    private static Checkpoint before(StoredEvent event) {
+        return Checkpoint.after(event).withPosition(event.sequence());
+    }
+
     void skipTo(long sequence) {
-        if (sequence > received.end() && isReceiving()) {
-            received = received.upTo(sequence, /* newUnsupported= */ null);
+        skipTo(Checkpoint.at(sequence));
+    }
+
+    /** Advances past events that the subscription filtered out, or adopts a later anchor. */
+    void skipTo(Checkpoint checkpoint) {
+        Checkpoint known = received.checkpoint();
+        if ((checkpoint.position() > known.position() || checkpoint.anchor() > known.anchor())
+                && isReceiving()) {
+            received = received.upTo(known.max(checkpoint), /* newUnsupported= */ null);
             waits.onMoved();
         }
     }
@@ -147,12 +168,17 @@ final class PartitionQueue {
         ReceivedEvents before = received;
         if (before.epoch() == now.epoch()) {
             received =
-                    before.upTo(Math.max(before.end(), now.position()), /* newUnsupported= */ null);
+                    before.upTo(
+                            before.checkpoint().max(now.checkpoint()), /* newUnsupported= */ null);
         } else {
-            received = ReceivedEvents.nothing(now.epoch(), now.position());
+            received = ReceivedEvents.nothing(now.epoch(), now.checkpoint());
             drop(before.waiting());
         }
         return received.end();
+    }
+
+    Checkpoint receivedCheckpoint() {
+        return received.checkpoint();
     }
 
     /** Returns true if the caller must submit a task that drains the queue. */
@@ -164,7 +190,7 @@ final class PartitionQueue {
     void clear() {
         assert isClosed() : this;
         ReceivedEvents before = received;
-        received = ReceivedEvents.nothing(before.epoch(), handledPosition());
+        received = ReceivedEvents.nothing(before.epoch(), handledCheckpoint());
         drop(before.waiting());
     }
 
@@ -193,16 +219,21 @@ final class PartitionQueue {
         return events;
     }
 
-    /** Adopts a stored checkpoint, which another instance or an operator may have changed. */
     void moveTo(long position) {
+        moveTo(Checkpoint.at(position));
+    }
+
+    /** Adopts a stored checkpoint, which another instance or an operator may have changed. */
+    void moveTo(Checkpoint checkpoint) {
+        long position = checkpoint.position();
         StoredCheckpoint before = stored;
         if (position < before.position()) {
             ReceivedEvents outdated =
                     received; // read first: the receiver may start the new epoch at once
-            stored = new StoredCheckpoint(before.epoch() + 1, position);
+            stored = new StoredCheckpoint(before.epoch() + 1, checkpoint);
             drop(outdated.waiting());
         } else {
-            stored = new StoredCheckpoint(before.epoch(), position);
+            stored = new StoredCheckpoint(before.epoch(), checkpoint);
             drop(received.waiting().headMap(position));
         }
         waits.onMoved();
@@ -269,20 +300,31 @@ final class PartitionQueue {
     }
 
     /**
-     * Returns the position before which all events are handled or filtered out.
+     * Returns the checkpoint before which all events are handled or filtered out.
      *
      * <p>The order of the reads keeps the result from being too high. Writers queue an event before
      * they publish the end after it, and publish a new snapshot before they drop unhandled events.
      * So the end is read before the queue, and both snapshots are read after it.
      */
-    long handledPosition() {
-        ReceivedEvents before = received;
-        Map.Entry<Long, StoredEvent> first = before.waiting().firstEntry();
-        long end = Math.min(before.end(), received.end());
+    Checkpoint handledCheckpoint() {
+        ReceivedEvents seen = received;
+        Map.Entry<Long, StoredEvent> first = seen.waiting().firstEntry();
+        ReceivedEvents after = received;
+        Checkpoint end = (after.end() < seen.end() ? after : seen).checkpoint();
         StoredCheckpoint now = stored;
-        return before.epoch() == now.epoch()
-                ? Math.max(now.position(), first == null ? end : Math.min(end, first.getKey()))
-                : now.position();
+        if (first != null && first.getKey() < end.position()) {
+            end = before(first.getValue());
+        }
+        boolean isAhead =
+                end.position() > now.position()
+                        || (end.position() == now.position() && !now.checkpoint().isAnchored());
+        return seen.epoch() == now.epoch() && isAhead
+                ? now.checkpoint().max(end)
+                : now.checkpoint();
+    }
+
+    long handledPosition() {
+        return handledCheckpoint().position();
     }
 
     /** Waits until the event at {@code sequence} is handled, or until the timeout. */
@@ -296,6 +338,10 @@ final class PartitionQueue {
         Map.Entry<Long, StoredEvent> entry = seen.waiting().firstEntry();
         StoredEvent first = entry == null ? seen.unsupported() : entry.getValue();
         return first == null ? null : first.timestampMillis();
+    }
+
+    Checkpoint storedCheckpoint() {
+        return stored.checkpoint();
     }
 
     long stored() {

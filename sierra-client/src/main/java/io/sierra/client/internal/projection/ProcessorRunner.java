@@ -1,12 +1,16 @@
 package io.sierra.client.internal.projection;
 
 import io.sierra.client.Appended;
+import io.sierra.client.DivergedException;
 import io.sierra.client.MissedEventsException;
 import io.sierra.client.Positions;
 import io.sierra.client.Subscription.State;
 import io.sierra.client.UnavailableException;
 import io.sierra.client.internal.CauseChain;
 import io.sierra.client.internal.Published;
+import io.sierra.client.internal.history.AnchoredPositions;
+import io.sierra.client.internal.history.Checkpoint;
+import io.sierra.client.internal.history.PositionVerifier;
 import io.sierra.client.internal.subscription.ClientContext;
 import io.sierra.client.internal.subscription.SubscriptionFilter;
 import io.sierra.client.internal.subscription.SubscriptionRunner;
@@ -52,6 +56,7 @@ public final class ProcessorRunner extends SubscriptionTask {
     private final EventSelectionRegistrar registration;
     private final PartitionAssignor share;
     private final ProcessorWorker<?> worker;
+    private final PositionVerifier verifier;
     private final Thread thread;
     private final MemoryBudget memory = new MemoryBudget();
     private final CountDownLatch firstAttempt = new CountDownLatch(1);
@@ -65,9 +70,6 @@ public final class ProcessorRunner extends SubscriptionTask {
 
     @Published
     private volatile PublishedState view = new PublishedState(SelectionRegistry.NONE, null, "", 0);
-
-    /** The partitions' end positions, requested when a partition opens; null once validated. */
-    private @Nullable CompletableFuture<Positions> ends;
 
     /** The end positions cached for the lag metrics. Guarded by {@link #closing}. */
     private @Nullable CompletableFuture<Positions> latestEnds;
@@ -113,6 +115,7 @@ public final class ProcessorRunner extends SubscriptionTask {
         this.registration = registration;
         this.share = share;
         this.worker = worker;
+        this.verifier = new PositionVerifier(registration.history);
         this.thread = new Thread(this::run, "sierra-" + worker.executor.name);
         thread.setDaemon(true);
     }
@@ -144,12 +147,15 @@ public final class ProcessorRunner extends SubscriptionTask {
         } catch (RuntimeException | Error e) {
             LOG.log(Level.ERROR, name() + " has stopped because of an error", e);
             failure = CauseChain.unchecked(e);
+            if (e instanceof DivergedException diverged && closing.getCount() > 0) {
+                context.divergences().put(this, diverged);
+            }
         } catch (InterruptedException e) {
             // an interrupt stops the processor
         }
         closing.countDown();
         try {
-            finish();
+            finish(failure instanceof DivergedException);
         } catch (RuntimeException e) {
             failure = failure == null ? e : failure;
         } finally {
@@ -163,7 +169,6 @@ public final class ProcessorRunner extends SubscriptionTask {
         if (current != null && current.hasEnded()) {
             current.join(); // rethrows the subscription's failure
         }
-        requireSameStore();
         try {
             if (!renewSelections()) {
                 return;
@@ -174,7 +179,7 @@ public final class ProcessorRunner extends SubscriptionTask {
             worker.onTick(partitions, parked -> view = view.withParked(parked));
             failedTicks = 0;
             view = view.withBlockedReason("");
-        } catch (MissedEventsException e) {
+        } catch (MissedEventsException | DivergedException e) {
             throw e;
         } catch (Exception e) {
             failedTicks++;
@@ -187,27 +192,6 @@ public final class ProcessorRunner extends SubscriptionTask {
                         name(),
                         e);
             }
-        }
-    }
-
-    /** Fails if a checkpoint is past the end of its partition, as new events would be missed. */
-    private void requireSameStore() {
-        CompletableFuture<Positions> answer = ends;
-        if (answer == null || !answer.isDone()) {
-            return;
-        }
-        ends = answer.isCompletedExceptionally() ? context.endPositions() : null;
-        if (ends == null) {
-            answer.join()
-                    .next()
-                    .forEach((partition, end) -> {
-                        PartitionQueue queue = partitions.get(partition);
-                        if (queue != null && queue.start > end) {
-                            throw new IllegalStateException(
-                                    "%s has handled %d events of partition %d, but the partition has only %d: check whether this is a different store or was restored from a backup"
-                                            .formatted(name(), queue.start, partition, end));
-                        }
-                    });
         }
     }
 
@@ -235,7 +219,7 @@ public final class ProcessorRunner extends SubscriptionTask {
     /** Restarts from the stored checkpoints, as the new selections may include skipped events. */
     private void adopt(SelectionRegistry present) {
         unsubscribe();
-        release(Set.copyOf(partitions.keySet()), HANDOVER_MILLIS);
+        release(Set.copyOf(partitions.keySet()), HANDOVER_MILLIS, /* saves= */ true);
         if (present.supersedes(registration.own) && !isSuperseded()) {
             LOG.log(
                     Level.INFO,
@@ -267,16 +251,15 @@ public final class ProcessorRunner extends SubscriptionTask {
                     || partitions.values().stream().anyMatch(PartitionQueue::needsResubscribe);
         }
         unsubscribe();
-        release(lost, HANDOVER_MILLIS);
+        release(lost, HANDOVER_MILLIS, /* saves= */ true);
         if (!added.isEmpty()) {
             partitions.putAll(worker.open(added, view.selections(), memory));
-            ends = context.endPositions();
         }
         return true;
     }
 
     /** Gives up partitions, waiting up to the timeout for their running handlers. */
-    private void release(Set<Integer> lost, long timeoutMillis) {
+    private void release(Set<Integer> lost, long timeoutMillis, boolean saves) {
         List<PartitionQueue> queues = lost.stream().map(partitions::get).toList();
         queues.forEach(PartitionQueue::close);
         long start = System.nanoTime();
@@ -289,7 +272,7 @@ public final class ProcessorRunner extends SubscriptionTask {
             Thread.currentThread().interrupt();
         }
         for (PartitionQueue queue : queues) {
-            if (queue.isIdle()) { // a running transaction may hold the checkpoint's lock
+            if (saves && queue.isIdle()) { // a running transaction may hold the checkpoint's lock
                 worker.savePosition(queue);
             }
             queue.clear();
@@ -299,17 +282,21 @@ public final class ProcessorRunner extends SubscriptionTask {
 
     private void subscribe() {
         unsubscribe();
-        Map<Integer, Long> start = new TreeMap<>();
-        partitions.forEach((partition, queue) -> start.put(partition, queue.prepareResubscribe()));
+        Map<Integer, Checkpoint> start = new TreeMap<>();
+        partitions.forEach((partition, queue) -> {
+            var unused = queue.prepareResubscribe();
+            start.put(partition, queue.receivedCheckpoint());
+        });
         if (!start.isEmpty()) {
             SelectionRegistry selections = view.selections();
             SubscriptionRunner runner =
                     new SubscriptionRunner(
                             /* name= */ "",
                             context,
+                            registration.history,
                             new SubscriptionFilter(null, 0, selections.prefix(), start.keySet()),
                             selections.names(),
-                            new Positions(start),
+                            new Positions(new AnchoredPositions(start)),
                             this::onEvent,
                             caughtUp -> {});
             view = view.withRunner(runner.begin(this::onPosition));
@@ -336,22 +323,25 @@ public final class ProcessorRunner extends SubscriptionTask {
     }
 
     /** Advances past events that the subscription filtered out. */
-    private void onPosition(int partition, long next) {
+    private void onPosition(int partition, Checkpoint next) {
         PartitionQueue queue = partitions.get(partition);
         if (queue != null) {
             queue.skipTo(next);
         }
     }
 
-    private void finish() {
+    /** Releases everything. Checkpoints of a replaced history must not overwrite restored ones. */
+    private void finish(boolean hasDiverged) {
         try {
             unsubscribe();
         } finally {
             worker.executor.end();
-            release(Set.copyOf(partitions.keySet()), Long.MAX_VALUE / 1_000_000);
+            release(Set.copyOf(partitions.keySet()), Long.MAX_VALUE / 1_000_000, !hasDiverged);
             try {
                 registration.end(view.selections());
-                worker.end();
+                if (!hasDiverged) {
+                    worker.end();
+                }
                 share.end();
             } catch (Exception e) {
                 LOG.log(
@@ -389,25 +379,25 @@ public final class ProcessorRunner extends SubscriptionTask {
 
     @Override
     public Positions positions() {
-        Map<Integer, Long> positions = new TreeMap<>();
-        partitions.forEach((partition, queue) -> {
-            if (queue.handledPosition() > 0) {
-                positions.put(partition, queue.handledPosition());
-            }
-        });
-        return new Positions(positions);
+        Map<Integer, Checkpoint> positions = new TreeMap<>();
+        partitions.forEach(
+                (partition, queue) -> positions.put(partition, queue.handledCheckpoint()));
+        positions.values().removeIf(checkpoint -> checkpoint.position() == 0);
+        return new Positions(new AnchoredPositions(positions));
     }
 
     @Override
     public boolean awaitPast(Appended appended, Duration timeout) {
         long start = System.nanoTime();
-        while (!isPast(appended)) {
+        Checkpoint done;
+        while ((done = handledIn(appended.partition())).position() <= appended.lastSequence()) {
             boolean isOver = System.nanoTime() - start > timeout.toNanos();
             if (isOver || closing.getCount() == 0 || !awaitProgress(appended)) {
                 return false;
             }
         }
-        return true;
+        return verifier.isInStore(
+                appended.partition(), done, timeout.toNanos() - (System.nanoTime() - start));
     }
 
     /** Waits for progress or for one polling interval. Returns false if interrupted. */
@@ -431,17 +421,16 @@ public final class ProcessorRunner extends SubscriptionTask {
         return view.selections().allows(registration.own);
     }
 
-    private boolean isPast(Appended appended) {
+    /** Returns a checkpoint before which some instance has handled all events. */
+    private Checkpoint handledIn(int partition) {
         if (!isAllowed()) {
-            return false; // the event may turn out to be a missed event
+            return Checkpoint.START; // any event may turn out to be a missed event
         }
-        PartitionQueue queue = partitions.get(appended.partition());
+        PartitionQueue queue = partitions.get(partition);
         try {
-            long done =
-                    queue == null ? worker.position(appended.partition()) : queue.handledPosition();
-            return done > appended.lastSequence();
+            return queue == null ? worker.checkpoint(partition) : queue.handledCheckpoint();
         } catch (Exception e) {
-            return false;
+            return Checkpoint.START;
         }
     }
 
@@ -512,5 +501,6 @@ public final class ProcessorRunner extends SubscriptionTask {
     @Override
     public void close() {
         closing.countDown();
+        context.divergences().remove(this);
     }
 }

@@ -6,6 +6,7 @@ import io.sierra.client.Recorded;
 import io.sierra.client.UnavailableException;
 import io.sierra.client.internal.CauseChain;
 import io.sierra.client.internal.codec.EventDecoder;
+import io.sierra.client.internal.history.Checkpoint;
 import io.sierra.client.internal.request.EventLookup;
 import io.sierra.client.internal.sql.SqlDatabase;
 import io.sierra.client.resp.StoredEvent;
@@ -159,6 +160,16 @@ public abstract class ProcessorWorker<E> {
             throws Exception {
         return store.transact(changes -> {
             Map<Integer, PartitionQueue> queues = new TreeMap<>();
+            Map<Integer, Checkpoint> anchors = new TreeMap<>();
+            for (int partition :
+                    partitions) { // first, so that no anchor is newer than its position
+                Checkpoint anchor = changes.anchor(partition);
+                if (anchor == null) {
+                    changes.createAnchor(partition);
+                } else {
+                    anchors.put(partition, anchor);
+                }
+            }
             Map<Integer, Long> positions = changes.positions();
             for (int partition : partitions) {
                 Long position = positions.get(partition);
@@ -166,18 +177,32 @@ public abstract class ProcessorWorker<E> {
                     changes.begin(partition);
                     position = 0L;
                 }
-                queues.put(partition, new PartitionQueue(partition, position, selections, memory));
+                Checkpoint start = checkpointOf(position, anchors.get(partition));
+                queues.put(partition, new PartitionQueue(partition, start, selections, memory));
             }
             readParked(changes, queues);
             return queues;
         });
     }
 
+    /** Combines a position with its anchor, unless the position was rewound before the anchor. */
+    private static Checkpoint checkpointOf(long position, @Nullable Checkpoint anchor) {
+        return anchor == null || anchor.position() > position
+                ? Checkpoint.at(position)
+                : anchor.withPosition(position);
+    }
+
+    private static Checkpoint readCheckpoint(CheckpointStore.Operations changes, int partition)
+            throws Exception {
+        Checkpoint anchor = changes.anchor(partition);
+        return checkpointOf(changes.positions().getOrDefault(partition, 0L), anchor);
+    }
+
     /** Reloads a checkpoint that another instance or an operator has changed. */
     void reopen(PartitionQueue queue) throws Exception {
-        long position =
+        Checkpoint position =
                 store.transact(changes -> {
-                    long stored = changes.positions().getOrDefault(queue.partition, 0L);
+                    Checkpoint stored = readCheckpoint(changes, queue.partition);
                     readParked(changes, Map.of(queue.partition, queue));
                     return stored;
                 });
@@ -351,7 +376,8 @@ public abstract class ProcessorWorker<E> {
      */
     void onTick(Map<Integer, PartitionQueue> partitions, IntConsumer onParked) throws Exception {
         for (PartitionQueue queue : partitions.values()) {
-            if (queue.handledPosition() > queue.stored() || queue.unsupported() != null) {
+            if (!queue.handledCheckpoint().equals(queue.storedCheckpoint())
+                    || queue.unsupported() != null) {
                 executor.addIfIdle(queue.partition, () -> saveIfOpen(queue));
             }
         }
@@ -397,15 +423,15 @@ public abstract class ProcessorWorker<E> {
     /** Stores the checkpoint, in the partition's task or once the queue is closed and idle. */
     void savePosition(PartitionQueue queue) {
         long from = queue.stored();
-        long done = queue.handledPosition();
+        Checkpoint done = queue.handledCheckpoint();
         try {
-            if (done > from) {
+            if (!done.equals(queue.storedCheckpoint())) {
                 if (store.transact(changes -> move(queue, from, done, changes))) {
                     queue.moveTo(done);
                 } else {
                     reopen(queue);
                 }
-            } else if (queue.unsupported() != null && position(queue.partition) != done) {
+            } else if (queue.unsupported() != null && position(queue.partition) != from) {
                 reopen(queue); // another application version has moved the checkpoint
             }
         } catch (Exception e) {
@@ -425,11 +451,12 @@ public abstract class ProcessorWorker<E> {
      *     events
      */
     static boolean move(
-            PartitionQueue queue, long from, long to, CheckpointStore.Operations changes)
+            PartitionQueue queue, long from, Checkpoint to, CheckpointStore.Operations changes)
             throws Exception {
-        if (!changes.move(queue.partition, from, to)) {
+        if (!changes.move(queue.partition, from, to.position())) {
             return false;
         }
+        changes.setAnchor(queue.partition, to);
         // Checked after the update, whose lock blocks a new application version's checkpoint read.
         if (!changes.latestSelections().equals(queue.selections)) {
             queue.close(); // the next tick reopens the partition
@@ -448,6 +475,10 @@ public abstract class ProcessorWorker<E> {
     }
 
     /** Reads the stored checkpoint of a partition, which another instance may be handling. */
+    Checkpoint checkpoint(int partition) throws Exception {
+        return store.transact(changes -> readCheckpoint(changes, partition));
+    }
+
     long position(int partition) throws Exception {
         return store.transact(changes -> changes.positions().getOrDefault(partition, 0L));
     }

@@ -3,6 +3,7 @@ package io.sierra.client.internal.projection;
 import io.sierra.client.ParkedEvents;
 import io.sierra.client.Recorded;
 import io.sierra.client.internal.codec.EventDecoder;
+import io.sierra.client.internal.history.Checkpoint;
 import io.sierra.client.internal.request.EventLookup;
 import io.sierra.client.internal.sql.AdaptiveTimeout;
 import io.sierra.client.internal.sql.SqlDatabase;
@@ -130,7 +131,7 @@ public final class SqlBatchWorker<E> extends ProcessorWorker<E> {
                                 } while (done < events.size()
                                         && System.nanoTime() - start < TRANSACTION_NANOS
                                         && takesMore);
-                                return events.get(done - 1).sequence() + 1;
+                                return Checkpoint.after(events.get(done - 1));
                             });
             if (isCommitted && wasCalled) {
                 onSuccess();
@@ -182,7 +183,7 @@ public final class SqlBatchWorker<E> extends ProcessorWorker<E> {
             PartitionQueue queue,
             boolean isExclusive,
             boolean isLocked,
-            SqlCheckpointStore.SqlTransaction<Long> transaction)
+            SqlCheckpointStore.SqlTransaction<Checkpoint> transaction)
             throws Exception {
         long from = queue.stored();
         try {
@@ -203,8 +204,8 @@ public final class SqlBatchWorker<E> extends ProcessorWorker<E> {
         }
     }
 
-    private static long moveAfter(
-            SqlCheckpointStore.SqlTransaction<Long> transaction,
+    private static Checkpoint moveAfter(
+            SqlCheckpointStore.SqlTransaction<Checkpoint> transaction,
             PartitionQueue queue,
             long from,
             boolean isLocked,
@@ -213,7 +214,7 @@ public final class SqlBatchWorker<E> extends ProcessorWorker<E> {
         if (isLocked
                 ? changes.move(queue.partition, from, from)
                 : changes.position(queue.partition) == from) {
-            long end = transaction.run(changes);
+            Checkpoint end = transaction.run(changes);
             // Update the checkpoint last, because a handler statement may have ended the
             // transaction: a failed one does in PostgreSQL, and CREATE TABLE in H2 and MySQL.
             if (move(queue, from, end, changes)) {
@@ -236,7 +237,7 @@ public final class SqlBatchWorker<E> extends ProcessorWorker<E> {
                 /* isLocked= */ true,
                 changes -> {
                     changes.park(ParkedEntryFactory.of(event, reason));
-                    return event.sequence() + 1;
+                    return Checkpoint.after(event);
                 });
     }
 
@@ -258,7 +259,7 @@ public final class SqlBatchWorker<E> extends ProcessorWorker<E> {
                         }
                         changes.retryFirstOf(queue.partition, entry.stream());
                     }
-                    return queue.stored(); // the checkpoint does not move
+                    return queue.storedCheckpoint(); // the checkpoint does not move
                 });
     }
 }

@@ -3,6 +3,7 @@ package io.sierra.client.internal.projection;
 import io.sierra.client.ParkedEvents;
 import io.sierra.client.Recorded;
 import io.sierra.client.Transactions;
+import io.sierra.client.internal.history.Checkpoint;
 import io.sierra.client.internal.sql.AdaptiveTimeout;
 import io.sierra.client.internal.sql.SqlDatabase;
 import io.sierra.client.internal.sql.SqlDatabase.Table;
@@ -16,6 +17,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.UUID;
 import javax.sql.DataSource;
+import org.jspecify.annotations.Nullable;
 
 /** Keeps checkpoints, event selections and parked events in the application's database. */
 public final class SqlCheckpointStore implements CheckpointStore {
@@ -223,6 +225,44 @@ public final class SqlCheckpointStore implements CheckpointStore {
                             partition,
                             from)
                     == 1;
+        }
+
+        /**
+         * Returns the key of an anchor's row in {@code sierra_selections}, which holds anchors so
+         * that no table needs another column. A processor's name ends with a hyphen and a number
+         * instead.
+         */
+        private String anchorKey(int partition) {
+            return processor + "#" + partition;
+        }
+
+        @Override
+        public @Nullable Checkpoint anchor(int partition) throws SQLException {
+            List<String> rows =
+                    SqlDatabase.query(
+                            connection,
+                            row -> row.getString(1),
+                            "SELECT selection FROM sierra_selections WHERE processor = ?",
+                            anchorKey(partition));
+            if (rows.isEmpty()) {
+                return null;
+            }
+            return rows.get(0).isEmpty() ? Checkpoint.START : Checkpoint.parse(rows.get(0));
+        }
+
+        @Override
+        public void createAnchor(int partition) throws SQLException {
+            insertSelections(
+                    anchorKey(partition)); // in MySQL, inserting after a missed update can deadlock
+        }
+
+        @Override
+        public void setAnchor(int partition, Checkpoint checkpoint) throws SQLException {
+            SqlDatabase.update(
+                    connection,
+                    "UPDATE sierra_selections SET selection = ? WHERE processor = ?",
+                    checkpoint.toString(),
+                    anchorKey(partition));
         }
 
         private List<ParkedEvents.Entry> select(String condition, Object... values)

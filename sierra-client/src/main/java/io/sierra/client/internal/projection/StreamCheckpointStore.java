@@ -117,13 +117,16 @@ public final class StreamCheckpointStore implements CheckpointStore {
         }
     }
 
-    /** Returns true if {@code next} differs at most in the values of existing checkpoints. */
+    /** Returns true if {@code next} differs at most in anchors and existing positions. */
     private boolean hasOnlyMoved(Properties next) {
-        return next.keySet().equals(properties.keySet())
-                && next.entrySet().stream()
-                        .allMatch(entry ->
-                                ((String) entry.getKey()).startsWith(CheckpointProperties.POSITION)
-                                        || entry.getValue().equals(properties.get(entry.getKey())));
+        return next.keySet().containsAll(properties.keySet())
+                && next.stringPropertyNames().stream()
+                        .allMatch(key ->
+                                key.startsWith(CheckpointProperties.ANCHOR)
+                                        || (key.startsWith(CheckpointProperties.POSITION)
+                                                && properties.containsKey(key))
+                                        || next.getProperty(key)
+                                                .equals(properties.getProperty(key)));
     }
 
     /**

@@ -57,6 +57,13 @@ public record ScanTarget(@Nullable String stream, @Nullable PartitionKey key, in
                                 Objects.requireNonNull(key)));
     }
 
+    /** Returns the command that asks the leader for the last version or sequence. */
+    public List<Object> last() {
+        return stream == null
+                ? List.of("EPSEQ", key == null ? partition : key)
+                : List.of("ESVER", stream, "PARTITION_KEY", Objects.requireNonNull(key));
+    }
+
     public long numberOf(StoredEvent event) {
         return isStream() ? event.version() : event.sequence();
     }

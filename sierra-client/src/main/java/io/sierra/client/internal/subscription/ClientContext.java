@@ -1,5 +1,6 @@
 package io.sierra.client.internal.subscription;
 
+import io.sierra.client.DivergedException;
 import io.sierra.client.Positions;
 import io.sierra.client.internal.connection.ExceptionFactory;
 import io.sierra.client.internal.connection.NodeAddress;
@@ -22,12 +23,14 @@ import java.util.concurrent.ThreadLocalRandom;
  * The parts of a client that subscriptions need in order to open their own connections.
  *
  * @param subscriptions the running tasks, which are closed with the client; thread-safe
+ * @param divergences the failure of each consumer that has diverged and is not closed; thread-safe
  */
 public record ClientContext(
         List<NodeAddress> nodes,
         NodeConnector connector,
         RetryingDispatcher dispatcher,
-        Set<SubscriptionTask> subscriptions) {
+        Set<SubscriptionTask> subscriptions,
+        Map<Object, DivergedException> divergences) {
     public ExceptionFactory exceptions() {
         return dispatcher.exceptions();
     }

@@ -1,7 +1,11 @@
 package io.sierra.client.internal.subscription;
 
+import java.util.ArrayList;
+import java.util.List;
 import java.util.Set;
 import java.util.stream.Collectors;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -26,9 +30,10 @@ public record SubscriptionFilter(
         return partitions.isEmpty() || partitions.contains(partition);
     }
 
-    String partitionSet() {
-        return partitions.isEmpty()
-                ? "*"
-                : partitions.stream().map(String::valueOf).collect(Collectors.joining(","));
+    /** Returns the selected partitions of a store, as a sorted and mutable list. */
+    List<Integer> partitionsOf(int count) {
+        Stream<Integer> selected =
+                partitions.isEmpty() ? IntStream.range(0, count).boxed() : partitions.stream();
+        return selected.sorted().collect(Collectors.toCollection(ArrayList::new));
     }
 }

@@ -1,0 +1,44 @@
+package io.sierra.client.internal.history;
+
+import java.util.AbstractMap;
+import java.util.Collections;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeMap;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * An immutable, sorted map from partition to position that also carries each position's anchor. It
+ * lets the public record {@code Positions} hold anchors without another component.
+ */
+public final class AnchoredPositions extends AbstractMap<Integer, Long> {
+    private final Map<Integer, Checkpoint> checkpoints;
+    private final Map<Integer, Long> positions;
+
+    public AnchoredPositions(Map<Integer, Checkpoint> checkpoints) {
+        Map<Integer, Long> sorted = new TreeMap<>();
+        checkpoints.forEach((partition, at) -> sorted.put(partition, at.position()));
+        this.checkpoints = Collections.unmodifiableMap(new TreeMap<>(checkpoints));
+        this.positions = Collections.unmodifiableMap(sorted);
+    }
+
+    /** Returns the checkpoints of any map of positions, sorted by partition. */
+    public static Map<Integer, Checkpoint> checkpointsOf(Map<Integer, Long> positions) {
+        if (positions instanceof AnchoredPositions anchored) {
+            return anchored.checkpoints;
+        }
+        Map<Integer, Checkpoint> checkpoints = new TreeMap<>();
+        positions.forEach((partition, at) -> checkpoints.put(partition, Checkpoint.at(at)));
+        return checkpoints;
+    }
+
+    @Override
+    public @Nullable Long get(Object partition) {
+        return positions.get(partition);
+    }
+
+    @Override
+    public Set<Entry<Integer, Long>> entrySet() {
+        return positions.entrySet();
+    }
+}

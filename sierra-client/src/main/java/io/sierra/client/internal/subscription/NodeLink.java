@@ -1,0 +1,58 @@
+package io.sierra.client.internal.subscription;
+
+import io.sierra.client.internal.connection.ExceptionFactory;
+import io.sierra.client.internal.connection.RetryingDispatcher;
+import io.sierra.client.resp.RespConnection;
+import io.sierra.client.resp.RespValue;
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.List;
+
+/**
+ * A subscription's connection to one node, and what the subscription reads there.
+ *
+ * @param partitions the partitions to read
+ * @param names the event names to read; empty for all
+ */
+record NodeLink(
+        RespConnection server,
+        List<Integer> partitions,
+        SubscriptionCursor cursor,
+        List<String> names,
+        ExceptionFactory exceptions) {
+    /** The longest time that a healthy node stays silent. */
+    static final int HEARTBEAT_MILLIS = 500;
+
+    void send(List<Object> words) throws IOException {
+        server.write(words);
+        server.flush();
+    }
+
+    /** Returns the options that select streams and event names. */
+    List<Object> filter() {
+        List<Object> words = new ArrayList<>();
+        if (!cursor.scope.prefix().isEmpty()) {
+            words.addAll(List.of("STREAMPREFIX", cursor.scope.prefix()));
+        }
+        if (!names.isEmpty()) {
+            words.addAll(List.of("NAMES", names.size()));
+            words.addAll(names);
+        }
+        return words;
+    }
+
+    RespValue requireSuccess(RespValue reply) throws IOException {
+        if (reply instanceof RespValue.Failed error) {
+            fail(error.message());
+        }
+        return reply;
+    }
+
+    /** Ends the subscription if the error is permanent, and otherwise causes a failover. */
+    void fail(String error) throws IOException {
+        if (RetryingDispatcher.isPermanent(error)) {
+            throw exceptions.refused(error);
+        }
+        throw new IOException(error);
+    }
+}

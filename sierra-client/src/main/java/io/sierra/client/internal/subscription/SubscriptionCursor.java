@@ -1,0 +1,101 @@
+package io.sierra.client.internal.subscription;
+
+import io.sierra.client.Positions;
+import io.sierra.client.internal.history.AnchoredPositions;
+import io.sierra.client.internal.history.Checkpoint;
+import io.sierra.client.internal.request.AppendRequest;
+import io.sierra.client.internal.request.ScanTarget;
+import io.sierra.client.resp.StoredEvent;
+import java.util.LinkedHashMap;
+import java.util.Map;
+import java.util.TreeMap;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.BiConsumer;
+import java.util.function.Consumer;
+
+/**
+ * Delivers a subscription's events and tracks its checkpoints across connections. The
+ * subscription's thread owns it; other threads may read the checkpoints of partitions.
+ */
+final class SubscriptionCursor {
+    final SubscriptionFilter scope;
+    final PositionWaitList waits = new PositionWaitList();
+
+    /** Receives each checkpoint before which all events were delivered or filtered out. */
+    BiConsumer<Integer, Checkpoint> listener = (partition, checkpoint) -> {};
+
+    private final Consumer<StoredEvent> handler;
+
+    /** The checkpoints by partition; absent for partitions that start at 0. */
+    private final Map<Integer, Checkpoint> partitions = new ConcurrentHashMap<>();
+
+    /** The checkpoint by version, if the subscription is to a single stream. */
+    private Checkpoint stream;
+
+    SubscriptionCursor(SubscriptionFilter scope, Positions start, Consumer<StoredEvent> handler) {
+        this.scope = scope;
+        this.handler = handler;
+        this.stream = Checkpoint.at(scope.fromVersion());
+        partitions.putAll(AnchoredPositions.checkpointsOf(start.next()));
+        partitions.values().removeIf(checkpoint -> checkpoint.position() <= 0);
+    }
+
+    /** Returns the subscribed stream, or this partition if the subscription is to partitions. */
+    ScanTarget logOf(int partition) {
+        String name = scope.stream();
+        return name == null
+                ? ScanTarget.ofPartition(partition)
+                : ScanTarget.ofStream(name, AppendRequest.keyOf(name));
+    }
+
+    Checkpoint at(int partition) {
+        return partitions.getOrDefault(partition, Checkpoint.START);
+    }
+
+    Checkpoint at(ScanTarget log) {
+        return log.isStream() ? stream : at(log.partition());
+    }
+
+    Positions positions() {
+        return new Positions(new AnchoredPositions(Map.copyOf(partitions)));
+    }
+
+    /** Returns the checkpoints that have passed events. A stream may start at a future version. */
+    Map<ScanTarget, Checkpoint> passed() {
+        Map<ScanTarget, Checkpoint> passed = new LinkedHashMap<>();
+        if (scope.stream() == null) {
+            for (int partition : new TreeMap<>(partitions).keySet()) {
+                if (scope.includes(partition)) {
+                    passed.put(logOf(partition), at(partition));
+                }
+            }
+        } else if (stream.position() > scope.fromVersion()) {
+            passed.put(logOf(0), stream);
+        }
+        return passed;
+    }
+
+    void deliver(StoredEvent event) {
+        handler.accept(event);
+        if (scope.stream() != null) {
+            stream = Checkpoint.afterVersion(event.version(), event.id());
+        }
+        advance(event.partition(), Checkpoint.after(event));
+    }
+
+    /** Passes filtered events or adopts a later anchor. Never moves back. */
+    void skipTo(ScanTarget log, Checkpoint checkpoint) {
+        Checkpoint later = at(log).max(checkpoint);
+        if (log.isStream()) {
+            stream = later;
+        } else if (!later.equals(at(log))) {
+            advance(log.partition(), later);
+        }
+    }
+
+    private void advance(int partition, Checkpoint checkpoint) {
+        partitions.put(partition, checkpoint);
+        listener.accept(partition, checkpoint);
+        waits.onMoved();
+    }
+}
