@@ -28,7 +28,7 @@ import java.util.concurrent.TimeUnit;
  * Counts all events by name, with EPSUB and EACK through Lettuce. Checkpoints and counts are in one file, so the process
  * can be killed and restarted at any time.
  *
- * <pre>java -cp 'lib/*' CountEvents.java counts.txt [port]</pre>
+ * <pre>mvn -q package; java -cp 'lib/*' CountEvents.java counts.txt [port]</pre>
  */
 final class CountEvents {
     private static final int BATCH_EVENTS = 500;

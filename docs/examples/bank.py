@@ -86,34 +86,31 @@ def append(*arguments: str | int) -> dict[str, Any]:
     return as_dict(client.execute_command("EAPPEND", *arguments))
 
 
+ADD_TO_BALANCE = """
+INSERT INTO balances VALUES (?, ?) ON CONFLICT (stream) DO UPDATE SET balance = balance + excluded.balance
+"""
+
+
 def open_read_model() -> sqlite3.Connection:
     db = sqlite3.connect("balances.db")
     db.execute("CREATE TABLE IF NOT EXISTS balances (stream TEXT PRIMARY KEY, balance INTEGER)")
-    db.execute("CREATE TABLE IF NOT EXISTS checkpoints (partition_id INTEGER PRIMARY KEY, next INTEGER)")
+    db.execute("CREATE TABLE IF NOT EXISTS checkpoint AS SELECT '' AS token")
     return db
 
 
 def catch_up(db: sqlite3.Connection) -> int:
-    partitions = range(as_dict(client.execute_command("HELLO"))["num_partitions"])
     applied = 0
     while True:
-        with db:  # One transaction stores the balances and the checkpoints.
+        with db:  # One transaction stores the balances and the token.
             db.execute("BEGIN IMMEDIATE")
-            checkpoints = dict(db.execute("SELECT partition_id, next FROM checkpoints"))
-            starts = [checkpoints.get(partition, 0) for partition in partitions]
-            reply = client.execute_command("EPREAD", "STREAMPREFIX", "account-", "PARTITIONS", *partitions, *starts)
-            pages = [as_dict(dict(reply)[str(partition)]) for partition in partitions]
-            if [page["next"] for page in pages] == starts:
-                return applied
-            for partition, page in enumerate(pages):
-                for event in map(as_dict, page["events"]):
-                    db.execute(
-                        "INSERT INTO balances VALUES (?, ?)"
-                        " ON CONFLICT (stream) DO UPDATE SET balance = balance + excluded.balance",
-                        (event["stream_id"], balance_change(event)),
-                    )
-                    applied += 1
-                db.execute("REPLACE INTO checkpoints VALUES (?, ?)", (partition, page["next"]))
+            (token,) = db.execute("SELECT token FROM checkpoint").fetchone()
+            page = as_dict(client.execute_command("EFEED", "AFTER", token, "STREAMPREFIX", "account-"))
+            for event in map(as_dict, page["events"]):
+                db.execute(ADD_TO_BALANCE, (event["stream_id"], balance_change(event)))
+            db.execute("UPDATE checkpoint SET token = ?", (page["token"],))
+        applied += len(page["events"])
+        if page["caught_up"]:
+            return applied
 
 
 def print_balances() -> None:

@@ -1,82 +1,44 @@
-"""Counts all events by name, with SUBSCRIBE through redis-py. Checkpoints and counts are in one file, so the process
-can be killed and restarted at any time.
+"""Counts all events by name, with EFEED through redis-py.
+
+The counts and the token are in one file, so the process can be killed and restarted at any time.
 
     pip install redis
-    python count_events.py counts.txt [port]
+    python count_events.py counts.json [port]
 """
 
 import json
-import os
 import sys
 import time
+from pathlib import Path
+from typing import Any
 
-import redis
-
-
-class Counts:
-    """How often each event name came, and for each partition the sequence that has not been counted yet."""
-
-    def __init__(self, path):
-        self.path = path
-        self.positions = {}
-        self.by_name = {}
-        if os.path.exists(path):
-            with open(path, encoding="utf-8") as file:
-                for line in file:
-                    kind, a, b = line.rstrip("\n").split(" ", 2)
-                    if kind == "position":
-                        self.positions[int(a)] = int(b)
-                    else:
-                        self.by_name[b] = int(a)
-
-    def add(self, event):
-        partition, sequence = event["partition_id"], event["partition_sequence"]
-        if sequence < self.positions.get(partition, 0):
-            return  # redis-py reconnected and subscribed from the original checkpoint
-        self.positions[partition] = sequence + 1
-        self.by_name[event["event_name"]] = self.by_name.get(event["event_name"], 0) + 1
-
-    def save(self):
-        """Positions and counts together, or neither: that is what makes a restart exact."""
-        with open(self.path + ".new", "w", encoding="utf-8") as file:
-            file.writelines(f"position {p} {n}\n" for p, n in self.positions.items())
-            file.writelines(f"count {n} {name}\n" for name, n in self.by_name.items())
-            file.flush()
-            os.fsync(file.fileno())
-        os.replace(self.path + ".new", self.path)
-        print(sum(self.by_name.values()), "events counted", flush=True)
+import redis  # type: ignore[import-not-found, unused-ignore]
 
 
-def follow(path, port):
-    counts = Counts(path)
-    with redis.Redis(port=port, protocol=2) as client:
-        hello = client.execute_command("HELLO", "2")
-        partitions = dict(zip(hello[::2], hello[1::2]))[b"num_partitions"]
-        with client.pubsub(ignore_subscribe_messages=True) as pubsub:
-            pubsub.subscribe(
-                *(f"sierra:partition:{p}?from={counts.positions.get(p, 0)}" for p in range(partitions))
-            )
-            unsaved = 0
-            while True:
-                message = pubsub.get_message(timeout=0 if unsaved else 1)
-                if message is not None:
-                    event = json.loads(message["data"])
-                    if "error" in event:
-                        raise redis.ConnectionError(event["error"])
-                    counts.add(event)
-                    unsaved += 1
-                if unsaved and (message is None or unsaved == 500):
-                    counts.save()
-                    unsaved = 0
-
-
-def main():
+def next_page(client: Any, token: str) -> Any:
+    """Retries until the server returns a page. Exits on DIVERGED, which no retry can fix."""
     while True:
         try:
-            follow(sys.argv[1], int(sys.argv[2]) if len(sys.argv) > 2 else 9090)
-        except (redis.ConnectionError, redis.TimeoutError) as problem:
-            print("connecting again:", problem, flush=True)
+            return json.loads(client.execute_command("EFEED", "AFTER", token, "BLOCK", 1000, "FORMAT", "JSON"))
+        except redis.RedisError as error:
+            if str(error).startswith("DIVERGED"):
+                sys.exit(str(error))
+            print("retrying:", error, file=sys.stderr)
             time.sleep(1)
 
 
-main()
+def count_events(client: Any, file: Path) -> None:
+    state = json.loads(file.read_text()) if file.exists() else {"token": "", "counts": {}}
+    while True:
+        page = next_page(client, state["token"])
+        for event in page["events"]:
+            name = event["event_name"]
+            state["counts"][name] = state["counts"].get(name, 0) + 1
+        state["token"] = page["token"]
+        Path(f"{file}.new").write_text(json.dumps(state))
+        Path(f"{file}.new").replace(file)  # stores the counts and the token atomically
+
+
+if __name__ == "__main__":
+    port = int(sys.argv[2]) if len(sys.argv) > 2 else 9090
+    count_events(redis.Redis(host="127.0.0.1", port=port, socket_timeout=15), Path(sys.argv[1]))

@@ -1,7 +1,7 @@
 #!/bin/sh
-# Runs the four examples side by side while events are appended, kills them (-9) again and again and the server
-# once, and compares what they counted with what the store exports. Needs redis-cli, a JDK 25, Maven, Python 3 and
-# Node.js 20; fetches redis-py, node-redis and Lettuce.
+# Runs the five event counters side by side while events are appended, kills them (-9) again and again and the server
+# once, and compares what they counted with what the store exports. Needs redis-cli, jq, a JDK 25, Python 3, Node.js 20
+# and Go; fetches redis-py, node-redis, go-redis and Lettuce.
 #
 #   docs/examples/run-all.sh [work directory] [port]
 set -eu
@@ -9,6 +9,7 @@ examples=$(cd "$(dirname "$0")" && pwd)
 root=$(cd "$examples/../.." && pwd)
 work=${1:-$(mktemp -d)}
 port=${2:-9399}
+counters="shell python javascript go java"
 writers=4
 rounds=${ROUNDS:-30} # of 25 events, for each writer
 mkdir -p "$work"
@@ -56,11 +57,12 @@ start() {
     shell) set -- shell "$examples/count-events.sh" ;;
     python) set -- python venv/bin/python "$examples/count_events.py" ;;
     javascript) set -- javascript node count-events.mjs ;;
+    go) set -- go ./count-events ;;
     java) set -- java java -cp 'lib/*' "$examples/CountEvents.java" ;;
   esac
   name=$1
   shift
-  timeout 1200 "$@" "$name.txt" "$port" >>"$name.out" 2>&1 &
+  timeout 1200 "$@" "$name.state" "$port" >>"$name.out" 2>&1 &
   eval "pid_$name=$!"
 }
 
@@ -71,10 +73,19 @@ kill_9() {
   wait "$parent" 2>/dev/null || true
 }
 
-counted() { awk '$1 == "count" { sum += $2 } END { print sum + 0 }' "$1.txt" 2>/dev/null || echo 0; }
+# Prints the line "count <number> <event name>" for each name that an example has stored.
+counts() {
+  [ -f "$1.state" ] || return 0
+  case $1 in
+    java) grep '^count' java.state ;;
+    *) jq -r '.counts | to_entries[] | "count \(.value) \(.key)"' "$1.state" ;;
+  esac
+}
+
+counted() { counts "$1" | awk '{ sum += $2 } END { print sum + 0 }'; }
 
 finish() {
-  for name in shell python javascript java; do
+  for name in $counters; do
     eval "parent=\${pid_$name:-}"
     [ -z "$parent" ] || kill "$parent" 2>/dev/null || true
   done
@@ -85,8 +96,10 @@ trap finish EXIT
 say "libraries, in $work"
 [ -d venv ] || python3 -m venv venv
 venv/bin/pip install -q redis
-cp "$examples/count-events.mjs" "$examples/pom.xml" .
+cp "$examples/count-events.mjs" "$examples/count-events.go" "$examples/pom.xml" .
 npm install --silent --no-audit --no-fund redis
+[ -f go.mod ] || { go mod init examples && go mod tidy; } 2>go.log
+go build count-events.go
 [ -d lib ] || "$root/mvnw" -q -f pom.xml package
 
 start_server
@@ -96,12 +109,12 @@ for writer in $(seq $writers); do
   write "$writer" &
   writing="$writing $!"
 done
-for name in shell python javascript java; do start $name; done
+for name in $counters; do start $name; done
 
 kills=0
 while kill -0 $writing 2>/dev/null; do
   sleep 3
-  for name in shell python javascript java; do
+  for name in $counters; do
     kill_9 $name
     kills=$((kills + 1))
     say "killed $name, which has stored $(counted $name) of $(events)"
@@ -119,7 +132,7 @@ total=$((writers * rounds * 25))
 say "all is written: $(events) events of $total; $kills kills"
 
 failed=0
-for name in shell python javascript java; do
+for name in $counters; do
   waited=0
   until [ "$(counted $name)" -ge $total ] || [ $waited = 60 ]; do sleep 1; waited=$((waited + 1)); done
 done
@@ -127,10 +140,10 @@ sleep 2
 "$root/bin/sierradb" export --address "127.0.0.1:$port" --output all.jsonl
 sed 's/^{"stream":"[^"]*","name":"\([^"]*\)".*/\1/' all.jsonl | sort | uniq -c | awk '{ print "count", $1, $2 }' | sort >exported.txt
 cat exported.txt
-for name in shell python javascript java; do
-  grep '^count' $name.txt | sort >$name.counts
+for name in $counters; do
+  counts $name | sort >$name.counts
   if cmp -s exported.txt $name.counts; then
-    say "$name has counted each event once; its last words: $(tail -n 1 $name.out)"
+    say "$name has counted each event once"
   else
     say "$name is WRONG:"
     cat $name.counts

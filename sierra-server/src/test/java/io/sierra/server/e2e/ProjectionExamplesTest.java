@@ -2,6 +2,8 @@ package io.sierra.server.e2e;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import com.fasterxml.jackson.databind.ObjectMapper;
+import io.sierra.server.testing.ProgramAssumptions;
 import io.sierra.server.testing.RealServer;
 import io.sierra.server.testing.RespClient;
 import io.sierra.server.testing.RespReply;
@@ -29,8 +31,8 @@ import org.junit.jupiter.api.Timeout.ThreadMode;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * Runs the examples of docs/develop/read-models.md that need only redis-cli. Each must count every
- * event exactly once, although it is killed and restarted under load. {@code
+ * Runs the examples of docs/develop/read-models.md that need only redis-cli and jq. Each must count
+ * every event exactly once, although it is killed and restarted under load. {@code
  * docs/examples/run-all.sh} runs the same check on all examples.
  */
 @Timeout(value = 180, threadMode = ThreadMode.SEPARATE_THREAD)
@@ -50,6 +52,7 @@ class ProjectionExamplesTest {
     @Test
     void shellExample_countsEachEventOnce() throws Exception {
         RedisCli.assumeInstalled();
+        ProgramAssumptions.assumeInstalled("jq", "the shell example");
         run("sh", EXAMPLES.resolve("count-events.sh").toString());
     }
 
@@ -66,7 +69,7 @@ class ProjectionExamplesTest {
     private void run(String... example) throws Exception {
         try (RealServer server = new RealServer()) {
             List<String> command = new ArrayList<>(List.of(example));
-            Path state = directory.resolve("counts.txt");
+            Path state = directory.resolve("counts");
             command.add(state.toString());
             command.add(Integer.toString(server.address().getPort()));
 
@@ -114,15 +117,19 @@ class ProjectionExamplesTest {
         }
     }
 
+    /** Reads the JSON file of the shell example, or the lines of the Java example. */
     private static Map<String, Long> countsIn(Path state) throws IOException {
         Map<String, Long> counts = new TreeMap<>();
-        if (Files.exists(state)) {
-            for (String line : Files.readAllLines(state)) {
-                if (line.startsWith("count ")) {
-                    String[] words = line.split(" ", 3);
-                    counts.put(words[2], Long.valueOf(words[1]));
-                }
+        String text = Files.exists(state) ? Files.readString(state) : "";
+        if (text.startsWith("{")) {
+            for (var count : new ObjectMapper().readTree(text).required("counts").properties()) {
+                counts.put(count.getKey(), count.getValue().longValue());
             }
+        } else {
+            text.lines()
+                    .filter(line -> line.startsWith("count "))
+                    .map(line -> line.split(" ", 3))
+                    .forEach(words -> counts.put(words[2], Long.valueOf(words[1])));
         }
         return counts;
     }
@@ -152,8 +159,7 @@ class ProjectionExamplesTest {
 
         BackgroundAppender(InetSocketAddress server) throws IOException {
             client = new RespClient(server);
-            // Writes to $pending-jobs, which polls return and subscriptions skip. Neither counts
-            // it.
+            // Writes to $pending-jobs, which the examples must not count.
             assertThat(client.call("XGROUP", "CREATE", "jobs", "workers", "0", "MKSTREAM"))
                     .startsWith("+OK");
             thread.start();
