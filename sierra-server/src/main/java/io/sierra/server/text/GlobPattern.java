@@ -1,59 +1,55 @@
 package io.sierra.server.text;
 
 import java.nio.charset.StandardCharsets;
-import java.util.ArrayList;
 import java.util.Arrays;
-import java.util.List;
 
 /**
  * A Redis glob pattern: {@code *} matches any text, {@code ?} one character, {@code [a-z]} and
  * {@code [^a-z]} a character class, and a backslash escapes the next character. Matching takes at
- * most pattern length times text length steps, and allocates nothing.
+ * most pattern length times text length steps, and allocates nothing. The pattern is interpreted,
+ * not compiled, so it takes no more memory than its text.
  */
 public final class GlobPattern {
     private static final int CONTINUATION_BITS = 6;
     private static final int CONTINUATION_MASK = 0x3F;
 
-    private final List<Element> elements;
+    /** Longer than any stream id, so a longer prefix would select no fewer streams. */
+    private static final int MAX_LITERAL_START_LENGTH = 256;
+
+    private static final String SPECIAL = "*?[\\";
+    private static final int NO_MATCH = -1;
+
+    private final String pattern;
     private final byte[] literalStart;
 
-    private sealed interface Element {
-        /** Matches any text, including the empty text. */
-        record AnyText() implements Element {}
+    /** True if the pattern is {@link #literalStart} followed only by stars. */
+    private final boolean isPrefix;
 
-        record OneCharacter(CharacterClass characters) implements Element {}
+    private GlobPattern(String pattern) {
+        this.pattern = pattern;
+        int end = 0;
+        while (end < Math.min(pattern.length(), MAX_LITERAL_START_LENGTH)
+                && SPECIAL.indexOf(pattern.charAt(end)) < 0) {
+            end = after(end);
+        }
+        this.literalStart = pattern.substring(0, end).getBytes(StandardCharsets.UTF_8);
+        this.isPrefix = isAt(end, '*') && afterStars(end) == pattern.length();
     }
 
-    private interface CharacterClass {
-        boolean contains(int codePoint);
-    }
-
-    /** Code points from {@code first} to {@code last}, both inclusive. */
-    private record Span(int first, int last) {}
-
-    private GlobPattern(List<Element> elements, String literalStart) {
-        this.elements = List.copyOf(elements);
-        this.literalStart = literalStart.getBytes(StandardCharsets.UTF_8);
-    }
-
-    /** Compiles a pattern. Every text is valid: an unclosed bracket extends to the end. */
+    /** Creates a pattern. Every text is valid: an unclosed bracket extends to the end. */
     public static GlobPattern of(String pattern) {
-        String literalStart = pattern.split("[*?\\[\\\\]", 2)[0];
-        return new GlobPattern(
-                new PatternParser(pattern.codePoints().toArray()).elements(), literalStart);
+        return new GlobPattern(pattern);
     }
 
-    /** Returns the UTF-8 prefix that all matches share. Callers must not modify the array. */
+    /** Returns a UTF-8 prefix that all matches share. Callers must not modify the array. */
     public byte[] literalStart() {
         return literalStart;
     }
 
     /** Returns true if this is a {@code literal*} pattern matching all texts with this prefix. */
     public boolean matchesAll(byte[] prefix) {
-        int literals = (int) new String(literalStart, StandardCharsets.UTF_8).codePoints().count();
         int length = literalStart.length;
-        return elements.size() == literals + 1
-                && isAnyText(literals)
+        return isPrefix
                 && prefix.length >= length
                 && Arrays.equals(prefix, 0, length, literalStart, 0, length);
     }
@@ -65,39 +61,81 @@ public final class GlobPattern {
 
     /** Returns true if the UTF-8 text in the first {@code length} bytes matches as a whole. */
     public boolean matches(byte[] utf8, int length) {
-        int element = 0;
+        int index = 0;
         int position = 0;
-        int star = -1;
+        int starEnd = NO_MATCH;
         int starPosition = 0;
         while (position < length) {
-            boolean isStar = element < elements.size() && isAnyText(element);
-            if (isStar) {
-                star = element++;
+            if (isAt(index, '*')) {
+                index = afterStars(index);
+                starEnd = index;
                 starPosition = position;
-            } else if (element < elements.size() && accepts(element, utf8, position, length)) {
-                element++;
+                continue;
+            }
+            index = accept(index, codePoint(utf8, position, length));
+            if (index != NO_MATCH) {
                 position = next(utf8, position, length);
-            } else if (star >= 0) {
-                element = star + 1;
+            } else if (starEnd != NO_MATCH) {
+                index = starEnd;
                 starPosition = next(utf8, starPosition, length);
                 position = starPosition;
             } else {
                 return false;
             }
         }
-        while (element < elements.size() && isAnyText(element)) {
-            element++;
+        return afterStars(index) == pattern.length();
+    }
+
+    /** Returns the end of the pattern element at {@code index} if it accepts the character. */
+    private int accept(int index, int codePoint) {
+        if (index == pattern.length()) {
+            return NO_MATCH;
         }
-        return element == elements.size();
+        if (isAt(index, '[')) {
+            return acceptOneOf(index + 1, codePoint);
+        }
+        int literal = unescaped(index);
+        return isAt(index, '?') || pattern.codePointAt(literal) == codePoint
+                ? after(literal)
+                : NO_MATCH;
     }
 
-    private boolean isAnyText(int element) {
-        return elements.get(element) instanceof Element.AnyText;
+    private int acceptOneOf(int start, int codePoint) {
+        boolean isNegated = isAt(start, '^');
+        boolean isIn = false;
+        int index = isNegated ? start + 1 : start;
+        while (index < pattern.length() && !isAt(index, ']')) {
+            int first = pattern.codePointAt(unescaped(index));
+            int last = first;
+            index = after(unescaped(index));
+            if (index + 1 < pattern.length() && isAt(index, '-') && !isAt(index + 1, ']')) {
+                last = pattern.codePointAt(unescaped(index + 1));
+                index = after(unescaped(index + 1));
+            }
+            isIn |= Math.min(first, last) <= codePoint && codePoint <= Math.max(first, last);
+        }
+        return isIn == isNegated ? NO_MATCH : Math.min(index + 1, pattern.length());
     }
 
-    private boolean accepts(int element, byte[] utf8, int position, int length) {
-        return elements.get(element) instanceof Element.OneCharacter(CharacterClass characters)
-                && characters.contains(codePoint(utf8, position, length));
+    /** Skips a backslash at {@code index}. A trailing backslash stands for itself. */
+    private int unescaped(int index) {
+        return isAt(index, '\\') && index + 1 < pattern.length() ? index + 1 : index;
+    }
+
+    private boolean isAt(int index, char wanted) {
+        return index < pattern.length() && pattern.charAt(index) == wanted;
+    }
+
+    private int after(int index) {
+        return index + Character.charCount(pattern.codePointAt(index));
+    }
+
+    private int afterStars(int index) {
+        int end = index;
+        while (isAt(end, '*')) {
+            end++;
+        }
+        return end;
     }
 
     /** Returns the offset of the character after the character at {@code position}. */
@@ -124,92 +162,5 @@ public final class GlobPattern {
 
     private static boolean isContinuation(byte b) {
         return (b & ~CONTINUATION_MASK) == (byte) 0x80;
-    }
-
-    private static final class PatternParser {
-        private final int[] pattern;
-        private final List<Element> elements = new ArrayList<>();
-        private int position;
-
-        PatternParser(int[] pattern) {
-            this.pattern = pattern;
-        }
-
-        List<Element> elements() {
-            while (position < pattern.length) {
-                int next = pattern[position++];
-                switch (next) {
-                    case '*' -> addAnyText();
-                    case '?' -> add(_ -> true);
-                    case '[' -> add(oneOf());
-                    case '\\' -> add(exactly(escaped(next)));
-                    default -> add(exactly(next));
-                }
-            }
-            return elements;
-        }
-
-        private void addAnyText() {
-            boolean isRepeated =
-                    !elements.isEmpty() && elements.getLast() instanceof Element.AnyText;
-            if (!isRepeated) {
-                elements.add(new Element.AnyText());
-            }
-        }
-
-        private void add(CharacterClass characters) {
-            elements.add(new Element.OneCharacter(characters));
-        }
-
-        private static CharacterClass exactly(int wanted) {
-            return codePoint -> codePoint == wanted;
-        }
-
-        /** Consumes the character after a backslash. A trailing backslash stands for itself. */
-        private int escaped(int backslash) {
-            return position < pattern.length ? pattern[position++] : backslash;
-        }
-
-        private CharacterClass oneOf() {
-            boolean isNegated = position < pattern.length && pattern[position] == '^';
-            if (isNegated) {
-                position++;
-            }
-            List<Span> spans = new ArrayList<>();
-            while (position < pattern.length && pattern[position] != ']') {
-                spans.add(span());
-            }
-            position++;
-            return codePoint -> isIn(spans, codePoint) != isNegated;
-        }
-
-        private Span span() {
-            int first = member();
-            boolean isRange =
-                    position + 1 < pattern.length
-                            && pattern[position] == '-'
-                            && pattern[position + 1] != ']';
-            if (!isRange) {
-                return new Span(first, first);
-            }
-            position++;
-            int last = member();
-            return new Span(Math.min(first, last), Math.max(first, last));
-        }
-
-        private int member() {
-            int next = pattern[position++];
-            return next == '\\' ? escaped(next) : next;
-        }
-
-        private static boolean isIn(List<Span> spans, int codePoint) {
-            for (int i = 0; i < spans.size(); i++) {
-                Span span = spans.get(i);
-                if (span.first <= codePoint && codePoint <= span.last) {
-                    return true;
-                }
-            }
-            return false;
-        }
     }
 }
