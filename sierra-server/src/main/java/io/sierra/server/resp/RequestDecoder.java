@@ -175,7 +175,9 @@ public final class RequestDecoder {
         byte[] line = new byte[lineFeed - in.readerIndex()];
         in.readBytes(line).skipBytes(1);
         scanned = 0;
-        finished = InlineCommandParser.parse(line);
+        Arguments parsed = InlineCommandParser.parse(line);
+        finished = parsed;
+        finishedBytes = parsed == null ? 0 : parsed.heldBytes();
         return true;
     }
 

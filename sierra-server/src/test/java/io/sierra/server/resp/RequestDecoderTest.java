@@ -43,6 +43,18 @@ class RequestDecoderTest {
         assertThat(driver.isInsideRequest()).isFalse();
     }
 
+    @Test
+    void inlineRequest_doesNotInheritTheSizeOfThePreviousRequest() throws ProtocolException {
+        RequestDecoder decoder = new RequestDecoder(RespLimits.DEFAULT);
+        String requests = "*1\r\n$5000\r\n" + "x".repeat(5000) + "\r\nPING\r\n";
+        ByteBuf bytes = Unpooled.copiedBuffer(requests, StandardCharsets.US_ASCII);
+
+        assertThat(decoder.decode(bytes)).isNotNull();
+        assertThat(decoder.finishedBytes()).isGreaterThan(5000);
+        assertThat(decoder.decode(bytes)).isNotNull();
+        assertThat(decoder.finishedBytes()).isBetween(4L, 200L);
+    }
+
     /** Idle connections must not keep their last request in memory, which may hold a password. */
     @Test
     void decode_doesNotRetainTheReturnedRequest() throws Exception {
