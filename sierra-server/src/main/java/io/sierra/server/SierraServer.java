@@ -114,7 +114,12 @@ public final class SierraServer implements AutoCloseable {
                         stateBudget);
         ClientListener listener =
                 ClientListener.start(
-                        node, options, Access.open(node, access, table), metrics, commands, tls);
+                        node,
+                        options,
+                        Access.open(node, access, table, stateBudget),
+                        metrics,
+                        commands,
+                        tls);
         port.set(listener.localAddress().getPort());
         // Without a warm-up, the first INFO would block an event loop for about 200 ms.
         Thread.ofPlatform().daemon().name("sierra-warm-up").start(info::warmUp);

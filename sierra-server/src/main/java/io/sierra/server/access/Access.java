@@ -4,6 +4,7 @@ import io.sierra.cluster.Node;
 import io.sierra.cluster.subscription.EventFilter;
 import io.sierra.protocol.id.OwnStreams;
 import io.sierra.protocol.id.StreamId;
+import io.sierra.server.internal.StateBudget;
 import io.sierra.server.spec.CommandTable;
 import io.sierra.storage.Features;
 import java.io.IOException;
@@ -47,12 +48,13 @@ public final class Access implements AutoCloseable {
 
     private final Node node;
 
-    private Access(Node node, AccessOptions options, CommandTable table) throws IOException {
+    private Access(Node node, AccessOptions options, CommandTable table, StateBudget budget)
+            throws IOException {
         this.node = node;
         isProtected = options.isProtected();
         commands = new CommandCatalog(table);
         preLoadPermissions = preLoadPermissionsOf(commands);
-        accounts = new Accounts(User.initialDefault(commands));
+        accounts = new Accounts(User.initialDefault(commands), budget);
         if (options.usersFile() == null) {
             stored =
                     new StreamUserStore(
@@ -72,7 +74,14 @@ public final class Access implements AutoCloseable {
     /** Opens a node's user accounts. Throws, with the location, if the users file is invalid. */
     public static Access open(Node node, AccessOptions options, CommandTable table)
             throws IOException {
-        return new Access(node, options, table);
+        return open(node, options, table, new StateBudget(Long.MAX_VALUE));
+    }
+
+    /** Also takes the budget that limits the users. Not public API. */
+    public static Access open(
+            Node node, AccessOptions options, CommandTable table, StateBudget budget)
+            throws IOException {
+        return new Access(node, options, table, budget);
     }
 
     private static CommandRights preLoadPermissionsOf(CommandCatalog commands) {
@@ -152,6 +161,7 @@ public final class Access implements AutoCloseable {
         if (name.isEmpty() || name.chars().anyMatch(c -> c <= ' ' || c == 0x7f)) {
             throw new RuleException("Usernames can't contain spaces or null characters");
         }
+        accounts.memory().requireRoomFor(rules);
         store.change(name, rules);
     }
 

@@ -1,5 +1,6 @@
 package io.sierra.server.access;
 
+import io.sierra.server.internal.StateBudget;
 import io.sierra.storage.concurrent.Published;
 import java.util.Collection;
 import java.util.HashSet;
@@ -13,10 +14,16 @@ import org.jspecify.annotations.Nullable;
 public final class Accounts {
     private final Map<String, Account> accounts = new ConcurrentSkipListMap<>();
     private final Account everybody;
+    private final UserMemory memory;
     @Published private volatile Consumer<Set<Account>> listener = _ -> {};
 
     /** Creates a registry with only {@code defaultUser}, which always exists. */
     Accounts(User defaultUser) {
+        this(defaultUser, new StateBudget(Long.MAX_VALUE));
+    }
+
+    Accounts(User defaultUser, StateBudget budget) {
+        memory = new UserMemory(budget);
         everybody = new Account(defaultUser);
         accounts.put(everybody.name(), everybody);
     }
@@ -28,6 +35,10 @@ public final class Accounts {
 
     public @Nullable Account find(String name) {
         return accounts.get(name);
+    }
+
+    UserMemory memory() {
+        return memory;
     }
 
     public Collection<Account> all() {
@@ -49,6 +60,7 @@ public final class Accounts {
      * {@link UserStore} calls this method, and never concurrently.
      */
     void replace(Map<String, User> users) {
+        memory.update(users.values());
         Set<Account> changed = new HashSet<>(accounts.values());
         changed.removeIf(account -> users.containsKey(account.name()));
         for (Account deleted : changed) {

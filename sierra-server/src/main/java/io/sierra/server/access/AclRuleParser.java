@@ -93,7 +93,7 @@ final class AclRuleParser {
         }
         String rest = text.substring(1);
         return switch (text.charAt(0)) {
-            case '>' -> addPassword(user, PasswordHash.of(passwordIn(rule)));
+            case '>' -> addPassword(user, hashOf(passwordIn(rule)));
             case '#' -> addPassword(user, hashIn(rest));
             case '<' -> removePassword(user, hash -> hash.matches(passwordIn(rule)));
             case '!' -> removePassword(user, hashIn(rest)::equals);
@@ -108,6 +108,14 @@ final class AclRuleParser {
 
     private static byte[] passwordIn(byte[] rule) {
         return Arrays.copyOfRange(rule, 1, rule.length);
+    }
+
+    private static PasswordHash hashOf(byte[] password) throws RuleException {
+        if (password.length > Logins.MAX_PASSWORD_BYTES) {
+            throw new RuleException(
+                    "A password can have at most " + Logins.MAX_PASSWORD_BYTES + " bytes");
+        }
+        return PasswordHash.of(password);
     }
 
     private static PasswordHash hashIn(String text) throws RuleException {

@@ -36,7 +36,8 @@ final class FileUserStore implements UserStore {
     @Override
     public synchronized void change(String name, List<byte[]> changes) throws RuleException {
         Map<String, User> users = users();
-        users.put(name, rules.apply(users.getOrDefault(name, User.blank(name)), changes));
+        User changed = rules.apply(users.getOrDefault(name, User.blank(name)), changes);
+        users.put(name, accounts.memory().admit(users.get(name), changed));
         accounts.replace(users);
     }
 

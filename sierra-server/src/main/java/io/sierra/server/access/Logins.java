@@ -35,6 +35,9 @@ public final class Logins implements AutoCloseable {
     /** Minimum interval between log lines about rate-limited logins, which could fill the disk. */
     private static final long LOG_INTERVAL_NANOS = TimeUnit.SECONDS.toNanos(1);
 
+    /** An attempt holds its password while it waits, even after its connection has closed. */
+    static final int MAX_PASSWORD_BYTES = 64 << 10;
+
     /** Size at which each of the two result caches is cleared. */
     private static final int MAX_CACHE_SIZE = 10_000;
 
@@ -81,6 +84,12 @@ public final class Logins implements AutoCloseable {
         Account account = accounts.find(name);
         if (account != null && account.user().isOpen()) {
             receiver.accept(new Outcome.LoggedIn(account));
+            return;
+        }
+        if (password.length > MAX_PASSWORD_BYTES
+                || (account == null && name.length() > MAX_PASSWORD_BYTES)) {
+            logRateLimited(address, name, "the user name or password is too long");
+            receiver.accept(new Outcome.Refused());
             return;
         }
         String clientKey = LoginRateLimiter.clientKey(address, account == null ? "" : name);

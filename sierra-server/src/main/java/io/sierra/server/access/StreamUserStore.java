@@ -291,10 +291,11 @@ final class StreamUserStore implements UserStore {
                         SET,
                         () -> {
                             User user = users.getOrDefault(name, User.blank(name));
-                            return (defaultPassword != null && name.equals(User.DEFAULT)
+                            User changed =
+                                    defaultPassword != null && name.equals(User.DEFAULT)
                                             ? changeWithPassword(user, changes, defaultPassword)
-                                            : rules.apply(user, changes))
-                                    .line();
+                                            : rules.apply(user, changes);
+                            return accounts.memory().admit(users.get(name), changed).line();
                         });
     }
 

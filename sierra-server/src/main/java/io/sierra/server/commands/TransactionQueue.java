@@ -125,6 +125,10 @@ final class TransactionQueue {
             add(append);
         }
         heldBytes += queued.words().heldBytes();
+        if (!(queued.request() instanceof Request.Append)) {
+            heldBytes +=
+                    queued.words().lengthBytes(); // parsed values, such as patterns, are copies
+        }
         commands.add(queued);
     }
 

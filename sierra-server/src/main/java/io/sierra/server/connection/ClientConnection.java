@@ -68,6 +68,7 @@ public final class ClientConnection extends ChannelInboundHandlerAdapter {
     private final ReadSequencer sequencer;
     private final ReadDispatcher reads;
     private final InFlightLimiter inFlight;
+    private long queuedCommandBytes;
     private final RequestHandler handler;
     private final MemoryBudget.ConnectionUsage memory;
     private final OutputBufferMonitor unsent;
@@ -157,6 +158,11 @@ public final class ClientConnection extends ChannelInboundHandlerAdapter {
     /** Returns the memory used by the most recently decoded request. */
     public long requestBytes() {
         return input.takenBytes();
+    }
+
+    /** Like {@link #requestBytes}, but during EXEC for the queued command that is running. */
+    long commandBytes() {
+        return queuedCommandBytes > 0 ? queuedCommandBytes : requestBytes();
     }
 
     /**
@@ -284,7 +290,7 @@ public final class ClientConnection extends ChannelInboundHandlerAdapter {
         if (asksLeader) {
             read.hold();
         }
-        inFlight.add(0);
+        inFlight.add(read.requestBytes());
         replies.add(read);
         reads.onRead(read, isSinglePartition ? visibleEnd(partitionId, hidden) : 0);
         if (asksLeader) {
@@ -362,7 +368,7 @@ public final class ClientConnection extends ChannelInboundHandlerAdapter {
             onPieceDone(read);
             return;
         }
-        inFlight.remove(0);
+        inFlight.remove(read.requestBytes());
         Frames encoded = read.reply();
         reads.onDone(read, encoded == null ? 0 : encoded.heldBytes());
         onEncoded(read);
@@ -653,6 +659,7 @@ public final class ClientConnection extends ChannelInboundHandlerAdapter {
      * @param afterStoring true if the transaction's events are committed
      */
     public void onQueuedCommand(@Nullable Arguments request, boolean afterStoring) {
+        queuedCommandBytes = request == null ? 0 : request.heldBytes();
         isTransactionCommitted = afterStoring;
         if (request == null) {
             slowLogRecorder.end();

@@ -15,12 +15,16 @@ import org.slf4j.LoggerFactory;
 final class PendingRead extends EncodedReply {
     private static final long[] NO_ENDS = {};
 
+    /** A read holds its arguments for the slow log, and the values parsed from them. */
+    private static final int REQUEST_COPIES = 2;
+
     private static final Logger LOG = LoggerFactory.getLogger(PendingRead.class);
 
     /** The requested read, or the read of the next piece of its reply. */
     private Read request;
 
     private final int partitionId;
+    private final long requestBytes;
     private final @Nullable User limits;
     private final boolean isTransactionCommitted;
     private long[] ends = NO_ENDS;
@@ -39,12 +43,18 @@ final class PendingRead extends EncodedReply {
         super(connection, command, /* isTimed= */ true);
         this.request = request;
         this.partitionId = partitionId;
+        this.requestBytes = REQUEST_COPIES * connection.commandBytes();
         this.limits = connection.access().limits();
         this.isTransactionCommitted = connection.isTransactionCommitted();
     }
 
     Read read() {
         return request;
+    }
+
+    /** Returns the memory that the request holds until the read is done. */
+    long requestBytes() {
+        return requestBytes;
     }
 
     /** Returns the requesting user if the user's read permissions are restricted, or else null. */

@@ -27,11 +27,19 @@ public final class SlowLog {
     private static final int MAX_ARGUMENTS = 32;
     private static final int MAX_ARGUMENT_BYTES = 128;
 
+    /** The entries may use 1/64 of the heap, even if the configured length allows more. */
+    private static final int HEAP_DIVISOR = 64;
+
+    private static final int ENTRY_BYTES = 200;
+    private static final int ARGUMENT_BYTES = 24;
+
     private final Clock clock;
+    private final long maxBytes;
     private final Deque<Entry> entries = new ArrayDeque<>();
     @Published private volatile long slowerThanMicros;
     @Published private volatile int maxLength;
     private long nextId;
+    private long heldBytes;
 
     /**
      * A logged command.
@@ -52,6 +60,11 @@ public final class SlowLog {
 
     /** Creates an empty log; see {@link #slowerThanMicros(long)} and {@link #maxLength(int)}. */
     public SlowLog(Clock clock, long slowerThanMicros, int maxLength) {
+        this(clock, slowerThanMicros, maxLength, Runtime.getRuntime().maxMemory() / HEAP_DIVISOR);
+    }
+
+    SlowLog(Clock clock, long slowerThanMicros, int maxLength, long maxBytes) {
+        this.maxBytes = maxBytes;
         this.clock = clock;
         slowerThanMicros(slowerThanMicros);
         maxLength(maxLength);
@@ -84,6 +97,7 @@ public final class SlowLog {
                         cut(shownOf(request)),
                         clientAddress,
                         clientName));
+        heldBytes += bytesOf(entries.getFirst());
         trim();
     }
 
@@ -97,6 +111,7 @@ public final class SlowLog {
 
     public synchronized void reset() {
         entries.clear();
+        heldBytes = 0;
     }
 
     public long slowerThanMicros() {
@@ -119,9 +134,17 @@ public final class SlowLog {
     }
 
     private void trim() {
-        while (entries.size() > maxLength) {
-            entries.removeLast();
+        while (entries.size() > maxLength || heldBytes > maxBytes) {
+            heldBytes -= bytesOf(entries.removeLast());
         }
+    }
+
+    private static long bytesOf(Entry entry) {
+        long bytes = ENTRY_BYTES + entry.clientName().length();
+        for (byte[] argument : entry.arguments()) {
+            bytes += ARGUMENT_BYTES + argument.length;
+        }
+        return bytes;
     }
 
     private static List<byte[]> cut(Arguments request) {

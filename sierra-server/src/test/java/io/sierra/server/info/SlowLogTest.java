@@ -2,13 +2,17 @@ package io.sierra.server.info;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.netty.buffer.Unpooled;
 import io.sierra.server.resp.Arguments;
+import io.sierra.server.resp.RequestDecoder;
+import io.sierra.server.resp.RespLimits;
 import java.nio.charset.StandardCharsets;
 import java.time.Clock;
 import java.time.Instant;
 import java.time.ZoneOffset;
 import java.util.Arrays;
 import java.util.List;
+import java.util.Objects;
 import org.junit.jupiter.api.Test;
 
 class SlowLogTest {
@@ -16,6 +20,22 @@ class SlowLogTest {
             Clock.fixed(Instant.ofEpochSecond(1_700_000_000), ZoneOffset.UTC);
 
     private final SlowLog log = new SlowLog(CLOCK, 10, 3);
+
+    @Test
+    void entriesBeyondTheMemoryLimit_areDropped_oldestFirst() throws Exception {
+        SlowLog small = new SlowLog(CLOCK, 10, SlowLog.MAX_LENGTH, /* maxBytes= */ 10_000);
+        Arguments request =
+                Objects.requireNonNull(
+                        new RequestDecoder(RespLimits.DEFAULT)
+                                .decode(Unpooled.copiedBuffer("PING\r\n", StandardCharsets.UTF_8)));
+
+        for (int i = 0; i < 100; i++) {
+            small.add(/* nanos= */ 1, request, "address", "n".repeat(1000));
+        }
+
+        assertThat(small.length()).isEqualTo(8);
+        assertThat(small.newest(1).getFirst().id()).isEqualTo(99);
+    }
 
     @Test
     void isSlow_thresholdIsInclusive() {

@@ -12,8 +12,17 @@ public final class EventTally {
     /** Maximum number of groups. Beyond this, event names are effectively unique ids. */
     private static final int MAX_GROUPS = 100_000;
 
+    /** Approximate memory use of a group, excluding its name. */
+    private static final int GROUP_BYTES = 80;
+
+    private static final long MAX_BYTES = Runtime.getRuntime().maxMemory() / 16;
+
     private final TreeMap<String, Long> groups = new TreeMap<>();
-    private boolean hasTooManyGroups;
+    private long groupBytes;
+
+    /** The number of groups that last fitted, once there were too many; otherwise 0. */
+    private int exceededGroups;
+
     private long streams;
     private long events;
 
@@ -51,19 +60,22 @@ public final class EventTally {
     }
 
     private void addGroup(String group, long count) {
+        int before = groups.size();
         groups.merge(group, count, (old, more) -> old + more == 0 ? null : old + more);
-        if (groups.size() > MAX_GROUPS) {
-            hasTooManyGroups = true;
+        groupBytes += (long) (groups.size() - before) * (GROUP_BYTES + group.length());
+        if (groups.size() > MAX_GROUPS || groupBytes > MAX_BYTES) {
+            exceededGroups = before;
+            groupBytes = 0;
             groups.clear();
         }
     }
 
     /** Returns the totals; throws {@link CountRefusedException} if there are too many groups. */
     public EventCounts counts() throws CountRefusedException {
-        if (hasTooManyGroups) {
+        if (exceededGroups > 0) {
             throw new CountRefusedException(
                     "cannot count by name: the events have more than %d distinct names"
-                            .formatted(MAX_GROUPS));
+                            .formatted(exceededGroups));
         }
         return new EventCounts(streams, events, groups);
     }

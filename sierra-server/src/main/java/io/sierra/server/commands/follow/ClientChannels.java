@@ -31,6 +31,9 @@ import org.jspecify.annotations.Nullable;
  */
 @OwnedBy(OwnedBy.Role.EVENT_LOOP)
 public final class ClientChannels implements ClientState {
+    /** Memory is reserved in steps, because the budget ignores small reservations. */
+    private static final int RESERVATION_BYTES = 64 << 10;
+
     private final Client client;
     private final SubscribedChannelSet channels;
     private final SubscribedChannelSet patterns;
@@ -108,10 +111,21 @@ public final class ClientChannels implements ClientState {
     private void subscribe(
             Arguments request, SubscribedChannelSet names, Function<byte[], PubSubTarget> targets) {
         Map<ByteBuffer, ChannelSubscription> opened = new LinkedHashMap<>();
+        ClientSubscriptions subscriptions = ClientSubscriptions.of(client);
+        long unreservedBytes = 0;
         for (int i = 1; i < request.count(); i++) {
             ByteBuffer name = ByteBuffer.wrap(request.bytes(i));
             if (!names.isActive(name) && !opened.containsKey(name)) {
-                Failure problem = open(name, targets.apply(request.bytes(i)), opened);
+                PubSubTarget target = targets.apply(request.bytes(i));
+                Failure problem = null;
+                if (target instanceof PubSubTarget.Events events) {
+                    unreservedBytes += subscriptions.bytesOf(events.command());
+                }
+                if (unreservedBytes >= RESERVATION_BYTES) {
+                    problem = subscriptions.reserve(unreservedBytes);
+                    unreservedBytes = 0;
+                }
+                problem = problem == null ? open(name, target, opened) : problem;
                 if (problem != null) {
                     opened.values().forEach(entry -> endSubscription(entry.subscription()));
                     throw new RefusedException(problem);

@@ -46,6 +46,9 @@ public final class ClientPoll implements ClientState {
     private @Nullable PollReply pending;
     private @Nullable PollControl poll;
 
+    /** The memory of the stream ids and event names of {@link #poll}. */
+    private long requestBytes;
+
     /** The timer that ends the wait, or null. */
     private @Nullable ScheduledFuture<?> deadline;
 
@@ -186,6 +189,7 @@ public final class ClientPoll implements ClientState {
     private void start(PollControl opened, PollReply reply, long waitMillis) {
         reply.whenAnswered(this::onDone);
         pending = reply;
+        requestBytes = client.connection().requestBytes();
         poll = opened;
         client.connection().add(reply);
         client.answerLater();
@@ -207,7 +211,7 @@ public final class ClientPoll implements ClientState {
     @Override
     public long heldBytes() {
         PollControl current = poll;
-        return current == null ? 0 : current.heldBytes();
+        return current == null ? 0 : current.heldBytes() + requestBytes;
     }
 
     private void onDone() {

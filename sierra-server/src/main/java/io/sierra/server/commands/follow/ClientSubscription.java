@@ -50,6 +50,9 @@ public final class ClientSubscription implements Subscriber {
 
     private final AtomicLong sentEvents = new AtomicLong();
 
+    /** The memory that the connection counts for this subscription. Event loop only. */
+    private long heldBytes;
+
     private @Nullable Feed feed;
     private @Nullable Frames chunk;
     private @Nullable RespWriter writer;
@@ -78,6 +81,14 @@ public final class ClientSubscription implements Subscriber {
     /** Called once, before the subscription starts. */
     void bind(Feed opened) {
         feed = opened;
+    }
+
+    long heldBytes() {
+        return heldBytes;
+    }
+
+    void setHeldBytes(long bytes) {
+        heldBytes = bytes;
     }
 
     UUID id() {

@@ -109,7 +109,7 @@ public final class ClientSubscriptions implements ClientState {
                         command,
                         subscription);
         subscription.bind(feed);
-        add(subscription);
+        add(subscription, feed.heldBytes());
         client.async()
                 .beginBlocking(() -> {
                     try {
@@ -153,10 +153,21 @@ public final class ClientSubscriptions implements ClientState {
 
     private void subscribe(Subscribe command) {
         requireSubscribable(client.node().subscriptions().problemWith(command));
+        requireSubscribable(reserve(bytesOf(command)));
         PushFormat format = PushFormat.of(command.options());
         ClientSubscription opened = open(command, EventMatcher.of(command.options()), format);
         confirm(opened.id(), command.options().pushKind() == null);
         opened.feed().start();
+    }
+
+    /** Returns the memory that a subscription holds until it ends. */
+    long bytesOf(Subscribe command) {
+        return FollowMemory.of(command, client.node().partitioning().partitionCount());
+    }
+
+    /** Reserves memory for the subscriptions of the current command; returns null on success. */
+    @Nullable Failure reserve(long bytes) {
+        return client.connection().takeMemory(bytes, bytes);
     }
 
     /** Opens a validated subscription. The caller sends the reply and then starts the feed. */
@@ -168,13 +179,14 @@ public final class ClientSubscriptions implements ClientState {
                 new ClientSubscription(client.connection(), renamingFormat, this::forget);
         EventFilter wanted = client.access().seen(EventMatcher.withoutPending(command, filter));
         subscription.bind(client.node().subscriptions().open(seen, wanted, subscription));
-        add(subscription);
+        add(subscription, bytesOf(command));
         return subscription;
     }
 
-    private void add(ClientSubscription subscription) {
+    private void add(ClientSubscription subscription, long bytes) {
         subscriptions.put(subscription.id(), subscription);
-        heldBytes += subscription.feed().heldBytes();
+        subscription.setHeldBytes(bytes);
+        heldBytes += bytes;
         registry.put(subscription.id(), subscription);
     }
 
@@ -215,7 +227,7 @@ public final class ClientSubscriptions implements ClientState {
 
     private void remove(ClientSubscription subscription) {
         if (subscriptions.remove(subscription.id()) != null) {
-            heldBytes -= subscription.feed().heldBytes();
+            heldBytes -= subscription.heldBytes();
         }
     }
 

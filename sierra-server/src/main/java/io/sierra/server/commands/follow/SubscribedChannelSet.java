@@ -14,6 +14,9 @@ final class SubscribedChannelSet {
     /** Estimated memory overhead per name. */
     private static final int OVERHEAD_BYTES = 256;
 
+    /** An event channel is also held in its push format and, for a pattern, in its filter. */
+    private static final int COPIES = 3;
+
     private final NamesInUse serverCounts;
     private final Map<ByteBuffer, ChannelSubscription> names = new LinkedHashMap<>();
     private long heldBytes;
@@ -48,7 +51,7 @@ final class SubscribedChannelSet {
     void put(ByteBuffer name, ChannelSubscription entry) {
         if (names.put(name, entry) == null) {
             serverCounts.add(name);
-            heldBytes += OVERHEAD_BYTES + name.capacity();
+            heldBytes += bytesOf(name, entry);
         }
     }
 
@@ -59,8 +62,12 @@ final class SubscribedChannelSet {
             return null;
         }
         serverCounts.remove(name);
-        heldBytes -= OVERHEAD_BYTES + name.capacity();
+        heldBytes -= bytesOf(name, entry);
         return entry.subscription();
+    }
+
+    private static long bytesOf(ByteBuffer name, ChannelSubscription entry) {
+        return OVERHEAD_BYTES + (entry.subscription() == null ? 1L : COPIES) * name.capacity();
     }
 
     List<ByteBuffer> all() {

@@ -10,8 +10,12 @@ import java.util.Set;
 
 /** Collects the distinct stream ids that match a glob pattern, across partition keys. */
 final class KeyCollector {
+    /** Approximate memory use of a collected id, excluding its bytes. */
+    private static final int KEY_BYTES = 80;
+
     private final GlobPattern pattern;
     private final Set<StreamId> found = new LinkedHashSet<>();
+    private long heldBytes;
 
     KeyCollector(GlobPattern pattern) {
         this.pattern = pattern;
@@ -20,10 +24,14 @@ final class KeyCollector {
     void addAll(StreamPage page) {
         for (ListedStream stream : page.streams()) {
             StreamId id = stream.streamId();
-            if (pattern.matches(id.utf8(), id.lengthBytes())) {
-                found.add(id);
+            if (pattern.matches(id.utf8(), id.lengthBytes()) && found.add(id)) {
+                heldBytes += KEY_BYTES + id.lengthBytes();
             }
         }
+    }
+
+    long heldBytes() {
+        return heldBytes;
     }
 
     int count() {

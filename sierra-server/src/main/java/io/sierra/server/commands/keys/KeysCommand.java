@@ -16,15 +16,16 @@ import java.io.IOException;
 /** {@code KEYS <pattern>}: lists all streams whose id matches a glob pattern. */
 public final class KeysCommand extends KeyCommand {
     private static final int MAX_KEYS = 100_000;
+    private static final int MEMORY_FRACTION = 8;
 
     @Override
     public Request parse(Words words, Client client) {
         GlobPattern pattern = GlobPattern.of(words.takeText("pattern"));
         words.requireEnd();
-        return new FindKeys(pattern);
+        return new FindKeys(pattern, client.frontEnd().options().memoryBytes() / MEMORY_FRACTION);
     }
 
-    private record FindKeys(GlobPattern pattern) implements Read.Listing {
+    private record FindKeys(GlobPattern pattern, long limitBytes) implements Read.Listing {
         @Override
         public void answer(ReadContext context, RespWriter out) throws IOException {
             KeyCollector found = new KeyCollector(pattern);
@@ -37,6 +38,11 @@ public final class KeysCommand extends KeyCommand {
                 if (found.count() > MAX_KEYS) {
                     throw new RefusedException(
                             "ERR more than " + MAX_KEYS + " streams match, use SCAN");
+                }
+                if (found.heldBytes() > limitBytes) {
+                    throw new RefusedException(
+                            "OOM the reply would exceed the %d bytes that limits.memory_bytes allows: use SCAN"
+                                    .formatted(limitBytes));
                 }
                 hasMore = page.hasMore();
                 rest = hasMore ? rest.after(page.goesOnAfter().orElseThrow().utf8()) : rest;

@@ -170,7 +170,9 @@ public final class AclCommand extends ImmediateCommand {
                     try {
                         return change.run();
                     } catch (RuleException | IOException | RuntimeException e) {
-                        return () -> client.connection().replyError("ERR " + e.getMessage());
+                        String text = String.valueOf(e.getMessage());
+                        String error = text.startsWith("OOM ") ? text : "ERR " + text;
+                        return () -> client.connection().replyError(error);
                     }
                 });
     }

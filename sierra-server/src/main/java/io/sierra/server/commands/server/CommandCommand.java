@@ -11,6 +11,9 @@ import java.util.List;
 
 /** {@code COMMAND [COUNT|LIST|INFO|DOCS|GETKEYS]}: metadata for shell completion and help. */
 public final class CommandCommand extends ImmediateCommand {
+    /** Bounds the reply, which takes a few KB for each name, even for a repeated name. */
+    private static final int MAX_NAMES = 1000;
+
     @Override
     protected void answer(Arguments request, Client client) {
         CommandReplies replies = new CommandReplies(client.commands().table());
@@ -50,6 +53,9 @@ public final class CommandCommand extends ImmediateCommand {
     }
 
     private static List<String> names(Arguments request) {
+        if (request.count() - 2 > MAX_NAMES) {
+            throw new RefusedException("ERR at most " + MAX_NAMES + " command names are allowed");
+        }
         List<String> names = new ArrayList<>();
         for (int i = 2; i < request.count(); i++) {
             names.add(request.text(i));
