@@ -121,6 +121,23 @@ final class ServerProcess implements AutoCloseable {
         return List.copyOf(lines);
     }
 
+    /** Returns the size of the objects that survive a full garbage collection. */
+    long liveHeapBytes() throws IOException {
+        Process jcmd =
+                new ProcessBuilder(
+                                Path.of(ChildJvm.JAVA).resolveSibling("jcmd").toString(),
+                                Long.toString(process.pid()),
+                                "GC.class_histogram")
+                        .redirectErrorStream(true)
+                        .start();
+        String histogram = new String(jcmd.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
+        Matcher total = Pattern.compile("Total +\\d+ +(\\d+)").matcher(histogram);
+        if (!total.find()) {
+            throw new AssertionError("jcmd printed no histogram: " + histogram);
+        }
+        return Long.parseLong(total.group(1));
+    }
+
     boolean isRunning() {
         return process.isAlive();
     }
