@@ -163,7 +163,7 @@ final class GroupCallBatcher {
             return false;
         }
         try {
-            return !isClosed && calls.isEmpty() && inbox.isEmpty() && action.getAsBoolean();
+            return !isClosed && !hasWork() && action.getAsBoolean();
         } finally {
             waiting.release();
         }
@@ -231,6 +231,10 @@ final class GroupCallBatcher {
 
     // ---- The thread of the stream
 
+    boolean hasWork() {
+        return !calls.isEmpty() || !inbox.isEmpty();
+    }
+
     boolean isRetired() {
         return isRetired;
     }
@@ -243,7 +247,7 @@ final class GroupCallBatcher {
     boolean isIdle() {
         boolean isNeeded =
                 groups != null && !isClosed && System.nanoTime() - usedNanos < IDLE_TIMEOUT_NANOS;
-        return !isNeeded && calls.isEmpty() && blocked.isEmpty() && inbox.isEmpty();
+        return !isNeeded && !hasWork() && blocked.isEmpty();
     }
 
     /** Waits for work, then processes one batch. */

@@ -8,7 +8,7 @@ import io.netty.buffer.ByteBufUtil;
  */
 final class StateSizes {
     /** A stream in use: its thread, its queues, and the poll that wakes its blocked consumers. */
-    static final long STREAM_BYTES = 6 << 10;
+    static final long STREAM_BYTES = 8 << 10;
 
     /** A pending entry in all three indexes. */
     static final long PENDING_BYTES = 288;

@@ -162,15 +162,33 @@ public final class StreamGroups implements AutoCloseable {
     private GroupCallBatcher begin(StreamId stream) {
         GroupCallBatcher queue =
                 new GroupCallBatcher(node, stream, maxDeliveries, maxPending, memory);
-        threads.execute(() -> {
-            while (!queue.isRetired()) {
-                queue.work();
-                if (!queue.isRetired() && queue.isIdle()) {
-                    removeIf(queue, GroupCallBatcher::tryRetire);
-                }
-            }
-        });
+        threads.execute(() -> run(queue));
         return queue;
+    }
+
+    private void run(GroupCallBatcher queue) {
+        while (!queue.isRetired()) {
+            queue.work();
+            if (!queue.isRetired() && queue.isIdle()) {
+                removeIf(queue, GroupCallBatcher::tryRetire);
+            }
+            if (!queue.isRetired() && !queue.hasWork() && tryContinueOnNewThread(queue)) {
+                return;
+            }
+        }
+    }
+
+    /**
+     * A thread that has worked keeps its deep stack and its thread-local buffers, which can be many
+     * times the size of the groups. A new thread waits without either.
+     */
+    private boolean tryContinueOnNewThread(GroupCallBatcher queue) {
+        try {
+            threads.execute(() -> run(queue));
+            return true;
+        } catch (RejectedExecutionException _) {
+            return false; // the server is shutting down
+        }
     }
 
     private void removeIf(GroupCallBatcher queue, Predicate<GroupCallBatcher> retire) {
