@@ -195,6 +195,17 @@ final class GroupCallBatcher {
         });
     }
 
+    void tryRemoveFinishedWaiters() {
+        var _ =
+                whileWaiting(() -> {
+                    blocked.removeFinished();
+                    if (blocked.isEmpty()) {
+                        blocked.stopWatching();
+                    }
+                    return true;
+                });
+    }
+
     /** Like {@link #tryRetire}, but from another thread, and whenever nothing is left to do. */
     boolean tryRetireEarly() {
         return whileWaiting(this::retire);

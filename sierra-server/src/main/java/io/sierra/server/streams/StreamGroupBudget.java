@@ -16,6 +16,7 @@ final class StreamGroupBudget {
 
     private final StateBudget budget;
     private final Evictor evictor;
+    private final Runnable removeFinishedWaiters;
 
     /** One permit for each stream with blocked consumers. They may use half of the budget. */
     private final Semaphore blockedStreams;
@@ -48,7 +49,8 @@ final class StreamGroupBudget {
         void evictDownTo(long usedBytes, Purpose purpose);
     }
 
-    StreamGroupBudget(StateBudget budget, Evictor evictor) {
+    StreamGroupBudget(StateBudget budget, Evictor evictor, Runnable removeFinishedWaiters) {
+        this.removeFinishedWaiters = removeFinishedWaiters;
         this.budget = budget;
         this.evictor = evictor;
         this.blockedStreams =
@@ -88,6 +90,10 @@ final class StreamGroupBudget {
 
     /** Returns true if one more stream may have blocked consumers, until {@link #onUnblocked}. */
     boolean tryBlock() {
+        if (blockedStreams.tryAcquire()) {
+            return true;
+        }
+        removeFinishedWaiters.run(); // streams otherwise notice them only at their next tick
         return blockedStreams.tryAcquire();
     }
 

@@ -77,7 +77,11 @@ public final class StreamGroups implements AutoCloseable {
         this.node = node;
         this.maxDeliveries = maxDeliveries;
         this.maxPending = Math.ceilDiv(budget.limitBytes(), BUDGET_BYTES_PER_PENDING);
-        this.memory = new StreamGroupBudget(budget, this::evictDownTo);
+        this.memory =
+                new StreamGroupBudget(
+                        budget,
+                        this::evictDownTo,
+                        () -> queues.values().forEach(GroupCallBatcher::tryRemoveFinishedWaiters));
         budget.addCache(usedBytes -> evictDownTo(usedBytes, Purpose.CREATE));
     }
 

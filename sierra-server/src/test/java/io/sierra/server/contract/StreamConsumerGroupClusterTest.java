@@ -112,6 +112,10 @@ final class StreamConsumerGroupClusterTest {
                             .isEqualTo(":1");
                     assertThat(adds.pending("jobs")).isEmpty();
                 }
+                assertThat(a.call("XGROUP DESTROYALL jobs")).isEqualTo("OK");
+                for (StreamConsumerClient node : nodes) {
+                    assertThat(node.call("XPENDING jobs g")).startsWith("-NOGROUP");
+                }
             }
         }
     }

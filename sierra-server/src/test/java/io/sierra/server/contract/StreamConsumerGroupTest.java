@@ -2,6 +2,9 @@ package io.sierra.server.contract;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import ch.qos.logback.classic.Logger;
+import ch.qos.logback.classic.spi.ILoggingEvent;
+import ch.qos.logback.core.read.ListAppender;
 import io.sierra.protocol.id.PartitionKey;
 import io.sierra.protocol.id.StreamId;
 import io.sierra.server.streams.GroupStatus;
@@ -9,11 +12,13 @@ import io.sierra.server.streams.StreamGroup;
 import io.sierra.server.streams.Unacknowledged;
 import io.sierra.server.testing.RealCluster;
 import io.sierra.server.testing.RealServer;
+import io.sierra.server.testing.RespReply;
 import io.sierra.testing.IntegrationTest;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.UUID;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeAll;
@@ -22,6 +27,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.slf4j.LoggerFactory;
 
 /** Tests Redis-style consumer groups on a single node. The expected replies match Redis 8.8. */
 @IntegrationTest
@@ -414,6 +420,104 @@ final class StreamConsumerGroupTest {
 
         assertThat(call(read)).contains("[@99 ").doesNotContain("[@100 ");
         assertThat(call(read)).contains("[@104 [[1-0", "[@94 [[2-1").doesNotContain("[@95 ");
+    }
+
+    @Test
+    void busyStream_doesNotStarveTheOthers() throws IOException {
+        worker.add(s + "quiet", 0, 1);
+        call("XGROUP CREATE @quiet g 0");
+        for (int i = 0; i < 5; i++) {
+            call("XADD @ * n " + "x".repeat(60_000)); // each nearly fills a page
+        }
+
+        assertThat(call("XREADGROUP GROUP g a STREAMS @ @quiet > >"))
+                .contains("[@ [[1-0", "[@quiet [[1-0");
+    }
+
+    @Test
+    void blockedClients_countsConnectionsRatherThanStreams() throws Exception {
+        call("XGROUP SETID @ g $");
+        call("XGROUP CREATE @b g $ MKSTREAM");
+        call("XGROUP CREATE @c g $ MKSTREAM");
+        RealCluster.await("no client is blocked", () -> hasBlockedClients(0));
+        try (StreamConsumerClient a = blocked("a", "BLOCK 0 STREAMS @ >");
+                StreamConsumerClient b = blocked("b", "BLOCK 0 STREAMS @ >")) {
+            RealCluster.await("both count", () -> hasBlockedClients(2));
+            try (StreamConsumerClient c = blocked("c", "BLOCK 0 STREAMS @ @b @c > > >")) {
+                RealCluster.await("it counts once", () -> hasBlockedClients(3));
+                call("XGROUP DESTROY @ g");
+                assertThat(List.of(a.read(), b.read(), c.read())).allMatch(RespReply::isError);
+                assertThat(hasBlockedClients(0)).isTrue();
+            }
+        }
+    }
+
+    private boolean hasBlockedClients(int count) {
+        try {
+            return call("INFO clients").contains("\nblocked_clients:" + count + "\r");
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
+    }
+
+    @Test
+    void transactionOfOnlyAcknowledgements_repliesAsInRedis() throws IOException {
+        String other = "untagged-" + streams;
+        worker.add(other, 0, 1);
+        call("XGROUP CREATE " + other + " g 0");
+        take("a STREAMS @ " + other + " > >");
+
+        assertThat(exec("XACK @ g 2-1", "XACK @ g 3-2")).isEqualTo("[:1 :1]");
+        assertThat(exec("XACK @ g 1-0", "XACK @ g 2-1")).isEqualTo("[:1 :0]");
+        assertThat(exec("XACK @ g 1-0", "XACK @ g 2-1")).isEqualTo("[:0 :0]");
+        assertThat(
+                        exec(
+                                "XACK @ g 4-3",
+                                "XACK @ g 4-3",
+                                "XACK @ none 1-0",
+                                "XACK " + other + " g 1-0"))
+                .isEqualTo("[:1 :0 :0 :1]");
+        assertThat(worker.pending(s)).isEmpty();
+    }
+
+    private String exec(String... lines) throws IOException {
+        call("MULTI");
+        for (String line : lines) {
+            assertThat(call(line)).isEqualTo("QUEUED");
+        }
+        return call("EXEC");
+    }
+
+    @Test
+    void repeatedAddOfAPendingEvent_isLogged() throws IOException {
+        Logger logger = (Logger) LoggerFactory.getLogger("io.sierra.server.streams.RequeueCheck");
+        ListAppender<ILoggingEvent> log = new ListAppender<>();
+        log.start();
+        logger.addAppender(log);
+        try {
+            String add =
+                    "XADD @ * name MailAsked payload {} metadata {} event_id " + UUID.randomUUID();
+            String id = call(add);
+            assertThat(call(add)).isEqualTo(id);
+            call("XPENDING @ g"); // follows the check
+            String idempotent = call("XADD @ IDMP p 1 * n 1");
+            take("a STREAMS @ >");
+            assertThat(call("XADD @ IDMP p 1 * n 1")).isEqualTo(idempotent);
+            call("XPENDING @ g");
+            assertThat(log.list).as("a producer's retries").isEmpty();
+
+            assertThat(call(add)).isEqualTo(id);
+            assertThat(call(add)).isEqualTo(id);
+            call("XACK @ g " + id);
+
+            assertThat(log.list)
+                    .singleElement()
+                    .extracting(ILoggingEvent::getFormattedMessage)
+                    .asString()
+                    .contains(s, id, "group g", "XNACK");
+        } finally {
+            logger.detachAppender(log);
+        }
     }
 
     @Test

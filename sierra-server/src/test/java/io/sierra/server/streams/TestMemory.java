@@ -8,10 +8,8 @@ final class TestMemory {
     private TestMemory() {}
 
     static StreamMemory plenty() {
-        return within(new StateBudget(1L << 40));
-    }
-
-    static StreamMemory within(StateBudget budget) {
-        return new StreamMemory(new StreamGroupBudget(budget, (_, _) -> {}), StreamId.of("jobs"));
+        StateBudget budget = new StateBudget(1L << 40);
+        return new StreamMemory(
+                new StreamGroupBudget(budget, (_, _) -> {}, () -> {}), StreamId.of("jobs"));
     }
 }
