@@ -18,6 +18,11 @@ public interface StartSearch {
     long goOn(EventReader reader, StreamId streamId, PartitionKey key, long watermark)
             throws IOException;
 
+    /** Returns true if the finished search saw that no event follows it, which saves a read. */
+    default boolean isAtEnd() {
+        return false;
+    }
+
     /** Returns true if the event precedes the requested start position, and must be skipped. */
     boolean isBeforeStart(EventView event);
 }

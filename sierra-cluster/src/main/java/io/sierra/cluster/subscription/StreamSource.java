@@ -82,6 +82,7 @@ final class StreamSource extends EventSource {
                 return false;
             }
             next = found;
+            endWatermark = customSearch.isAtEnd() ? pinnedWatermark : UNKNOWN;
         }
         if (next == UNKNOWN && search != null) {
             if (!search.step(
@@ -102,8 +103,15 @@ final class StreamSource extends EventSource {
     @Override
     boolean read(EventReader reader, EventVisitor visitor) throws IOException {
         long watermark = reader.watermark(partitionId());
-        return reader.scanStream(
-                streamId, partitionKey, next, Long.MAX_VALUE, Long.MAX_VALUE, watermark, visitor);
+        return watermark != endWatermark
+                && reader.scanStream(
+                        streamId,
+                        partitionKey,
+                        next,
+                        Long.MAX_VALUE,
+                        Long.MAX_VALUE,
+                        watermark,
+                        visitor);
     }
 
     @Override

@@ -132,6 +132,20 @@ class XreadTest extends AbstractServerTest<RealServer> {
     }
 
     @Test
+    void repeatedLastId_findsEntriesThatWereAddedSince() throws IOException {
+        append("{t}a", 5);
+        append("{t}b", 4, 6);
+        for (int call = 0; call < 3; call++) {
+            assertThat(ids("XREAD STREAMS {t}a {t}b 5-0 6-1")).isEmpty();
+            assertThat(ids("XREAD STREAMS {t}b 5-0")).isEqualTo("6-1");
+            append("{t}other", call);
+        }
+        append("{t}a", 1);
+        assertThat(ids("XREAD STREAMS {t}a {t}b 5-0 6-1")).isEqualTo("1-1");
+        assertThat(ids("XREAD STREAMS {t}a {t}b 5-0 6-1")).isEqualTo("1-1");
+    }
+
+    @Test
     void erasedEntries_areSkipped() throws IOException {
         append("s", 1, 2, 3, 4);
         call("EERASE s 1 1");

@@ -22,6 +22,8 @@ import org.jspecify.annotations.Nullable;
  * the given ids, and optionally blocks until there are any.
  */
 public final class ReadCommand extends KeyCommand {
+    private final StreamEndCache ends = new StreamEndCache();
+
     @Override
     public Request parse(Words words, Client client) {
         words.requireCount();
@@ -89,7 +91,7 @@ public final class ReadCommand extends KeyCommand {
     }
 
     /** Parses an id into the search for its position; returns null if no search is needed. */
-    private static @Nullable StartSearch takeSearch(Words words) {
+    private @Nullable StartSearch takeSearch(Words words) {
         if (words.takeKeyword("$")) {
             return null;
         }
@@ -102,6 +104,6 @@ public final class ReadCommand extends KeyCommand {
                             + " <group> <consumer> option.");
         }
         EntryId id = EntryId.take(words);
-        return id.equals(EntryId.MIN) ? null : new XReadStartResolver.AfterId(id);
+        return id.equals(EntryId.MIN) ? null : new XReadStartResolver.AfterId(id, ends);
     }
 }

@@ -16,12 +16,16 @@ final class XReadStartResolver {
     /** Finds the position after an id, as defined by {@link EntryPosition}. */
     static final class AfterId implements StartSearch {
         private final EntryId id;
+        private final StreamEndCache ends;
         private EntryPosition.@Nullable GreaterIdSearch search;
 
         /** True if the id lies beyond the end of the stream, for example on a lagging node. */
         private boolean isAhead;
 
-        AfterId(EntryId id) {
+        private boolean isAtEnd;
+
+        AfterId(EntryId id, StreamEndCache ends) {
+            this.ends = ends;
             this.id = id;
         }
 
@@ -30,6 +34,9 @@ final class XReadStartResolver {
                 throws IOException {
             EntryPosition position = new EntryPosition(reader, streamId, key, watermark);
             if (search == null) {
+                if (isStored(reader, streamId, key, watermark)) {
+                    return id.version() + 1;
+                }
                 long known = position.afterKnownEntry(id);
                 if (known != EntryPosition.AHEAD) {
                     return known;
@@ -41,6 +48,41 @@ final class XReadStartResolver {
             }
             isAhead = search.found() == EntryPosition.AHEAD;
             return isAhead ? reader.streamVersion(streamId, key, watermark) + 1 : search.found();
+        }
+
+        /** Checks the usual case with one scan: the id is that of an entry, often the last one. */
+        private boolean isStored(
+                EventReader reader, StreamId streamId, PartitionKey key, long watermark)
+                throws IOException {
+            long lastAt = ends.watermarkOf(streamId, id);
+            if (lastAt == watermark) {
+                isAtEnd = true;
+                return true;
+            }
+            boolean isKnown = lastAt >= 0;
+            boolean[] isFound = {isKnown};
+            boolean hasMore =
+                    reader.scanStream(
+                            streamId,
+                            key,
+                            isKnown ? id.version() + 1 : id.version(),
+                            Long.MAX_VALUE,
+                            /* count= */ isKnown ? 0 : 1,
+                            watermark,
+                            event -> {
+                                isFound[0] = EntryId.of(event).equals(id);
+                                return false;
+                            });
+            isAtEnd = isFound[0] && !hasMore;
+            if (isAtEnd) {
+                ends.put(streamId, id, watermark);
+            }
+            return isFound[0];
+        }
+
+        @Override
+        public boolean isAtEnd() {
+            return isAtEnd;
         }
 
         @Override
