@@ -392,6 +392,7 @@ final class GroupCallBatcher {
             loaded.stream().refreshFromLeader();
         }
         loaded.catchUp(mayEvict);
+        memory.settle(loaded.sizeBytes());
         return loaded;
     }
 

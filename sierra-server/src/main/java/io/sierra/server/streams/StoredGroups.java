@@ -190,6 +190,7 @@ public final class StoredGroups {
         stream.refresh();
         memory.setMode(StreamMemory.Mode.COMMITTED);
         List<Outcome> outcomes = reader.applyOwn(version, event, payloadBytes);
+        memory.settle(sizeBytes()); // before any client learns that it has freed memory
         if (outcomes == null) {
             throw StoredRequestErrorMapper.outcomeUnknown(
                     "this node lagged too far to know its outcome");

@@ -230,7 +230,13 @@ public final class StreamGroups implements AutoCloseable {
      * @return false if the stream does not exist
      */
     public boolean destroyAll(StreamId stream) throws IOException {
-        return GroupLogReset.run(node, stream);
+        boolean exists = GroupLogReset.run(node, stream);
+        try {
+            var _ = ask(stream, _ -> true); // frees the memory of the loaded groups
+        } catch (RefusedException e) {
+            LOG.debug("cannot reload the deleted groups of stream {}: {}", stream, e.text());
+        }
+        return exists;
     }
 
     /** Logs a warning if the entry that an {@code XADD} has repeated is pending. Does not block. */

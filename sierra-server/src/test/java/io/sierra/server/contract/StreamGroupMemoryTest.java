@@ -111,7 +111,7 @@ final class StreamGroupMemoryTest {
     }
 
     @Test
-    void pendingEntriesOfAllGroups_areLimited_andCanStillBeFreed() throws Exception {
+    void pendingEntriesOfAllGroups_areLimited_andCanStillBeFreed() throws IOException {
         add("jobs", 800);
         assertThat(readAll("jobs", "g", "")).isEqualTo("nil");
 
@@ -135,7 +135,7 @@ final class StreamGroupMemoryTest {
         restart(SMALL);
         assertThat(call("XGROUP DESTROY jobs g")).isEqualTo(":1");
         assertThat(call("XGROUP DESTROY jobs h")).isEqualTo(":1");
-        RealCluster.await("the memory is free", () -> info("state_memory") < 16 << 10);
+        assertThat(info("state_memory")).isLessThan(16 << 10);
     }
 
     @Test
@@ -298,8 +298,11 @@ final class StreamGroupMemoryTest {
     @Test
     void destroyAll_deletesLoadedGroups_andWakesTheirConsumers() throws Exception {
         assertThat(call("XGROUP DESTROYALL jobs")).contains("requires the key to exist");
-        add("jobs", 1);
+        add("jobs", 500);
         assertThat(call("XGROUP DESTROYALL jobs")).isEqualTo("OK");
+        assertThat(readAll("jobs", "h", "")).isEqualTo("nil");
+        assertThat(call("XGROUP DESTROYALL jobs")).isEqualTo("OK");
+        assertThat(info("state_memory")).isLessThan(16 << 10);
         assertThat(call("XGROUP DESTROYALL jobs g")).startsWith("-ERR wrong number of arguments");
         assertThat(readAll("jobs", "g", "")).isEqualTo("nil");
         try (StreamConsumerClient worker = connect()) {
@@ -310,7 +313,7 @@ final class StreamGroupMemoryTest {
 
             assertThat(StreamConsumerClient.show(worker.read())).startsWith("-NOGROUP");
         }
-        assertThat(call("XLEN jobs")).isEqualTo(":1");
+        assertThat(call("XLEN jobs")).isEqualTo(":500");
     }
 
     @Test
