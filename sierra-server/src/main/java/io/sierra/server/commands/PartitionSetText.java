@@ -35,8 +35,10 @@ public final class PartitionSetText {
 
     private static @Nullable PartitionSet parseList(String words) {
         SequencedSet<PartitionSelector> selectors = new LinkedHashSet<>();
-        for (String word : words.split(",", -1)) {
-            PartitionSelector selector = parseOne(word);
+        for (int start = 0, end; start <= words.length(); start = end + 1) {
+            int comma = words.indexOf(',', start); // a split would hold millions of strings at once
+            end = comma < 0 ? words.length() : comma;
+            PartitionSelector selector = parseOne(words.substring(start, end));
             if (selector == null) {
                 return null;
             }

@@ -64,6 +64,10 @@ final class CommandForms {
                     "psubscribe pattern",
                     "sierra:stream:");
 
+    /** Text that lengthens an argument by as many separators as possible, by argument. */
+    private static final Map<String, String> FILLERS =
+            Map.of("partition,partition", ",0", "channel", "&a", "start", "-0", "id", "-0");
+
     private CommandForms() {}
 
     /**
@@ -84,6 +88,16 @@ final class CommandForms {
         /** Returns this word with the text appended to its name. */
         Word plus(String suffix) {
             return isName() ? with(text + suffix) : this;
+        }
+
+        /** Returns this word lengthened by about {@code bytes}. */
+        Word lengthened(int bytes) {
+            String name = spec == null ? "" : spec.name();
+            String filler = FILLERS.getOrDefault(name, "x");
+            return with(
+                    text
+                            + (name.equals("channel") ? "?" : "")
+                            + filler.repeat(bytes / filler.length()));
         }
 
         Word with(String newText) {

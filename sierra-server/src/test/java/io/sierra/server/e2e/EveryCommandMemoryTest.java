@@ -43,7 +43,7 @@ final class EveryCommandMemoryTest {
     private static final String HEAP = "112m";
 
     /** Almost the longest argument for which a command other than a write gets memory. */
-    private static final String LONG = "x".repeat(4 * MEBIBYTE);
+    private static final int LONG_BYTES = 4 * MEBIBYTE;
 
     /** Makes a name almost as long as a stream id can be. */
     private static final String PADDING = "x".repeat(200);
@@ -128,7 +128,7 @@ final class EveryCommandMemoryTest {
                     Word word = form.get(i);
                     if (word.spec() != null && covered.add(word.spec())) {
                         List<Word> changed = new ArrayList<>(form);
-                        changed.set(i, word.with(hugeValueOf(word)));
+                        changed.set(i, huge(word));
                         send(changed, 1, _ -> request(changed));
                     }
                     if (word.repeated() != null && covered.add(List.of(word.repeated()))) {
@@ -153,12 +153,12 @@ final class EveryCommandMemoryTest {
         }
     }
 
-    private static String hugeValueOf(Word word) {
+    private static Word huge(Word word) {
         if (!word.isNumber()) {
-            return word.text() + LONG;
+            return word.lengthened(LONG_BYTES);
         }
         boolean isWait = word.spec() != null && word.spec().name().matches("milliseconds|timeout");
-        return isWait ? word.text() : "999999999";
+        return isWait ? word : word.with("999999999");
     }
 
     @Test

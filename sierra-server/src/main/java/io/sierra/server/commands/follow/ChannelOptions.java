@@ -41,6 +41,9 @@ final class ChannelOptions {
     private static final String KEY = "pk=";
     private static final List<String> ALL = List.of(FROM, WINDOW, KEY);
 
+    /** More parts than any stream id has. Bounds the memory that a very long name takes. */
+    private static final int MAX_PARTS = 256;
+
     private final String channel;
     private final String name;
     private @Nullable Start from;
@@ -57,7 +60,8 @@ final class ChannelOptions {
 
     static ChannelOptions of(String channel) {
         int mark = channel.lastIndexOf('?');
-        String[] parts = mark < 0 ? new String[] {} : channel.substring(mark + 1).split("&", -1);
+        String[] parts =
+                mark < 0 ? new String[] {} : channel.substring(mark + 1).split("&", MAX_PARTS);
         if (!Stream.of(parts).allMatch(ChannelOptions::isOption)) {
             ChannelOptions none = new ChannelOptions(channel, channel.length());
             none.typoHint = findTypo(parts);

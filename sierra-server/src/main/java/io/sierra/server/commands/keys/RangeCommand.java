@@ -89,7 +89,7 @@ public final class RangeCommand extends KeyCommand {
                 return NEWEST;
             }
             boolean isExclusive = text.startsWith("(");
-            String[] numbers = (isExclusive ? text.substring(1) : text).split("-", -1);
+            String[] numbers = (isExclusive ? text.substring(1) : text).split("-", 3);
             for (String number : numbers) {
                 if (!UnsignedNumber.isValid(utf8(number))) {
                     return null;
