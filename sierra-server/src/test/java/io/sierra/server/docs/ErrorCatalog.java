@@ -122,11 +122,12 @@ final class ErrorCatalog {
                             ""),
                     new Code(
                             "OOM",
-                            "A Redis Streams consumer group has too many pending entries.",
-                            "After `XACK`",
+                            "The command needs more memory than a limit allows.",
+                            "After you free memory",
                             """
-                            `XREADGROUP` delivers no new entries until consumers acknowledge some pending entries. You can still claim and reread pending entries.
-                            The limit depends on `limits.memory_bytes`.
+                            Nothing was done. The message names the limit and says how to free memory. Most limits follow from `limits.memory_bytes`; see [Memory](limits.md#memory).
+
+                            If a Redis Streams consumer group has too many pending entries, `XREADGROUP` delivers no new entries until consumers acknowledge some. You can still claim and reread pending entries.
                             """),
                     new Code(
                             "READERR",
