@@ -41,6 +41,21 @@ class RetentionPolicyTest extends AbstractSingleNodeTest {
     }
 
     @Test
+    void countPolicy_trimsAllStreams_whenMoreAreDueThanOneStepTakes() throws Exception {
+        calls.append("s-old", 9);
+        calls.ok("ERETAIN s-* EVENTS 1");
+        calls.awaitFirst("s-old", 8);
+        StringBuilder append = new StringBuilder("EMAPPEND " + KEY);
+        for (int i = 0; i < 1100; i++) {
+            append.repeat(" s-" + i + " E", 9);
+        }
+
+        calls.ok(append.toString());
+
+        await("all are trimmed", () -> calls.expiredCount(0) == 8 * 1101);
+    }
+
+    @Test
     void countPolicy_busyStream_getsOneTombstonePerCooldown() throws Exception {
         Duration cooldown = Duration.ofMillis(600); // 30 task intervals of a test server
         calls.ok("ERETAIN 客户-* EVENTS 8");
