@@ -59,7 +59,7 @@ final class ArchitectureTest {
                     "sierra-cluster",
                     102,
                     "sierra-server",
-                    72);
+                    86);
 
     private static final Pattern LOCK =
             Pattern.compile(

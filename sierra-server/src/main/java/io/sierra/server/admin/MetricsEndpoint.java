@@ -70,9 +70,11 @@ final class MetricsEndpoint {
 
     private MetricSnapshots collect() {
         MetricFamilyBuilder families = new MetricFamilyBuilder();
-        TrafficMetrics.addTo(families, frontEnd.get(), node);
+        FrontEndStatus status = frontEnd.get();
+        TrafficMetrics.addTo(families, status, node);
         StoreMetrics.addTo(families, node, events);
         GroupMetrics.addTo(families, groups);
+        PollerMetrics.addTo(families, status.metrics().pollers(), node);
         StreamGroupMetrics.addTo(families, workers.get());
         ClusterStatus cluster = node.clusterStatus();
         if (cluster != null) {

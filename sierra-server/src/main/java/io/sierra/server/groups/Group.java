@@ -1,6 +1,8 @@
 package io.sierra.server.groups;
 
 import java.util.ArrayList;
+import java.util.Collection;
+import java.util.Collections;
 import java.util.Comparator;
 import java.util.HashSet;
 import java.util.LinkedHashMap;
@@ -238,6 +240,13 @@ public record Group(
         return Math.max(0, count - fair);
     }
 
+    /** Returns true if no member owns more than its fair share. */
+    boolean isBalanced() {
+        Set<Integer> degraded = degraded();
+        Collection<Integer> counts = counts(id -> !degraded.contains(id)).values();
+        return counts.isEmpty() || Collections.max(counts) - Collections.min(counts) <= 1;
+    }
+
     /** Counts the selected partitions of each member, in join order. */
     private Map<UUID, Integer> counts(IntPredicate isCounted) {
         Map<UUID, Integer> counts = new LinkedHashMap<>();
@@ -257,6 +266,20 @@ public record Group(
         more.add(member);
         return new Group(wanted, generation, more, partitions, lastTimeout, maxDeliveries)
                 .assignUnowned();
+    }
+
+    /** Puts a member in the place of another, whose partitions it takes over. */
+    Group replaced(UUID predecessor, Member member, Filter wanted) {
+        List<Member> newMembers =
+                members.stream()
+                        .map(each -> each.id().equals(predecessor) ? member : each)
+                        .toList();
+        List<Share> shares = new ArrayList<>(partitions);
+        shares.replaceAll(share ->
+                predecessor.equals(share.owner())
+                        ? new Share(share.next(), member.id(), share.aside())
+                        : share);
+        return new Group(wanted, generation, newMembers, shares, lastTimeout, maxDeliveries);
     }
 
     /** Replaces the state of the member with the same id. */

@@ -1,5 +1,6 @@
 package io.sierra.server.groups;
 
+import io.sierra.server.groups.internal.NamedMember;
 import io.sierra.server.internal.StateBudget;
 
 /**
@@ -40,6 +41,9 @@ final class GroupMemory {
 
     static long memberBytes(GroupMember member) {
         long bytes = MEMBER_BYTES + member.name().length();
+        if (member instanceof NamedMember named) {
+            bytes += named.extraBytes();
+        }
         for (String name : member.filter().names()) {
             bytes += NAME_BYTES + (long) NAME_COPIES * name.length();
         }

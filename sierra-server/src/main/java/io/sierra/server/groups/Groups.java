@@ -32,8 +32,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Manages the store's {@code EPSUB} consumer groups and their members on this node. Methods may
- * block on the store unless stated otherwise.
+ * Manages the consumer groups of {@code EPSUB} and {@code EFEED}, and their members on this node.
+ * Methods may block on the store unless stated otherwise.
  */
 public final class Groups implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(Groups.class);
@@ -340,9 +340,10 @@ public final class Groups implements AutoCloseable {
         return node.failureOf(partitionId) instanceof Failure.PartitionFailed;
     }
 
-    /** Waits for the final checkpoints of this node's members, which have left, to be stored. */
+    /** Waits for the final checkpoints of this node's members. Subscribers must have left. */
     @Override
     public void close() {
+        joined.values().forEach(LocalGroupCoordinator::closeSoon);
         threads.shutdown();
         try {
             if (!threads.awaitTermination(SHUTDOWN_TIMEOUT_SECONDS, TimeUnit.SECONDS)) {

@@ -4,6 +4,7 @@ import io.sierra.protocol.reply.Failure;
 import io.sierra.server.groups.Group.Member;
 import io.sierra.server.groups.Group.Timeout;
 import io.sierra.server.groups.GroupMember.Wait;
+import io.sierra.server.groups.internal.NamedMember;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -12,6 +13,7 @@ import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.BlockingQueue;
@@ -72,6 +74,7 @@ final class LocalGroupCoordinator {
 
     private long savedAt = System.nanoTime();
     private boolean hasWarned;
+    private boolean isClosing;
 
     LocalGroupCoordinator(
             GroupStateStream stream,
@@ -91,6 +94,8 @@ final class LocalGroupCoordinator {
         record Leave(UUID member) implements Message {}
 
         record Reconcile() implements Message {}
+
+        record Close() implements Message {}
     }
 
     /** Queues a {@link #join}, whose outcome completes {@code done}. Never blocks. */
@@ -105,6 +110,11 @@ final class LocalGroupCoordinator {
 
     void reconcileSoon() {
         mailbox.add(new Message.Reconcile());
+    }
+
+    /** Makes the named members leave, because no closing connection ends them. Never blocks. */
+    void closeSoon() {
+        mailbox.add(new Message.Close());
     }
 
     /** Waits for a message or for the poll interval to pass. */
@@ -136,6 +146,7 @@ final class LocalGroupCoordinator {
                 }
             }
             case Message.Reconcile() -> {}
+            case Message.Close() -> isClosing = true;
         }
     }
 
@@ -157,7 +168,7 @@ final class LocalGroupCoordinator {
         }
     }
 
-    /** Adds a member, which receives its partitions at the next {@link #reconcile}. */
+    /** Adds a member. A subscriber receives its partitions at the next {@link #reconcile}. */
     void join(GroupMember member, Groups.Start start) throws GroupException, IOException {
         leaving.put(member.id(), member); // a failed append may still have been stored
         stream.awaitLatest();
@@ -167,16 +178,50 @@ final class LocalGroupCoordinator {
                             ? Group.startingAt(
                                     start.positions(), member.filter(), stream.nextVersion())
                             : known.without(this::isDeparted);
-            if (!group.admits(member.filter())) {
-                throw new GroupException(
-                        "ERR all members of a consumer group must use the same NAMES and"
-                                + " STREAMPREFIX; this group uses "
-                                + group.filter());
-            }
-            return group.with(liveness.stateOf(member), member.filter());
+            return withJoinOf(member, group);
         });
         members.put(member.id(), member);
         leaving.remove(member.id());
+        if (member instanceof NamedMember) {
+            sendAssignment(member, Objects.requireNonNull(stream.group()));
+        }
+    }
+
+    private Group withJoinOf(GroupMember member, Group group) throws GroupException {
+        if (member instanceof NamedMember named) {
+            for (Member other : group.members()) {
+                if (named.replaces(other)) {
+                    return withReplacementOf(other, named, group);
+                }
+            }
+        }
+        requireAdmitted(member, group);
+        return group.with(liveness.stateOf(member), member.filter());
+    }
+
+    /**
+     * Replaces a consumer's previous member. Acknowledgements for that member count only if its
+     * node has run without interruption, which proves that the store was not restored meanwhile.
+     */
+    private Group withReplacementOf(Member predecessor, NamedMember member, Group group)
+            throws GroupException {
+        UUID id = predecessor.id();
+        requireAdmitted(member, group.without(predecessor::equals));
+        GroupMember local = members.get(id);
+        Group next = local == null ? group : withDepartureOf(local, group);
+        if (liveness.isUp(predecessor)) {
+            next = next.moved(id, member.acknowledgedFor(id, next));
+        }
+        return next.replaced(id, liveness.stateOf(member), member.filter());
+    }
+
+    private static void requireAdmitted(GroupMember member, Group group) throws GroupException {
+        if (!group.admits(member.filter())) {
+            throw new GroupException(
+                    "ERR all members of a consumer group must use the same NAMES and"
+                            + " STREAMPREFIX; this group uses "
+                            + group.filter());
+        }
     }
 
     /** Returns true if there are no local members, unstored departures or queued messages. */
@@ -189,12 +234,13 @@ final class LocalGroupCoordinator {
         List<Message> messages = new ArrayList<>();
         mailbox.drainTo(messages);
         messages.forEach(this::onMessage);
+        timeout.setTime(System.nanoTime());
+        dismissAbandoned();
         List<GroupMember> ended = List.copyOf(leaving.values());
         ended.forEach(member -> members.remove(member.id()));
         if (members.isEmpty() && ended.isEmpty()) {
             return;
         }
-        timeout.setTime(System.nanoTime());
         collectCheckpoints();
         if (tryChange(group -> changed(group, ended))) {
             ended.forEach(member -> leaving.remove(member.id()));
@@ -203,6 +249,19 @@ final class LocalGroupCoordinator {
             notifyMembers(stream.group());
         }
         updateMemory();
+    }
+
+    private void dismissAbandoned() {
+        for (GroupMember member : members.values()) {
+            if (member instanceof NamedMember named && (isClosing || isAbandoned(named))) {
+                member.exclude();
+                leaving.put(member.id(), member);
+            }
+        }
+    }
+
+    private boolean isAbandoned(NamedMember member) {
+        return timeout.isAbandoned(member.lastPollNanos(), member.currentWait() != null);
     }
 
     private void logParked(@Nullable Group group) {
@@ -240,7 +299,9 @@ final class LocalGroupCoordinator {
         next = next.without(this::isDeparted);
         for (GroupMember member : members.values()) {
             // Rejoin if other nodes removed the member while this node was unreachable.
-            if (!next.has(member.id()) && next.admits(member.filter())) {
+            if (!next.has(member.id())
+                    && !(member instanceof NamedMember)
+                    && next.admits(member.filter())) {
                 next = next.with(liveness.stateOf(member), member.filter());
             }
             if (moved.contains(member)) {
@@ -315,9 +376,7 @@ final class LocalGroupCoordinator {
     private void notifyMembers(@Nullable Group group) {
         for (GroupMember member : List.copyOf(members.values())) {
             if (group != null && group.has(member.id())) {
-                member.assign(
-                        group.partitionsOf(member.id()), group.generation(), group.partitions());
-                member.giveUp(group.partitionsToRelease(member.id()));
+                sendAssignment(member, group);
             } else if (group != null && timedOut.containsKey(member)) {
                 LOG.warn(
                         "{}: member {} timed out after {} ms without an acknowledgement or command;"
@@ -333,6 +392,14 @@ final class LocalGroupCoordinator {
             }
         }
         unreachableSince.keySet().removeIf(member -> group == null || !group.has(member));
+    }
+
+    private static void sendAssignment(GroupMember member, Group group) {
+        member.assign(group.partitionsOf(member.id()), group.generation(), group.partitions());
+        member.giveUp(group.partitionsToRelease(member.id()));
+        if (member instanceof NamedMember named) {
+            named.setBalanced(group.isBalanced());
+        }
     }
 
     /** Stores a change; returns false on failure, which the next {@link #reconcile} retries. */

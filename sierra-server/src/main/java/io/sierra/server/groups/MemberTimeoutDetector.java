@@ -11,6 +11,9 @@ final class MemberTimeoutDetector {
     /** A gap between checks longer than this is a process pause, not client inactivity. */
     private static final long PROCESS_PAUSE_NANOS = TimeUnit.SECONDS.toNanos(5);
 
+    /** How long a named member keeps unacknowledged events if no timeout takes them away. */
+    private static final Duration MAX_SILENCE = Duration.ofHours(1);
+
     private final Duration timeout;
     private long nowNanos;
 
@@ -37,14 +40,27 @@ final class MemberTimeoutDetector {
 
     /** Returns true if a client with unacknowledged events was silent for the whole timeout. */
     boolean hasExpired(Wait wait) {
-        long silenceNanos = Math.min(nowNanos - wait.heardNanos(), nowNanos - resumedNanos);
-        return !timeout.isZero() && silenceNanos >= timeout.toNanos();
+        return !timeout.isZero() && silenceSince(wait.heardNanos()) >= timeout.toNanos();
+    }
+
+    /** Returns true if a member without a connection has been silent for too long to keep it. */
+    boolean isAbandoned(long heardNanos, boolean hasUnacknowledged) {
+        long limitNanos =
+                Math.max(enabledTimeout().toNanos(), hasUnacknowledged ? MAX_SILENCE.toNanos() : 0);
+        return silenceSince(heardNanos) >= limitNanos;
+    }
+
+    private long silenceSince(long heardNanos) {
+        return Math.min(nowNanos - heardNanos, nowNanos - resumedNanos);
+    }
+
+    private Duration enabledTimeout() {
+        return timeout.isZero() ? Groups.DEFAULT_MEMBER_TIMEOUT : timeout;
     }
 
     /** Returns a stall record if the client has acknowledged nothing for too long, or else null. */
     @Nullable Hang hangOf(@Nullable Wait wait) {
-        Duration limit = timeout.isZero() ? Groups.DEFAULT_MEMBER_TIMEOUT : timeout;
-        return wait == null || nowNanos - wait.sinceNanos() < limit.toNanos()
+        return wait == null || nowNanos - wait.sinceNanos() < enabledTimeout().toNanos()
                 ? null
                 : new Hang(wait.client(), wait.sinceMillis());
     }

@@ -1,5 +1,6 @@
 package io.sierra.server.info;
 
+import io.sierra.server.internal.PollerRegistry;
 import io.sierra.server.internal.StateBudget;
 import io.sierra.storage.concurrent.Published;
 import java.util.List;
@@ -18,6 +19,7 @@ public final class ServerMetrics {
     private final List<String> commandNames;
     private final List<LoopMetrics> loops;
     private final StateBudget stateBudget;
+    private final PollerRegistry pollers;
     private final AtomicInteger connected = new AtomicInteger();
     private final Set<Long> blocked = ConcurrentHashMap.newKeySet();
     private final LongAdder accepted = new LongAdder();
@@ -36,6 +38,7 @@ public final class ServerMetrics {
     /** Also takes the server's budget for state. Not public API. */
     public ServerMetrics(List<String> commandNames, int loopCount, StateBudget stateBudget) {
         this.stateBudget = stateBudget;
+        this.pollers = new PollerRegistry(stateBudget);
         this.commandNames = List.copyOf(commandNames);
         this.loops =
                 Stream.generate(() -> new LoopMetrics(commandNames.size()))
@@ -46,6 +49,11 @@ public final class ServerMetrics {
     /** Returns the budget for state that outlives connections. Not public API. */
     public StateBudget stateBudget() {
         return stateBudget;
+    }
+
+    /** Returns the {@code EFEED} consumers that have a name. Not public API. */
+    public PollerRegistry pollers() {
+        return pollers;
     }
 
     public LoopMetrics loop(int index) {
@@ -107,11 +115,12 @@ public final class ServerMetrics {
         return patterns;
     }
 
-    /** Updates the commands per second. Called by one thread every second. */
+    /** Updates the commands per second, and expires pollers. Called by one thread every second. */
     public void onSecond() {
         long now = commands();
         commandsPerSecond = now - commandsAtLastTick;
         commandsAtLastTick = now;
+        pollers.expire(System.nanoTime());
     }
 
     /** Resets the per-command and per-error counters, for {@code CONFIG RESETSTAT}. */

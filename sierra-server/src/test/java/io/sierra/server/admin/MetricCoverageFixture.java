@@ -15,6 +15,8 @@ import io.sierra.server.groups.Group;
 import io.sierra.server.groups.GroupText;
 import io.sierra.server.groups.Groups;
 import io.sierra.server.info.ServerMetrics;
+import io.sierra.server.internal.PollerStatus;
+import io.sierra.server.internal.StateBudget;
 import io.sierra.server.streams.GroupStatus;
 import io.sierra.server.testing.ClusterStatusFixture;
 import io.sierra.server.testing.FakeNode;
@@ -39,9 +41,22 @@ public final class MetricCoverageFixture {
         TestTlsIdentity identity = TestTlsIdentity.create(directory, "server");
         TlsContext tls =
                 TlsContext.of(new TlsFiles(identity.certificate(), identity.key(), null, null));
-        ServerMetrics metrics = new ServerMetrics(List.of("ping"), 1);
+        ServerMetrics metrics = new ServerMetrics(List.of("ping"), 1, new StateBudget(1 << 20));
         metrics.loop(0).onFinished(0, 1, /* failed= */ true);
         metrics.onError("ERR x");
+        PollerStatus.Origin origin = new PollerStatus.Origin(1, "", "default");
+        metrics.pollers()
+                .named()
+                .update(
+                        new PollerStatus(
+                                "p",
+                                /* group= */ null,
+                                origin,
+                                new long[1],
+                                0,
+                                0,
+                                /* isPolling= */ true,
+                                0));
         FrontEndStatus frontEnd = new FrontEndStatus(metrics, 1, 0, 0, 1, tls);
         try (FakeNode member = new FakeNode();
                 LocalNode real = LocalNode.open(NodeOptions.in(directory.resolve("store")))) {

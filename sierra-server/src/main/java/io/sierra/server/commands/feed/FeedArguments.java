@@ -1,16 +1,26 @@
 package io.sierra.server.commands.feed;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
+
 import io.sierra.cluster.subscription.EventFilter;
+import io.sierra.protocol.command.Command.PartitionSet;
 import io.sierra.protocol.command.Command.Poll;
 import io.sierra.protocol.command.Command.Start;
+import io.sierra.protocol.command.Command.SubscribePartitions;
+import io.sierra.protocol.command.SubscriptionOptions;
 import io.sierra.protocol.internal.FeedToken;
 import io.sierra.server.commands.Words;
 import io.sierra.server.commands.internal.FilterArguments;
+import io.sierra.server.commands.internal.GroupRequests;
+import io.sierra.server.internal.PollerRegistry.MemberKey;
+import java.util.Map;
+import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /** The parsed options of EFEED, which may appear in any order. */
 final class FeedArguments {
     private static final long DEFAULT_COUNT = 1_000;
+    private static final int MAX_NAME_BYTES = 255;
     private static final Start START = new Start.At(0);
 
     private final FilterArguments filter;
@@ -20,12 +30,18 @@ final class FeedArguments {
     private long count;
     private long blockMillis = Poll.NO_WAIT;
     private boolean isJson;
+    private @Nullable String name;
+    private @Nullable MemberKey member;
+    private boolean hasAck;
+    private @Nullable GroupToken ack;
+    private boolean leaves;
 
     FeedArguments(Words words) {
         filter = new FilterArguments(words);
         while (!words.atEnd()) {
             takeOption(words);
         }
+        checkGroupOptions();
         if (token != null && token.filterHash() != filterHash()) {
             throw Words.invalidArgument(
                     "the token after AFTER was returned for another filter: pass the same"
@@ -33,11 +49,41 @@ final class FeedArguments {
         }
     }
 
+    private void checkGroupOptions() {
+        if (member == null) {
+            if (hasAck || leaves) {
+                throw Words.invalidArgument(
+                        "the options ACK and LEAVE need GROUP; without a group, use AFTER");
+            }
+        } else if (hasAfter || name != null) {
+            throw Words.invalidArgument(
+                    "a group cannot be combined with AFTER or NAME: pass the token after ACK");
+        } else if (ack != null && ack.scope() != GroupToken.scopeOf(member, filterHash())) {
+            throw Words.invalidArgument(
+                    "the token after ACK was returned for another group, consumer or filter: pass"
+                            + " the same arguments as before, or an empty token");
+        }
+    }
+
     private void takeOption(Words words) {
         if (words.takeKeyword("AFTER")) {
             Words.requireFirst(!hasAfter, "AFTER");
             hasAfter = true;
-            token = takeToken(words);
+            token = takeToken(words, "AFTER", FeedToken::decode);
+        } else if (words.takeKeyword("GROUP")) {
+            Words.requireFirst(member == null, "GROUP");
+            member =
+                    new MemberKey(GroupRequests.takeGroup(words), takeName(words, "consumer name"));
+        } else if (words.takeKeyword("ACK")) {
+            Words.requireFirst(!hasAck, "ACK");
+            hasAck = true;
+            ack = takeToken(words, "ACK", GroupToken::decode);
+        } else if (words.takeKeyword("LEAVE")) {
+            Words.requireFirst(!leaves, "LEAVE");
+            leaves = true;
+        } else if (words.takeKeyword("NAME")) {
+            Words.requireFirst(name == null, "NAME");
+            name = takeName(words, "name after NAME");
         } else if (words.takeKeyword("FROM")) {
             Words.requireFirst(from == null, "FROM");
             from = takeStart(words);
@@ -54,20 +100,37 @@ final class FeedArguments {
                 throw words.unexpected("JSON after FORMAT");
             }
         } else if (!filter.takeStreamPrefix() && !filter.takeNames()) {
-            throw words.unexpected("AFTER, FROM, STREAMPREFIX, NAMES, COUNT, BLOCK or FORMAT");
+            throw words.unexpected(
+                    "AFTER, NAME, GROUP, ACK, LEAVE, FROM, STREAMPREFIX, NAMES, COUNT, BLOCK or"
+                            + " FORMAT");
         }
     }
 
-    private static @Nullable FeedToken takeToken(Words words) {
+    private static String takeName(Words words, String what) {
+        String text = words.takeText(what);
+        if (text.isEmpty()
+                || text.getBytes(UTF_8).length > MAX_NAME_BYTES
+                || text.chars().anyMatch(Character::isISOControl)) {
+            throw Words.invalidArgument(
+                    "the %s must be 1 to %d bytes without control characters"
+                            .formatted(what, MAX_NAME_BYTES));
+        }
+        return text;
+    }
+
+    private static <T> @Nullable T takeToken(
+            Words words, String option, Function<byte[], T> decoder) {
         byte[] text = words.takeData();
         if (text == null) {
-            throw words.unexpected("a token or an empty string after AFTER");
+            throw words.unexpected("a token or an empty string after " + option);
         }
         try {
-            return text.length == 0 ? null : FeedToken.decode(text);
+            return text.length == 0 ? null : decoder.apply(text);
         } catch (IllegalArgumentException e) {
             throw Words.invalidArgument(
-                    "the token after AFTER "
+                    "the token after "
+                            + option
+                            + " "
                             + e.getMessage()
                             + ": pass the token of an earlier reply, or an empty string");
         }
@@ -91,13 +154,45 @@ final class FeedArguments {
         return token;
     }
 
+    /** Returns the name under which a poller without a group is monitored, or null. */
+    @Nullable String name() {
+        return name;
+    }
+
+    /** Returns the group and the consumer, or null without GROUP. */
+    @Nullable MemberKey member() {
+        return member;
+    }
+
+    /** Returns the token to acknowledge, or null if it is absent or empty. */
+    @Nullable GroupToken ack() {
+        return ack;
+    }
+
+    boolean leaves() {
+        return leaves;
+    }
+
+    /** Returns the EPSUB with the same filter and start, which is how a group sees a member. */
+    SubscribePartitions asSubscription() {
+        SubscriptionOptions options =
+                new SubscriptionOptions(
+                        /* caughtUp= */ false,
+                        /* heartbeatMillis= */ 0,
+                        filter.names(),
+                        filter.streamPrefix(),
+                        isJson,
+                        /* pushKind= */ null);
+        return new SubscribePartitions(new PartitionSet.All(), Map.of(), from(), count(), options);
+    }
+
     /** Returns where to start without a token. */
     Start from() {
         return from == null ? START : from;
     }
 
     boolean startsAtLatest() {
-        return token == null && from instanceof Start.Latest;
+        return token == null && ack == null && from instanceof Start.Latest;
     }
 
     /** Returns the filter, which excludes the system streams that the prefix does not name. */

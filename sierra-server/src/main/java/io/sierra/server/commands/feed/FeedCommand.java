@@ -10,8 +10,9 @@ import java.util.List;
 import java.util.stream.IntStream;
 
 /**
- * {@code EFEED [AFTER <token>] [FROM START | FROM LATEST | FROM TIME <time>] [STREAMPREFIX
- * <prefix>] [NAMES <n> <name> …] [COUNT <n>] [BLOCK <ms>] [FORMAT JSON]}.
+ * {@code EFEED [[AFTER <token>] [NAME <name>] | GROUP <group> <consumer> [ACK <token>] [LEAVE]]
+ * [FROM START | FROM LATEST | FROM TIME <time>] [STREAMPREFIX <prefix>] [NAMES <n> <name> …] [COUNT
+ * <n>] [BLOCK <ms>] [FORMAT JSON]}.
  */
 public final class FeedCommand implements ServerCommand {
     @Override
@@ -30,7 +31,10 @@ public final class FeedCommand implements ServerCommand {
     }
 
     private static void begin(FeedArguments arguments, Client client) {
-        FeedPoll poll = new FeedPoll(arguments, client);
+        FeedReply poll =
+                arguments.member() == null
+                        ? new FeedPoll(arguments, client)
+                        : new GroupPoll(arguments, client);
         PollControl control = client.node().subscriptions().open(poll, arguments.mayBlock());
         ClientPoll.of(client).startWithLimit(control, poll, arguments.blockMillis());
     }

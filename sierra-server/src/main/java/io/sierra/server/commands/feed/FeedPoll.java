@@ -1,79 +1,56 @@
 package io.sierra.server.commands.feed;
 
-import io.sierra.cluster.Node;
-import io.sierra.cluster.internal.RepeatedRead;
 import io.sierra.cluster.subscription.EventFilter;
 import io.sierra.protocol.internal.FeedToken;
 import io.sierra.protocol.reply.Failure;
 import io.sierra.server.commands.Client;
-import io.sierra.server.commands.internal.PollReply;
-import io.sierra.server.connection.MemoryBudget;
 import io.sierra.server.connection.RefusedException;
-import io.sierra.server.resp.ErrorReplies;
-import io.sierra.server.resp.Frames;
+import io.sierra.server.internal.NamedPollers;
+import io.sierra.server.internal.PollerStatus;
 import io.sierra.storage.read.EventReader;
 import java.io.IOException;
-import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
-/** An in-flight EFEED. A subscription thread runs it; while blocked, it holds only its token. */
-final class FeedPoll extends PollReply implements RepeatedRead {
-    /** Attempts to read a consistent cut before yielding the thread. */
-    private static final int CUT_ATTEMPTS = 100;
-
-    private final FeedArguments arguments;
-    private final Node node;
-    private final MemoryBudget memory;
-    private final FeedSession session;
+/** An EFEED without a group. While blocked, it holds only its token. */
+final class FeedPoll extends FeedReply {
     private final FeedStart start;
     private final EventFilter filter;
-    private final PageLimit limit;
+    private final NamedPollers pollers;
+
+    /** Null unless the poller has a name. */
+    private final PollerStatus.@Nullable Origin origin;
 
     /** The positions after the events skipped so far; null until the start is resolved. */
     private @Nullable FeedToken token;
 
     private boolean hasSkippedExpired;
-    private @Nullable Frames result;
-    private @Nullable String error;
+    private int sentEvents;
 
     FeedPoll(FeedArguments arguments, Client client) {
-        super(
-                client.connection(),
-                client.frontEnd().metrics(),
-                Objects.requireNonNull(client.current()),
-                arguments.mayBlock());
-        this.arguments = arguments;
-        this.node = client.node();
-        this.memory = client.frontEnd().memory();
-        this.session = FeedSession.of(client);
+        super(arguments, client);
         this.start = new FeedStart(arguments, node, session);
         this.filter = client.access().seen(arguments.filter());
-        this.limit = new PageLimit(arguments.count(), client.frontEnd().options().pageBytes());
+        this.pollers = client.frontEnd().metrics().pollers().named();
+        this.origin = arguments.name() == null ? null : originOf(client.connection());
     }
 
     @Override
-    public Outcome attempt(EventReader reader, boolean mayWait, Runnable resume)
-            throws IOException {
-        try {
-            Failure unavailable = findUnavailablePartition();
-            if (unavailable instanceof Failure.NoLeader && mayWait) {
-                return Outcome.RETRY_SOON;
-            }
-            if (unavailable != null) {
-                throw new RefusedException(unavailable);
-            }
-            if (token == null) {
-                Outcome outcome = start.resolve(reader, mayWait, resume);
-                if (outcome != Outcome.DONE) {
-                    return outcome;
-                }
-                token = start.token();
-            }
-            return readPage(token, reader, mayWait);
-        } catch (RefusedException e) {
-            error = e.text();
-            return Outcome.DONE;
+    Outcome read(EventReader reader, boolean mayWait, Runnable resume) throws IOException {
+        Failure unavailable = findUnavailablePartition();
+        if (unavailable instanceof Failure.NoLeader && mayWait) {
+            return Outcome.RETRY_SOON;
         }
+        if (unavailable != null) {
+            throw new RefusedException(unavailable);
+        }
+        if (token == null) {
+            Outcome outcome = start.resolve(reader, mayWait, resume);
+            if (outcome != Outcome.DONE) {
+                return outcome;
+            }
+            token = start.token();
+        }
+        return readPage(token, reader, mayWait);
     }
 
     /** Without one partition, the order would be wrong and the consumer would look caught up. */
@@ -93,83 +70,40 @@ final class FeedPoll extends PollReply implements RepeatedRead {
         }
         FeedPage page = new FeedMerger(reader, filter, limit, session).merge(after, ends);
         boolean skipsExpired = hasSkippedExpired || page.skipsExpired();
-        if (page.events().isEmpty() && mayWait) {
+        if (page.events().isEmpty()) {
             token = page.token();
             hasSkippedExpired = skipsExpired;
-            return page.isCaughtUp() ? Outcome.WAITING : Outcome.UNFINISHED;
+            if (mayWait) {
+                reportStatus(/* isPolling= */ true);
+                return page.isCaughtUp() ? Outcome.WAITING : Outcome.UNFINISHED;
+            }
         }
-        memory.awaitRoom();
-        FeedPageEncoder encoder =
-                new FeedPageEncoder(
-                        reader,
-                        filter,
-                        arguments.isJson(),
-                        version(),
-                        connection().allocator(),
-                        memory.longReplyBytes());
         FeedPage whole = new FeedPage(page.events(), page.token(), page.isCaughtUp(), skipsExpired);
-        result = encoder.encode(whole, ends, page.token().encode());
+        encode(reader, filter, whole, ends, page.token().encode());
         session.onReply(page.token());
+        sentEvents = page.events().size();
         return Outcome.DONE;
     }
 
-    /**
-     * Returns watermarks that held at one instant, which two equal reads prove; null if commits
-     * kept interfering. Otherwise a page could contain an event but lack one that preceded it.
-     */
-    private long @Nullable [] consistentCut(EventReader reader) {
-        long[] ends = reader.watermarks(node.partitioning());
-        for (int attempt = 0; attempt < CUT_ATTEMPTS; attempt++) {
-            boolean isStable = true;
-            for (int id = 0; id < ends.length; id++) {
-                long end = reader.watermark(id);
-                isStable &= end == ends[id];
-                ends[id] = end;
-            }
-            if (isStable) {
-                return ends;
-            }
+    @Override
+    void onFinished() {
+        reportStatus(/* isPolling= */ false);
+    }
+
+    /** Reports the position before the page, because the consumer may fail to process the page. */
+    private void reportStatus(boolean isPolling) {
+        String name = arguments.name();
+        if (name != null && origin != null && token != null) {
+            pollers.update(
+                    new PollerStatus(
+                            name,
+                            /* group= */ null,
+                            origin,
+                            token.next(),
+                            sentEvents,
+                            /* unacknowledged= */ 0,
+                            isPolling,
+                            System.nanoTime()));
         }
-        return null;
-    }
-
-    @Override
-    public long waitingBytes() {
-        return 2 * FeedSession.sizeOfToken(node.partitioning().partitionCount());
-    }
-
-    @Override
-    public void onWaiting() {
-        setBlocked(true);
-    }
-
-    @Override
-    public void onEnd() {
-        if (error != null) {
-            fail(error);
-        } else {
-            succeed(Objects.requireNonNull(result));
-        }
-        report();
-    }
-
-    @Override
-    public void onFailure(Failure failure) {
-        fail(ErrorReplies.of(failure));
-        report();
-    }
-
-    @Override
-    public void onCancelled() {
-        setBlocked(false);
-        if (result != null) {
-            result.release();
-        }
-    }
-
-    @Override
-    protected void onDone() {
-        session.measure();
-        super.onDone();
     }
 }

@@ -5,12 +5,11 @@ import io.sierra.protocol.command.Command.StreamStart;
 import io.sierra.protocol.command.Command.Subscribe;
 import io.sierra.protocol.command.Command.SubscribePartitions;
 import io.sierra.protocol.command.Command.SubscribeStreams;
-import io.sierra.protocol.command.SubscriptionOptions;
 import io.sierra.protocol.id.StreamId;
 import io.sierra.protocol.reply.Failure;
-import io.sierra.server.access.User;
 import io.sierra.server.commands.Client;
 import io.sierra.server.commands.internal.ClientState;
+import io.sierra.server.commands.internal.GroupRequests;
 import io.sierra.server.commands.push.EventMatcher;
 import io.sierra.server.commands.push.NativePushFormat;
 import io.sierra.server.commands.push.PushFormat;
@@ -18,10 +17,10 @@ import io.sierra.server.commands.push.RenamedStreams;
 import io.sierra.server.connection.RefusedException;
 import io.sierra.server.connection.Request;
 import io.sierra.server.groups.GroupException;
-import io.sierra.server.groups.Groups;
 import io.sierra.server.resp.ErrorReplies;
 import io.sierra.server.resp.RespVersion;
 import io.sierra.server.resp.RespWriter;
+import io.sierra.storage.check.SegmentFile.Kind;
 import io.sierra.storage.concurrent.OwnedBy;
 import java.io.IOException;
 import java.util.LinkedHashMap;
@@ -96,7 +95,7 @@ public final class ClientSubscriptions implements ClientState {
     private void join(String group, SubscribePartitions command) {
         int partitions = client.node().partitioning().partitionCount();
         requireSubscribable(client.node().subscriptions().problemWithCount(partitions));
-        requireGroupPermissions(group, command.options());
+        GroupRequests.requirePermissions(client, group, command.options());
         ClientSubscription subscription =
                 new ClientSubscription(
                         client.connection(), PushFormat.of(command.options()), this::forget);
@@ -121,25 +120,10 @@ public final class ClientSubscriptions implements ClientState {
                     } catch (GroupException | IOException | RuntimeException e) {
                         return () -> {
                             forget(subscription);
-                            throw GroupReplies.refusal(e);
+                            throw GroupRequests.refusal(e);
                         };
                     }
                 });
-    }
-
-    /** A member must be able to read all of the group's events, or the group would skip some. */
-    private void requireGroupPermissions(String group, SubscriptionOptions options) {
-        User limits = client.access().limits();
-        if (limits != null
-                && !(limits.mayAppendTo(Groups.streamOf(group))
-                        && limits.seesAllWith(options.streamPrefix()))) {
-            throw new RefusedException(
-                    "NOPERM a member of this consumer group needs permission to append to the"
-                            + " stream "
-                            + Groups.streamOf(group)
-                            + " and to read all streams, or all streams that match the group's"
-                            + " STREAMPREFIX");
-        }
     }
 
     private void requireSubscribable(@Nullable Failure problem) {

@@ -7,6 +7,7 @@ import io.sierra.server.access.User;
 import io.sierra.server.commands.Client;
 import io.sierra.server.commands.ServerCommand;
 import io.sierra.server.commands.Words;
+import io.sierra.server.commands.internal.GroupRequests;
 import io.sierra.server.connection.RefusedException;
 import io.sierra.server.connection.Request;
 import io.sierra.server.groups.GroupException;
@@ -41,7 +42,7 @@ public final class GroupCommand implements ServerCommand {
 
     @Override
     public Request parse(Words words, Client client) {
-        String name = SubscriptionOptionParser.takeGroup(words);
+        String name = GroupRequests.takeGroup(words);
         if (words.takeKeyword("DELETE")) {
             words.requireEnd();
             return new Request.Now(
@@ -110,7 +111,7 @@ public final class GroupCommand implements ServerCommand {
                         return work.run(client.commands().groups());
                     } catch (GroupException | IOException | RuntimeException e) {
                         return () -> {
-                            throw GroupReplies.refusal(e);
+                            throw GroupRequests.refusal(e);
                         };
                     }
                 });

@@ -3,21 +3,19 @@ package io.sierra.server.commands.follow;
 import io.sierra.protocol.id.StreamId;
 import io.sierra.server.access.User;
 import io.sierra.server.commands.Client;
-import io.sierra.server.connection.RefusedException;
+import io.sierra.server.commands.internal.GroupRequests;
 import io.sierra.server.groups.AsideStream;
 import io.sierra.server.groups.Group.Hang;
 import io.sierra.server.groups.Group.Member;
 import io.sierra.server.groups.Group.Timeout;
-import io.sierra.server.groups.GroupException;
 import io.sierra.server.groups.Groups;
-import io.sierra.server.resp.ReadFailures;
 import io.sierra.server.resp.ReplyKey;
 import io.sierra.server.resp.RespWriter;
 import java.io.IOException;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** Writes the reply to {@code ESUBS GROUPS}, and the errors of consumer group commands. */
+/** Writes the reply to {@code ESUBS GROUPS}. */
 final class GroupReplies {
     private static final ReplyKey GROUP = ReplyKey.of("group");
     private static final ReplyKey LAG = ReplyKey.of("lag");
@@ -37,16 +35,6 @@ final class GroupReplies {
 
     private GroupReplies() {}
 
-    /** Converts the exception of a group operation into an error reply. */
-    static RefusedException refusal(Exception e) {
-        if (e instanceof RefusedException refused) {
-            return refused;
-        }
-        return e instanceof GroupException
-                ? new RefusedException(String.valueOf(e.getMessage()))
-                : new RefusedException(ReadFailures.of(e));
-    }
-
     /** Starts the listing, which may block, and replies when it is complete. */
     static void answer(Client client) {
         User limits = client.access().limits();
@@ -65,7 +53,7 @@ final class GroupReplies {
             return reply::send;
         } catch (IOException | RuntimeException e) {
             return () -> {
-                throw refusal(e);
+                throw GroupRequests.refusal(e);
             };
         }
     }

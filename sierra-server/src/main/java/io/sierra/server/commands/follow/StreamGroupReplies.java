@@ -3,6 +3,7 @@ package io.sierra.server.commands.follow;
 import io.sierra.protocol.id.StreamId;
 import io.sierra.server.access.User;
 import io.sierra.server.commands.Client;
+import io.sierra.server.commands.internal.GroupRequests;
 import io.sierra.server.connection.RefusedException;
 import io.sierra.server.resp.Arguments;
 import io.sierra.server.resp.ReplyKey;
@@ -52,7 +53,7 @@ final class StreamGroupReplies {
                         return () -> {
                             throw e instanceof RefusedException rejection
                                     ? rejection
-                                    : GroupReplies.refusal(e);
+                                    : GroupRequests.refusal(e);
                         };
                     }
                 });

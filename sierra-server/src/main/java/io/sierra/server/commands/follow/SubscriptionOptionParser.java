@@ -3,7 +3,7 @@ package io.sierra.server.commands.follow;
 import io.sierra.protocol.command.SubscriptionOptions;
 import io.sierra.server.commands.Words;
 import io.sierra.server.commands.internal.FilterArguments;
-import io.sierra.server.groups.Groups;
+import io.sierra.server.commands.internal.GroupRequests;
 import java.nio.charset.StandardCharsets;
 import java.util.Locale;
 import java.util.Set;
@@ -88,20 +88,10 @@ final class SubscriptionOptionParser {
             pushKind = takePushKind();
         } else if (words.takeKeyword(GROUP)) {
             Words.requireFirst(group == null, "group");
-            group = takeGroup(words);
+            group = GroupRequests.takeGroup(words);
         } else if (!filter.takeNames() && !filter.takeStreamPrefix()) {
             throw words.unexpected(
                     "CAUGHTUP, HEARTBEAT, NAMES, STREAMPREFIX, FORMAT, PUSH or GROUP");
-        }
-    }
-
-    static String takeGroup(Words words) {
-        String name = words.takeText("group name");
-        try {
-            var _ = Groups.streamOf(name);
-            return name;
-        } catch (IllegalArgumentException e) {
-            throw Words.invalidArgument("invalid group name: " + e.getMessage());
         }
     }
 

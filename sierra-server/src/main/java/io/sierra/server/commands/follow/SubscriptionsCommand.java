@@ -6,8 +6,10 @@ import io.sierra.protocol.id.StreamId;
 import io.sierra.server.access.User;
 import io.sierra.server.commands.Client;
 import io.sierra.server.commands.ImmediateCommand;
+import io.sierra.server.commands.internal.PollReply;
 import io.sierra.server.connection.ClientConnection;
 import io.sierra.server.connection.RefusedException;
+import io.sierra.server.internal.PollerStatus;
 import io.sierra.server.resp.Arguments;
 import io.sierra.server.resp.ReplyKey;
 import io.sierra.server.resp.RespWriter;
@@ -15,11 +17,13 @@ import io.sierra.storage.concurrent.OwnedBy;
 import java.io.IOException;
 import java.util.Comparator;
 import java.util.List;
+import java.util.UUID;
+import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * {@code ESUBS [POSITIONS n | GROUPS | WORKERS [n [stream]]]}: lists the subscriptions of all
- * clients, or the consumer groups, with their progress.
+ * {@code ESUBS [POSITIONS n | GROUPS | WORKERS [n [stream]]]}: lists the subscriptions and named
+ * pollers of all clients, or the consumer groups, with their progress.
  */
 @OwnedBy(OwnedBy.Role.EVENT_LOOP)
 public final class SubscriptionsCommand extends ImmediateCommand {
@@ -31,6 +35,7 @@ public final class SubscriptionsCommand extends ImmediateCommand {
     private static final ReplyKey NAME = ReplyKey.of("name");
     private static final ReplyKey USER = ReplyKey.of("user");
     private static final ReplyKey GROUP = ReplyKey.of("group");
+    private static final ReplyKey IDLE_MS = ReplyKey.of("idle_ms");
     private static final ReplyKey STREAMS = ReplyKey.of("streams");
     private static final ReplyKey PARTITIONS = ReplyKey.of("partitions");
     private static final ReplyKey SENT = ReplyKey.of("sent");
@@ -92,12 +97,35 @@ public final class SubscriptionsCommand extends ImmediateCommand {
                     .map(SubscriptionsCommand::entry)
                     .filter(entry -> entry.isVisibleTo(limits))
                     .forEachOrdered(entry -> reply.add(out -> write(entry, maxPositions, out)));
+            addPollers(maxPositions, client, reply);
             return reply::send;
         } catch (RefusedException e) {
             return () -> {
                 throw e;
             };
         }
+    }
+
+    private static void addPollers(int maxPositions, Client client, ListReply reply) {
+        long now = System.nanoTime();
+        long[] ends = client.node().reader().watermarks(client.node().partitioning());
+        client.frontEnd()
+                .metrics()
+                .pollers()
+                .statuses(now)
+                .forEachOrdered(poller ->
+                        reply.add(out -> {
+                            write(poller, now, out);
+                            write(poller.progress(ends), maxPositions, out);
+                        }));
+    }
+
+    /** Starts a poller's map, which has the fields of a subscription and {@code idle_ms}. */
+    private static void write(PollerStatus poller, long nowNanos, RespWriter out) {
+        out.mapHeader(poller.group() == null ? 12 : 13);
+        writeIdentity(poller.id(), poller.origin(), poller.name(), poller.group(), out);
+        out.key(IDLE_MS);
+        out.integer(TimeUnit.NANOSECONDS.toMillis(poller.idleNanos(nowNanos)));
     }
 
     private static SubscriptionStatus entry(ClientSubscription subscription) {
@@ -115,24 +143,32 @@ public final class SubscriptionsCommand extends ImmediateCommand {
         Progress progress = entry.progress;
         String group = subscription.groupName();
         out.mapHeader((progress == null ? 5 : 11) + (group == null ? 0 : 1));
+        writeIdentity(
+                subscription.id(), PollReply.originOf(owner), owner.session().name(), group, out);
+        if (progress != null) {
+            write(progress, maxPositions, out);
+        }
+    }
+
+    private static void writeIdentity(
+            UUID id,
+            PollerStatus.Origin origin,
+            String name,
+            @Nullable String group,
+            RespWriter out) {
         out.key(SUBSCRIPTION_ID);
-        out.uuid(
-                subscription.id().getMostSignificantBits(),
-                subscription.id().getLeastSignificantBits());
+        out.uuid(id.getMostSignificantBits(), id.getLeastSignificantBits());
         out.key(CLIENT_ID);
-        out.integer(owner.session().id());
+        out.integer(origin.clientId());
         out.key(ADDRESS);
-        out.bulk(ClientConnection.textOf(owner.remoteAddress()));
+        out.bulk(origin.address());
         out.key(NAME);
-        out.bulk(owner.session().name());
+        out.bulk(name);
         out.key(USER);
-        out.bulk(owner.access().userName());
+        out.bulk(origin.user());
         if (group != null) {
             out.key(GROUP);
             out.bulk(group);
-        }
-        if (progress != null) {
-            write(progress, maxPositions, out);
         }
     }
 

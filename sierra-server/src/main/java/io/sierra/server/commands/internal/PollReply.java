@@ -5,6 +5,7 @@ import io.sierra.server.connection.CompletionQueue;
 import io.sierra.server.connection.EncodedReply;
 import io.sierra.server.connection.KnownCommand;
 import io.sierra.server.info.ServerMetrics;
+import io.sierra.server.internal.PollerStatus;
 import io.sierra.server.resp.RespWriter;
 
 /** The pending reply to a blocking read, which a subscription thread encodes. */
@@ -24,6 +25,14 @@ public abstract class PollReply extends EncodedReply {
             boolean mayBlock) {
         super(connection, command, /* isTimed= */ !mayBlock);
         this.metrics = metrics;
+    }
+
+    /** Describes a connection for monitoring. */
+    public static PollerStatus.Origin originOf(ClientConnection connection) {
+        return new PollerStatus.Origin(
+                connection.session().id(),
+                ClientConnection.textOf(connection.remoteAddress()),
+                connection.access().userName());
     }
 
     /** Sets the action that the event loop runs when the result has arrived. */

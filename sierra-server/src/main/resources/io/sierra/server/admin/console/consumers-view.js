@@ -79,7 +79,13 @@ function say(place, words) {
 
 function subscriptionRow(one) {
     return [nameAndAddress(text(one.name), text(one.address)), one.lag === undefined ? 'unknown' : count(one.lag),
-        windowOf(one), follows(one), furthest(one), count(one.sent ?? 0)];
+        windowOf(one), [follows(one), ...polling(one)], furthest(one), count(one.sent ?? 0)];
+}
+
+/** Describes an EFEED consumer, which is listed even while it has no connection. */
+function polling({idle_ms: idle, group}) {
+    return idle === undefined ? [] : [element('small', {},
+        `EFEED${group === undefined ? '' : `, group ${text(group)}`}, idle for ${duration(idle / 1000)}`)];
 }
 
 function groupRow(group) {

@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.sierra.protocol.internal.FeedToken;
 import io.sierra.server.commands.feed.FeedClient.Page;
 import io.sierra.server.testing.RealCluster;
+import io.sierra.server.testing.RespReply;
 import io.sierra.testing.IntegrationTest;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -15,10 +16,45 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.Timeout.ThreadMode;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Tests that a token is valid on every node, including nodes that hold no replica. */
+/** Tests that tokens are valid on every node, including nodes that hold no replica. */
 @Timeout(value = 120, threadMode = ThreadMode.SEPARATE_THREAD)
 @IntegrationTest
 final class FeedClusterTest {
+    @Test
+    void groupConsumer_movesBetweenNodes_withItsPartitionsAndItsAck(@TempDir Path directory)
+            throws Exception {
+        try (RealCluster cluster = new RealCluster(directory, 4, 3)) {
+            cluster.startAll();
+            GroupConsumer consumer = new GroupConsumer("a");
+            List<String> appended;
+            List<String> delivered = new ArrayList<>();
+            try (FeedClient client = new FeedClient(cluster.connect(0))) {
+                appended = GroupConsumer.appendStreams(client, "order-", 24);
+            }
+            for (int i = 0; i < 9; i++) {
+                try (FeedClient client = new FeedClient(cluster.connect(i % 4))) {
+                    delivered.addAll(consumer.poll(client, "COUNT", 2, "BLOCK", 10_000).streams());
+                    assertThat(GroupConsumer.members(client)).hasSize(1);
+                }
+            }
+            assertThat(delivered).doesNotHaveDuplicates();
+
+            cluster.stop(0);
+            try (FeedClient client = new FeedClient(cluster.connect(1))) {
+                while (!delivered.containsAll(appended)) {
+                    RespReply reply = client.call(consumer.command("BLOCK", 10_000));
+                    if (reply.isError()) {
+                        assertThat(reply.text()).matches("(TRYAGAIN|CLUSTERDOWN|TIMEOUT) .*");
+                    } else {
+                        Page page = FeedClient.pageOf(reply);
+                        delivered.addAll(page.streams());
+                        consumer.token = page.token();
+                    }
+                }
+            }
+        }
+    }
+
     @Test
     void token_movesBetweenNodes_withoutFalseAlarms(@TempDir Path directory) throws Exception {
         try (RealCluster cluster = new RealCluster(directory, 4, 3)) {

@@ -1,4 +1,4 @@
-package io.sierra.server.commands.follow;
+package io.sierra.server.commands.internal;
 
 import io.sierra.cluster.subscription.Positions;
 import io.sierra.server.groups.Unacknowledged;
@@ -24,7 +24,7 @@ import org.jspecify.annotations.Nullable;
  * while the subscription and group threads may both be blocked on I/O. Nothing blocks under the
  * lock.
  */
-final class InFlightTracker {
+public final class InFlightTracker {
     /**
      * Progress that triggers a checkpoint. A filtered-out event counts as 1, and an acknowledged
      * event counts as this full amount.
@@ -39,7 +39,7 @@ final class InFlightTracker {
     /** The generation before the first assignment. */
     private static final long NONE = -1;
 
-    sealed interface GroupInstruction {
+    public sealed interface GroupInstruction {
         /** Assigns partitions, with start sequences for new ones and any redelivery filters. */
         record Assign(
                 SortedMap<Integer, Long> partitions,
@@ -73,7 +73,7 @@ final class InFlightTracker {
      * @param starts the next sequence to read, by partition
      * @param acknowledgedEnd the first cursor that still needs an acknowledgement
      */
-    record AssignmentChange(SortedMap<Integer, Long> starts, long acknowledgedEnd) {}
+    public record AssignmentChange(SortedMap<Integer, Long> starts, long acknowledgedEnd) {}
 
     /**
      * Describes a member that has unacknowledged events.
@@ -81,22 +81,22 @@ final class InFlightTracker {
      * @param sinceMillis when the wait started; reset whenever the client acknowledges an event
      * @param acknowledgedNanos the time of the last EACK, even if it had no effect
      */
-    record AcknowledgementWait(long sinceMillis, long sinceNanos, long acknowledgedNanos) {}
+    public record AcknowledgementWait(long sinceMillis, long sinceNanos, long acknowledgedNanos) {}
 
     /**
      * A consistent copy of the tracker's state.
      *
      * @param instructions the number of instructions applied
-     * @param reading the ids of the partitions being read
+     * @param reading the partitions being read, by id, with their redelivery filters
      * @param positions the first unacknowledged sequence of each owned partition
      * @param givenUp the positions of the revoked partitions that may now be reassigned
      * @param moved total progress, in the units of {@link #CHECKPOINT_THRESHOLD}
      * @param waiting null if all events are acknowledged
      */
-    record Snapshot(
+    public record Snapshot(
             long generation,
             long instructions,
-            Set<Integer> reading,
+            Map<Integer, RedeliveryFilter> reading,
             Map<Integer, Long> positions,
             Map<Integer, Long> givenUp,
             long moved,
@@ -156,7 +156,7 @@ final class InFlightTracker {
     private long acknowledgedNanos = System.nanoTime();
 
     /** Returns true if the event must be sent. Otherwise records the event as skipped. */
-    synchronized boolean shouldDeliver(EventView event, boolean isWanted) {
+    public synchronized boolean shouldDeliver(EventView event, boolean isWanted) {
         PartitionProgress partition = Objects.requireNonNull(reading.get(event.partitionId()));
         if (isWanted && partition.redelivery.shouldDeliver(event)) {
             return true;
@@ -166,13 +166,13 @@ final class InFlightTracker {
     }
 
     /** Returns true if another event may be sent. Suspected poison events are sent singly. */
-    synchronized boolean hasRoom() {
+    public synchronized boolean hasRoom() {
         suspected.removeIf(partition -> !partition.hasSuspects());
         return suspected.isEmpty() || unacknowledged.isEmpty();
     }
 
     /** Records a sent event, including its stream and version in case it must be parked. */
-    synchronized void onSent(long cursor, EventView event) {
+    public synchronized void onSent(long cursor, EventView event) {
         onSent(cursor, event.partitionId(), event.partitionSequence());
         lastStreamLengthBytes = event.streamIdLengthBytes();
         lastStream.checkLimit(lastStreamLengthBytes);
@@ -180,7 +180,15 @@ final class InFlightTracker {
         lastVersion = event.streamVersion();
     }
 
-    synchronized void onSent(long cursor, int partitionId, long sequence) {
+    /** Like {@link #onSent(long, EventView)}, for an event that was read earlier. */
+    public synchronized void onSent(long cursor, Unacknowledged.Event event) {
+        onSent(cursor, event.partitionId(), event.sequence());
+        lastStreamLengthBytes = lastStream.putStringWithoutLengthUtf8(0, event.stream());
+        lastVersion = event.version();
+    }
+
+    /** Records a sent event that will not be the only unacknowledged event. */
+    public synchronized void onSent(long cursor, int partitionId, long sequence) {
         assert cursor == nextCursor : "got cursor " + cursor + " instead of " + nextCursor;
         PartitionProgress partition = Objects.requireNonNull(reading.get(partitionId));
         if (unacknowledged.isEmpty()) {
@@ -193,9 +201,12 @@ final class InFlightTracker {
     }
 
     /** Records how far each partition has been read, including filtered-out events. */
-    synchronized void onRead(Positions positions) {
-        positions.forEachPartition((partitionId, next) ->
-                onRead(Objects.requireNonNull(reading.get(partitionId)), next));
+    public void onRead(Positions positions) {
+        positions.forEachPartition(this::onRead);
+    }
+
+    public synchronized void onRead(int partitionId, long next) {
+        onRead(Objects.requireNonNull(reading.get(partitionId)), next);
     }
 
     private void onRead(PartitionProgress partition, long next) {
@@ -208,7 +219,7 @@ final class InFlightTracker {
     }
 
     /** Acknowledges all events up to and including this cursor. */
-    synchronized void acknowledge(long cursor) {
+    public synchronized void acknowledge(long cursor) {
         acknowledgedNanos = System.nanoTime();
         if (acknowledgedEnd() <= cursor) {
             beginWait();
@@ -244,7 +255,7 @@ final class InFlightTracker {
     }
 
     /** Applies an instruction. Returns null if the partitions to read are unchanged. */
-    synchronized @Nullable AssignmentChange apply(GroupInstruction instruction) {
+    public synchronized @Nullable AssignmentChange apply(GroupInstruction instruction) {
         instructions++;
         boolean hasChanged =
                 switch (instruction) {
@@ -317,7 +328,7 @@ final class InFlightTracker {
     }
 
     /** Returns, for each partition with redeliveries, the number of its current redelivery pass. */
-    synchronized Map<Integer, Long> rounds() {
+    public synchronized Map<Integer, Long> rounds() {
         Map<Integer, Long> rounds = new HashMap<>();
         for (PartitionProgress partition : partitions.values()) {
             if (partition.redelivery.round() != 0) {
@@ -328,7 +339,7 @@ final class InFlightTracker {
     }
 
     /** Returns the unacknowledged events, or none if the generation differs. */
-    synchronized Unacknowledged unacknowledged(long ofGeneration) {
+    public synchronized Unacknowledged unacknowledged(long ofGeneration) {
         if (ofGeneration != generation) {
             return Unacknowledged.NONE;
         }
@@ -352,11 +363,15 @@ final class InFlightTracker {
         return new Unacknowledged.Event(partition.id, sequenceOf(event), stream, lastVersion);
     }
 
-    synchronized Snapshot snapshot() {
+    public synchronized Snapshot snapshot() {
         long now = System.nanoTime();
         Map<Integer, Long> positions = new HashMap<>();
         Map<Integer, Long> givenUp = new HashMap<>();
-        reading.forEach((id, partition) -> positions.put(id, partition.acknowledged));
+        Map<Integer, RedeliveryFilter> filters = new HashMap<>();
+        reading.forEach((id, partition) -> {
+            positions.put(id, partition.acknowledged);
+            filters.put(id, partition.redelivery);
+        });
         revoked.forEach((partition, deadline) -> {
             positions.put(partition.id, partition.acknowledged);
             if (partition.inFlight == 0 || now - deadline >= 0) {
@@ -367,13 +382,6 @@ final class InFlightTracker {
                 unacknowledged.isEmpty()
                         ? null
                         : new AcknowledgementWait(waitMillis, waitNanos, acknowledgedNanos);
-        return new Snapshot(
-                generation,
-                instructions,
-                Set.copyOf(reading.keySet()),
-                positions,
-                givenUp,
-                moved,
-                waiting);
+        return new Snapshot(generation, instructions, filters, positions, givenUp, moved, waiting);
     }
 }

@@ -1,4 +1,4 @@
-package io.sierra.server.commands.follow;
+package io.sierra.server.commands.internal;
 
 import java.util.HashMap;
 import java.util.HashSet;

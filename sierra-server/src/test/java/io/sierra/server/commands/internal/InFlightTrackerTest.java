@@ -1,9 +1,9 @@
-package io.sierra.server.commands.follow;
+package io.sierra.server.commands.internal;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.sierra.server.commands.follow.InFlightTracker.AssignmentChange;
-import io.sierra.server.commands.follow.InFlightTracker.GroupInstruction;
+import io.sierra.server.commands.internal.InFlightTracker.AssignmentChange;
+import io.sierra.server.commands.internal.InFlightTracker.GroupInstruction;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;

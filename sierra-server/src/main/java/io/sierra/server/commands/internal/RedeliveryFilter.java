@@ -1,4 +1,4 @@
-package io.sierra.server.commands.follow;
+package io.sierra.server.commands.internal;
 
 import io.sierra.server.groups.AsideStream;
 import io.sierra.server.groups.Group.Share;
@@ -15,7 +15,8 @@ import java.util.Map;
  * @param suspectsEnd events before this sequence may be poison, and are delivered one at a time
  * @param firstSequences the first sequence to deliver for each parked stream, by stream id
  */
-record RedeliveryFilter(long round, long next, long suspectsEnd, Map<String, Long> firstSequences) {
+public record RedeliveryFilter(
+        long round, long next, long suspectsEnd, Map<String, Long> firstSequences) {
     /** Delivers all events, as many at a time as the window allows. */
     static final RedeliveryFilter PLAIN = new RedeliveryFilter(0, 0, 0, Map.of());
 
@@ -29,7 +30,7 @@ record RedeliveryFilter(long round, long next, long suspectsEnd, Map<String, Lon
                 share.aside().round(), share.next(), share.aside().suspectsEnd(), firstSequences);
     }
 
-    boolean shouldDeliver(EventView event) {
+    public boolean shouldDeliver(EventView event) {
         if (firstSequences.isEmpty()) {
             return event.partitionSequence() >= next;
         }

@@ -1,0 +1,40 @@
+package io.sierra.server.admin;
+
+import io.prometheus.metrics.model.snapshots.Labels;
+import io.sierra.cluster.Node;
+import io.sierra.server.internal.PollerRegistry;
+import java.util.Map;
+import java.util.Objects;
+import java.util.TreeMap;
+
+/** Exports metrics for this node's {@code EFEED} consumers. Never blocks on other nodes. */
+final class PollerMetrics {
+    /** Bounds the number of series, because clients choose the names. */
+    static final int MAX_POLLERS = 1000;
+
+    private PollerMetrics() {}
+
+    static void addTo(MetricFamilyBuilder out, PollerRegistry pollers, Node node) {
+        long now = System.nanoTime();
+        long[] ends = node.reader().nearby().watermarks(node.partitioning());
+        Map<Labels, Number> lags = new TreeMap<>();
+        Map<Labels, Number> idleTimes = new TreeMap<>();
+        pollers.statuses(now)
+                .limit(MAX_POLLERS)
+                .forEach(poller -> {
+                    String group = Objects.requireNonNullElse(poller.group(), "");
+                    Labels labels = Labels.of("group", group, "name", poller.name());
+                    lags.put(labels, poller.progress(ends).lag());
+                    idleTimes.put(labels, poller.idleNanos(now) / 1e9);
+                });
+        out.gauges(
+                "poller_lag_events",
+                "Consumer lag: events that a named EFEED consumer has not confirmed. The group is"
+                        + " empty unless the consumer is a member of a group.",
+                lags);
+        out.gauges(
+                "poller_idle_seconds",
+                "Time since the last poll of a named EFEED consumer; 0 during a poll.",
+                idleTimes);
+    }
+}

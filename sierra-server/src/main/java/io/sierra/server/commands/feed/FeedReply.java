@@ -1,0 +1,152 @@
+package io.sierra.server.commands.feed;
+
+import io.sierra.cluster.Node;
+import io.sierra.cluster.internal.RepeatedRead;
+import io.sierra.cluster.subscription.EventFilter;
+import io.sierra.protocol.reply.Failure;
+import io.sierra.server.commands.Client;
+import io.sierra.server.commands.internal.PollReply;
+import io.sierra.server.connection.MemoryBudget;
+import io.sierra.server.connection.RefusedException;
+import io.sierra.server.resp.ErrorReplies;
+import io.sierra.server.resp.Frames;
+import io.sierra.storage.read.EventReader;
+import java.io.IOException;
+import java.util.Objects;
+import org.jspecify.annotations.Nullable;
+
+/** An in-flight EFEED, which a subscription thread runs. Subclasses choose the page. */
+abstract class FeedReply extends PollReply implements RepeatedRead {
+    /** Attempts to read a consistent cut before yielding the thread. */
+    private static final int CUT_ATTEMPTS = 100;
+
+    final FeedArguments arguments;
+    final Node node;
+    final FeedSession session;
+    final PageLimit limit;
+    private final MemoryBudget memory;
+
+    private @Nullable Frames result;
+    private @Nullable String error;
+
+    FeedReply(FeedArguments arguments, Client client) {
+        super(
+                client.connection(),
+                client.frontEnd().metrics(),
+                Objects.requireNonNull(client.current()),
+                arguments.mayBlock());
+        this.arguments = arguments;
+        this.node = client.node();
+        this.memory = client.frontEnd().memory();
+        this.session = FeedSession.of(client);
+        this.limit = new PageLimit(arguments.count(), client.frontEnd().options().pageBytes());
+    }
+
+    /**
+     * Like {@link #attempt}. Must call {@link #encode} before it returns {@code DONE}.
+     *
+     * @throws RefusedException to reply with an error
+     */
+    abstract Outcome read(EventReader reader, boolean mayWait, Runnable resume) throws IOException;
+
+    /** Called once when the poll ends for any reason, before a reply is sent. */
+    abstract void onFinished();
+
+    @Override
+    public final Outcome attempt(EventReader reader, boolean mayWait, Runnable resume)
+            throws IOException {
+        try {
+            return read(reader, mayWait, resume);
+        } catch (RefusedException e) {
+            error = e.text();
+            return Outcome.DONE;
+        }
+    }
+
+    /** Makes a page the reply. */
+    final void encode(
+            EventReader reader, EventFilter filter, FeedPage page, long[] ends, String token)
+            throws IOException {
+        memory.awaitRoom();
+        FeedPageEncoder encoder =
+                new FeedPageEncoder(
+                        reader,
+                        filter,
+                        arguments.isJson(),
+                        version(),
+                        connection().allocator(),
+                        memory.longReplyBytes());
+        result = encoder.encode(page, ends, token);
+    }
+
+    /** Releases the encoded page, if any. */
+    final void discardPage() {
+        if (result != null) {
+            result.release();
+            result = null;
+        }
+    }
+
+    /**
+     * Returns watermarks that held at one instant, which two equal reads prove; null if commits
+     * kept interfering. Otherwise a page could contain an event but lack one that preceded it.
+     */
+    final long @Nullable [] consistentCut(EventReader reader) {
+        long[] ends = reader.watermarks(node.partitioning());
+        for (int attempt = 0; attempt < CUT_ATTEMPTS; attempt++) {
+            boolean isStable = true;
+            for (int id = 0; id < ends.length; id++) {
+                long end = reader.watermark(id);
+                isStable &= end == ends[id];
+                ends[id] = end;
+            }
+            if (isStable) {
+                return ends;
+            }
+        }
+        return null;
+    }
+
+    @Override
+    public final long waitingBytes() {
+        return 2 * FeedSession.sizeOfToken(node.partitioning().partitionCount());
+    }
+
+    @Override
+    public final void onWaiting() {
+        setBlocked(true);
+    }
+
+    @Override
+    public final void onEnd() {
+        onFinished();
+        if (error != null) {
+            discardPage();
+            fail(error);
+        } else {
+            succeed(Objects.requireNonNull(result));
+        }
+        report();
+    }
+
+    @Override
+    public final void onFailure(Failure failure) {
+        onFinished();
+        discardPage();
+        fail(ErrorReplies.of(failure));
+        report();
+    }
+
+    @Override
+    public final void onCancelled() {
+        onFinished();
+        setBlocked(false);
+        discardPage();
+    }
+
+    @Override
+    protected final void onDone() {
+        session.measure();
+        super.onDone();
+    }
+}

@@ -1,0 +1,198 @@
+package io.sierra.server.commands.feed;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import io.sierra.cluster.subscription.EventFilter;
+import io.sierra.protocol.internal.FeedToken;
+import io.sierra.protocol.reply.Failure;
+import io.sierra.server.commands.Client;
+import io.sierra.server.commands.feed.PollingMember.Poller;
+import io.sierra.server.commands.internal.GroupRequests;
+import io.sierra.server.commands.internal.TrackedMember;
+import io.sierra.server.connection.RefusedException;
+import io.sierra.server.groups.GroupException;
+import io.sierra.server.groups.Groups;
+import io.sierra.server.groups.Unacknowledged;
+import io.sierra.server.internal.PollerRegistry;
+import io.sierra.server.internal.PollerRegistry.MemberKey;
+import io.sierra.server.internal.PollerStatus;
+import io.sierra.storage.read.EventReader;
+import io.sierra.storage.read.EventVisitor;
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Objects;
+import java.util.concurrent.CompletableFuture;
+import org.jspecify.annotations.Nullable;
+
+/** An EFEED with GROUP, which reads the partitions of a {@link PollingMember}. */
+final class GroupPoll extends FeedReply {
+    private final MemberKey key;
+    private final Groups groups;
+    private final PollerRegistry registry;
+    private final PollerStatus.Origin origin;
+    private final EventFilter wanted;
+
+    /** The member of this poll, and the outcome of its join. */
+    private record Claim(
+            PollingMember member,
+            Poller poller,
+            CompletableFuture<@Nullable RefusedException> join) {}
+
+    /** Null until the first attempt. */
+    private @Nullable Claim claim;
+
+    GroupPoll(FeedArguments arguments, Client client) {
+        super(arguments, client);
+        this.key = Objects.requireNonNull(arguments.member());
+        GroupRequests.requirePermissions(client, key.group(), arguments.asSubscription().options());
+        this.groups = client.commands().groups();
+        this.registry = client.frontEnd().metrics().pollers();
+        this.origin = originOf(client.connection());
+        this.wanted = TrackedMember.withoutServerState(arguments.filter());
+    }
+
+    @Override
+    Outcome read(EventReader reader, boolean mayWait, Runnable resume) throws IOException {
+        if (claim == null) {
+            claim = attachOrJoin(new Poller(origin, resume));
+        }
+        if (!claim.join().isDone()) {
+            return Outcome.WAITING;
+        }
+        RefusedException refusal = claim.join().join();
+        if (refusal != null) {
+            throw refusal;
+        }
+        return arguments.leaves() ? leave(claim, reader) : readPage(claim, reader, mayWait);
+    }
+
+    private Claim attachOrJoin(Poller poller) {
+        CompletableFuture<@Nullable RefusedException> join = new CompletableFuture<>();
+        if (registry.members().get(key) instanceof PollingMember known
+                && known.filter()
+                        .equals(TrackedMember.filterOf(arguments.asSubscription().options()))
+                && known.tryAttach(poller, arguments.ack())) {
+            join.complete(null);
+            return new Claim(known, poller, join);
+        }
+        PollingMember member = new PollingMember(arguments, poller, groups, registry, limit);
+        Thread.startVirtualThread(() -> {
+            try {
+                member.join();
+                join.complete(null);
+            } catch (GroupException | IOException | RuntimeException e) {
+                join.complete(GroupRequests.refusal(e));
+            } catch (Error e) {
+                join.completeExceptionally(e);
+            }
+            poller.resume().run();
+        });
+        return new Claim(member, poller, join);
+    }
+
+    private Outcome leave(Claim current, EventReader reader) throws IOException {
+        current.member().resign();
+        FeedToken none = FeedToken.atStart(/* filterHash= */ 0, /* partitionCount= */ 0);
+        FeedPage empty =
+                new FeedPage(List.of(), none, /* isCaughtUp= */ false, /* skipsExpired= */ false);
+        encode(reader, wanted, empty, none.next(), /* token= */ "");
+        return Outcome.DONE;
+    }
+
+    private Outcome readPage(Claim current, EventReader reader, boolean mayWait)
+            throws IOException {
+        MemberAssignment assignment = current.member().assignment(current.poller());
+        long[] cut = consistentCut(reader);
+        if (cut == null) {
+            return Outcome.UNFINISHED;
+        }
+        List<Integer> readable = readableOf(assignment, mayWait);
+        boolean areAllReadable = readable.size() == assignment.partitionIds().size();
+        long[] ends = new long[cut.length];
+        readable.forEach(id -> ends[id] = cut[id]);
+        EventFilter filter = event -> wanted.matches(event) && assignment.shouldDeliver(event);
+        PageLimit size =
+                readable.stream().anyMatch(assignment::hasSuspects)
+                        ? new PageLimit(1, limit.bytes())
+                        : limit;
+        FeedPage page =
+                new FeedMerger(reader, filter, size, session)
+                        .merge(assignment.start(ends.length), ends);
+
+        boolean isSingle = page.events().size() == 1;
+        Unacknowledged.Event only = isSingle ? describe(page.events().getFirst(), reader) : null;
+        if (isSingle && only == null) {
+            return Outcome.UNFINISHED;
+        }
+        // A page that skips expired events ends the wait, because the member does not keep the
+        // flag.
+        boolean replies = !mayWait || !page.events().isEmpty() || page.skipsExpired();
+        if (replies) {
+            boolean isCaughtUp = page.isCaughtUp() && areAllReadable && assignment.isComplete();
+            GroupToken token =
+                    assignment.tokenOf(page, GroupToken.scopeOf(key, arguments.filterHash()));
+            FeedPage whole =
+                    new FeedPage(page.events(), page.token(), isCaughtUp, page.skipsExpired());
+            encode(reader, filter, whole, ends, token.encode());
+        }
+        if (!current.member().tryRecord(current.poller(), assignment, page, only)) {
+            discardPage();
+            return Outcome.UNFINISHED;
+        }
+        if (replies) {
+            return Outcome.DONE;
+        }
+        if (!page.isCaughtUp()) {
+            return Outcome.UNFINISHED;
+        }
+        return areAllReadable ? Outcome.WAITING : Outcome.RETRY_SOON;
+    }
+
+    /** Returns the available partitions of the member. Fails a final attempt if all are offline. */
+    private List<Integer> readableOf(MemberAssignment assignment, boolean mayWait) {
+        List<Integer> readable = new ArrayList<>();
+        Failure lastProblem = null;
+        for (int id : assignment.partitionIds()) {
+            Failure problem = node.subscriptions().problemOf(id);
+            if (problem == null) {
+                readable.add(id);
+            } else {
+                lastProblem = problem;
+            }
+        }
+        if (readable.isEmpty() && lastProblem != null && !mayWait) {
+            throw new RefusedException(lastProblem);
+        }
+        return readable;
+    }
+
+    /** Reads what the group needs to park an event; returns null if the event has just expired. */
+    private static Unacknowledged.@Nullable Event describe(FeedPage.Entry entry, EventReader reader)
+            throws IOException {
+        int partitionId = entry.partitionId();
+        long sequence = entry.sequence();
+        List<Unacknowledged.Event> found = new ArrayList<>();
+        EventVisitor visitor =
+                event -> {
+                    byte[] stream = new byte[event.streamIdLengthBytes()];
+                    event.copyStreamId(stream, 0);
+                    found.add(
+                            new Unacknowledged.Event(
+                                    partitionId,
+                                    sequence,
+                                    new String(stream, UTF_8),
+                                    event.streamVersion()));
+                    return false;
+                };
+        var _ = reader.scanPartition(partitionId, sequence, sequence, 1, sequence + 1, visitor);
+        return found.isEmpty() ? null : found.getFirst();
+    }
+
+    @Override
+    void onFinished() {
+        if (claim != null) {
+            claim.member().detach(claim.poller());
+        }
+    }
+}

@@ -1,0 +1,204 @@
+package io.sierra.server.commands.internal;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import io.sierra.cluster.subscription.EventFilter;
+import io.sierra.cluster.subscription.Subscriptions;
+import io.sierra.protocol.command.Command.SubscribePartitions;
+import io.sierra.protocol.command.SubscriptionOptions;
+import io.sierra.protocol.reply.Failure;
+import io.sierra.server.access.Access;
+import io.sierra.server.commands.internal.InFlightTracker.GroupInstruction;
+import io.sierra.server.commands.internal.InFlightTracker.Snapshot;
+import io.sierra.server.commands.push.EventMatcher;
+import io.sierra.server.groups.Group.Filter;
+import io.sierra.server.groups.Group.Share;
+import io.sierra.server.groups.GroupException;
+import io.sierra.server.groups.GroupMember;
+import io.sierra.server.groups.Groups;
+import io.sierra.server.groups.Unacknowledged;
+import io.sierra.server.resp.ErrorReplies;
+import java.io.IOException;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.SortedMap;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The part of a consumer group member that is the same for subscribers and pollers. It turns the
+ * group's calls into instructions for an {@link InFlightTracker}, and reports the tracker's state.
+ */
+public abstract class TrackedMember implements GroupMember {
+    protected final InFlightTracker tracker = new InFlightTracker();
+
+    private final String groupName;
+    private final Groups groups;
+    private final Subscriptions subscriptions;
+    private final SubscribePartitions command;
+    private final Filter filter;
+
+    // ---- State of the group thread
+
+    private final UnreadablePartitionTracker unreadable;
+
+    /** The last assignment sent, kept to suppress identical ones. Null forces a resend. */
+    private GroupInstruction.@Nullable Assign lastAssign;
+
+    private GroupInstruction.@Nullable Revoke lastRevoke;
+    private long sentInstructions;
+
+    /** The value of {@link Snapshot#moved} when checkpoints were last stored. */
+    private long storedProgress;
+
+    /** Creates a member. {@code command} has its filter, and the start of a new group. */
+    protected TrackedMember(String groupName, Groups groups, SubscribePartitions command) {
+        this.groupName = groupName;
+        this.groups = groups;
+        this.subscriptions = groups.node().subscriptions();
+        this.command = command;
+        this.filter = filterOf(command.options());
+        this.unreadable = new UnreadablePartitionTracker(groupName, System.nanoTime());
+    }
+
+    /** Applies an instruction to the tracker, now or later, in the order of the calls. */
+    protected abstract void deliver(GroupInstruction instruction);
+
+    /** Returns why this member's last read of a partition failed, or null. */
+    protected @Nullable String readProblemOf(int partitionId) {
+        return null;
+    }
+
+    public static Filter filterOf(SubscriptionOptions options) {
+        return new Filter(
+                options.names().stream().map(name -> new String(name, UTF_8)).sorted().toList(),
+                new String(options.streamPrefix(), UTF_8));
+    }
+
+    /** Returns a filter minus the events of group states and of {@code $users}. */
+    public static EventFilter withoutServerState(EventFilter wanted) {
+        EventFilter states = EventMatcher.of(Groups.STATE_NAMES, Groups.STREAM_PREFIX);
+        EventFilter users = Access.eventsOfUsers();
+        return event -> wanted.matches(event) && !states.matches(event) && !users.matches(event);
+    }
+
+    public final String groupName() {
+        return groupName;
+    }
+
+    /** Joins the group. May block. */
+    public void join() throws GroupException, IOException {
+        groups.join(groupName, this, this::firstPositions);
+    }
+
+    /** Leaves the group. Never blocks. */
+    protected final void leave() {
+        groups.leave(groupName, this);
+    }
+
+    /** Returns a new group's start positions. Fails if LATEST needs an unreadable partition. */
+    private long[] firstPositions() throws GroupException, IOException {
+        for (int partitionId : subscriptions.latestOf(command).toArray()) {
+            Failure problem = subscriptions.problemOf(partitionId);
+            if (problem != null && !(problem instanceof Failure.NoLeader)) {
+                throw new GroupException(problem);
+            }
+        }
+        return subscriptions.startsOf(command);
+    }
+
+    // ---- Called by the group
+
+    @Override
+    public Filter filter() {
+        return filter;
+    }
+
+    @Override
+    public void assign(SortedMap<Integer, Long> partitions, long generation) {
+        assign(new GroupInstruction.Assign(partitions, generation));
+    }
+
+    @Override
+    public void assign(SortedMap<Integer, Long> partitions, long generation, List<Share> shares) {
+        Map<Integer, RedeliveryFilter> filters = new HashMap<>();
+        for (int partitionId : partitions.keySet()) {
+            Share share = shares.get(partitionId);
+            if (share.aside().round() != 0) {
+                filters.put(partitionId, RedeliveryFilter.of(share));
+            }
+        }
+        assign(new GroupInstruction.Assign(partitions, generation, filters));
+    }
+
+    private void assign(GroupInstruction.Assign instruction) {
+        if (lastAssign == null || !instruction.repeats(lastAssign)) {
+            lastAssign = instruction;
+            lastRevoke = null;
+            send(instruction);
+        }
+    }
+
+    @Override
+    public void giveUp(Set<Integer> partitionIds) {
+        GroupInstruction.Revoke instruction = new GroupInstruction.Revoke(partitionIds);
+        if (!instruction.equals(lastRevoke)) {
+            lastRevoke = instruction;
+            send(instruction);
+        }
+    }
+
+    private void send(GroupInstruction instruction) {
+        sentInstructions++;
+        deliver(instruction);
+    }
+
+    @Override
+    public Map<Integer, Long> givenUp(long generation) {
+        Snapshot now = tracker.snapshot();
+        // An instruction that is still queued may reclaim a partition, which two members would then
+        // read.
+        return now.generation() == generation && now.instructions() == sentInstructions
+                ? now.givenUp()
+                : Map.of();
+    }
+
+    @Override
+    public Map<Integer, Long> positions(long generation) {
+        Snapshot now = tracker.snapshot();
+        return now.generation() == generation ? now.positions() : Map.of();
+    }
+
+    @Override
+    public Map<Integer, Long> rounds() {
+        return tracker.rounds();
+    }
+
+    @Override
+    public Unacknowledged unacknowledged(long generation) {
+        return tracker.unacknowledged(generation);
+    }
+
+    @Override
+    public boolean takeMoved() {
+        long moved = tracker.snapshot().moved();
+        boolean hasMoved = moved - storedProgress >= InFlightTracker.CHECKPOINT_THRESHOLD;
+        storedProgress = hasMoved ? moved : storedProgress;
+        return hasMoved;
+    }
+
+    @Override
+    public Set<Integer> unreadable() {
+        long now = System.nanoTime();
+        if (unreadable.isDue(now)) {
+            unreadable.check(tracker.snapshot().reading().keySet(), this::problemOf, now);
+        }
+        return unreadable.ids();
+    }
+
+    private @Nullable String problemOf(int partitionId) {
+        Failure failure = subscriptions.problemOf(partitionId);
+        return failure == null ? readProblemOf(partitionId) : ErrorReplies.of(failure);
+    }
+}
