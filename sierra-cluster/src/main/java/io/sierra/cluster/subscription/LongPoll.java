@@ -238,7 +238,11 @@ public final class LongPoll implements PollControl {
                 throw e;
             }
             boolean isFinished = !hasMore || full || taken == count;
-            if (!isFinished) {
+            if (!isFinished && !reportsPositions && taken == 0) {
+                // Without an event or a position, the client's next poll would skip the same
+                // events.
+                sourcesRead--;
+            } else if (!isFinished) {
                 unfinished.add(watched);
             }
             return isFinished;

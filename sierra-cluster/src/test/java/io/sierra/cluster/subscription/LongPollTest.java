@@ -251,6 +251,21 @@ final class LongPollTest {
         assertEnded();
     }
 
+    /** The next poll would start at the same position, and so would never get further. */
+    @Test
+    void pollWithoutPositions_skipsALongRunEvenIfAnotherSourceHasEvents() throws Exception {
+        int hidden = 10_001;
+        append("user-123", hidden + 1);
+        append("other");
+        EventFilter visible =
+                event -> event.partitionId() != PARTITION || event.streamVersion() == hidden;
+        Poll command = streams(COUNT, Poll.NO_WAIT, at("user-123", 0), at("other", 0));
+
+        subscriptions.open(command, visible, /* reportsPositions= */ false, found).start();
+
+        assertThat(found.next()).isEqualTo("0:user-123@" + hidden + " 1:other@0 end");
+    }
+
     /** Remote reads are paged, so a read can end before the visitor stops it. */
     @Test
     void shortRead_isContinued() throws Exception {

@@ -132,6 +132,23 @@ class FilteredPollTest {
                 .isEqualTo(lines("%1|$8|user-123|%2|+events|*0|+next|:0"));
     }
 
+    @Test
+    void pendingRecords_areOmittedUnlessThePrefixNamesThem() throws IOException {
+        append("user-123", "Placed");
+        client.call("XGROUP", "CREATE", "user-123", "mailer", "0");
+        assertThat(client.call("EPREAD", "PARTITIONS", PARTITION, "1")).isEqualTo(lines("_"));
+        append("user-123", "Paid");
+
+        assertThat(client.callWithText("EPREAD", "COUNT", "1", "PARTITIONS", PARTITION, "1"))
+                .startsWith(lines("%1|$2|21|*1"))
+                .contains("Paid")
+                .doesNotContain("$pending-");
+        assertThat(client.call("EPREAD", "STREAMPREFIX", "$", "PARTITIONS", PARTITION, "0"))
+                .doesNotContain("$pending-");
+        assertThat(client.call("EPREAD", "STREAMPREFIX", "$pending-", "PARTITIONS", PARTITION, "1"))
+                .contains("$pending-user-123");
+    }
+
     private void append(String stream, String... names) throws IOException {
         for (String name : List.of(names)) {
             assertThat(client.callWithText("EAPPEND", stream, name)).doesNotStartWith("-");

@@ -84,8 +84,14 @@ public final class ClientPoll implements ClientState {
      * positions at which to continue.
      *
      * @param text the text that events must contain, or empty
+     * @param skipper hides the {@code $pending-} records of partitions; null to return them
      */
-    static Request.Follow request(Poll command, EventFilter filter, String text, Client client) {
+    static Request.Follow request(
+            Poll command,
+            EventFilter filter,
+            String text,
+            @Nullable PendingRecordSkipper skipper,
+            Client client) {
         List<StreamId> streams =
                 command instanceof ReadStreams(var starts, _, _)
                         ? starts.stream().map(StreamStart::streamId).toList()
@@ -93,7 +99,7 @@ public final class ClientPoll implements ClientState {
         return new Request.Follow(
                 streams,
                 () -> client.node().subscriptions().latestOf(command),
-                () -> of(client).begin(command, filter, text));
+                () -> of(client).begin(command, filter, text, skipper));
     }
 
     /**
@@ -110,17 +116,21 @@ public final class ClientPoll implements ClientState {
                 () -> of(client).beginEntries(command, starts));
     }
 
-    private void begin(Poll command, EventFilter filter, String text) {
+    private void begin(
+            Poll command, EventFilter filter, String text, @Nullable PendingRecordSkipper skipper) {
         Poll seen = authorize(command);
+        EventFilter wanted = client.access().seen(filter);
+        if (skipper != null && seen instanceof ReadPartitions partitions) {
+            seen = skipper.skipKnown(partitions, client.node().partitioning());
+            wanted = skipper.hideFrom(wanted);
+        }
         boolean includesNext = filter != EventFilter.ALL || !text.isEmpty();
         boolean mayReadHiddenStreams =
                 client.access().limits() != null && command instanceof ReadPartitions;
         PollSearch search = new PollSearch(text, /* isAfterFilter= */ mayReadHiddenStreams);
         PendingPoll reply = newReply(command, includesNext, /* asEntries= */ false);
         LongPoll opened =
-                client.node()
-                        .subscriptions()
-                        .open(seen, client.access().seen(filter), search, includesNext, reply);
+                client.node().subscriptions().open(seen, wanted, search, includesNext, reply);
         startWithLimit(opened, reply, command.blockMillis());
     }
 

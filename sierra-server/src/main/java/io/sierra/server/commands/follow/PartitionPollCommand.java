@@ -12,6 +12,7 @@ import io.sierra.server.connection.Request;
 public final class PartitionPollCommand extends FollowCommand {
 
     private final PositionAheadWarning ahead = new PositionAheadWarning();
+    private final PendingRecordSkipper skipper = new PendingRecordSkipper();
 
     @Override
     public String insteadInTransaction() {
@@ -22,7 +23,13 @@ public final class PartitionPollCommand extends FollowCommand {
     public Request.Follow parse(Words words, Client client) {
         PollArguments poll = new PollArguments(words);
         ReadPartitions command = poll.takePartitions();
-        Request.Follow request = ClientPoll.request(command, poll.filter(), poll.text(), client);
+        Request.Follow request =
+                ClientPoll.request(
+                        command,
+                        poll.filter(),
+                        poll.text(),
+                        poll.namesPendingStreams() ? null : skipper,
+                        client);
         return then(request, () -> ahead.check(command, client.node(), client.session().id()));
     }
 }

@@ -9,6 +9,7 @@ import io.sierra.protocol.command.Command.ReadStreams;
 import io.sierra.protocol.command.Command.Start;
 import io.sierra.protocol.command.Command.StreamStart;
 import io.sierra.protocol.id.PartitionKey;
+import io.sierra.protocol.id.PendingStreams;
 import io.sierra.protocol.id.StreamId;
 import io.sierra.server.commands.Words;
 import io.sierra.server.commands.internal.FilterArguments;
@@ -35,6 +36,12 @@ final class PollArguments {
 
     EventFilter filter() {
         return filter.filter();
+    }
+
+    /** Returns true if STREAMPREFIX selects {@code $pending-} streams. */
+    boolean namesPendingStreams() {
+        byte[] prefix = filter.streamPrefix();
+        return PendingStreams.hasPrefix(prefix, prefix.length);
     }
 
     /** Returns the text that events must contain, or an empty string. */

@@ -17,6 +17,7 @@ public final class PollCommand extends FollowCommand {
     @Override
     public Request.Follow parse(Words words, Client client) {
         PollArguments poll = new PollArguments(words);
-        return ClientPoll.request(poll.takeStreams(), poll.filter(), poll.text(), client);
+        return ClientPoll.request(
+                poll.takeStreams(), poll.filter(), poll.text(), /* skipper= */ null, client);
     }
 }
