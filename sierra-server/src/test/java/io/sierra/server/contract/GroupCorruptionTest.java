@@ -99,6 +99,35 @@ class GroupCorruptionTest {
         }
     }
 
+    @ParameterizedTest
+    @ValueSource(ints = {0, 300})
+    void pollingMember_keepsConsumingIntactPartitions(int moreKibibytes) throws Exception {
+        try (RealServer server = RealServer.withSmallSegmentsIn(directory);
+                RespClient client = server.connect()) {
+            fill(client, moreKibibytes);
+        }
+        flipBit(directory);
+        Set<String> missing = new HashSet<>(partitions.keySet());
+        missing.removeIf(stream -> Long.valueOf(corrupt).equals(partitions.get(stream)));
+
+        try (RealServer server = RealServer.withSmallSegmentsIn(directory);
+                RespClient client = server.connect()) {
+            client.call("HELLO", "3");
+            String token = "";
+            // Only the sealed segment's corruption is reported by the member's own reads.
+            while (!missing.isEmpty() || (moreKibibytes > 0 && !isUnreadable(client))) {
+                RespReply page =
+                        RespReply.parse(
+                                client.call(
+                                        "EFEED", "GROUP", "g", "a", "ACK", token, "BLOCK", "50"));
+                assertThat(page.isError()).as("%s", page).isFalse();
+                assertThat(page.get("caught_up").bool()).isFalse();
+                page.events().forEach(event -> missing.remove(event.get("stream_id").text()));
+                token = page.get("token").text();
+            }
+        }
+    }
+
     @Test
     void newGroup_doesNotStartAtTheUnknownEndOfAnOfflinePartition() throws Exception {
         try (RealServer server = RealServer.withSmallSegmentsIn(directory);

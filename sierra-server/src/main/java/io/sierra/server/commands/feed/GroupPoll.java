@@ -107,26 +107,24 @@ final class GroupPoll extends FeedReply {
         if (cut == null) {
             return Outcome.UNFINISHED;
         }
-        List<Integer> readable = readableOf(assignment, mayWait);
+        ReadProblems problems = current.member().readProblems();
+        List<Integer> readable = readableOf(assignment, problems, mayWait);
+        FeedPage page;
+        try {
+            page = merge(reader, assignment, readable, cut);
+        } catch (IOException e) {
+            problems.isolate(e, readable, id -> merge(reader, assignment, List.of(id), cut));
+            return Outcome.UNFINISHED;
+        }
+        problems.onMerged(readable, assignment.partitionIds());
         boolean areAllReadable = readable.size() == assignment.partitionIds().size();
-        long[] ends = new long[cut.length];
-        readable.forEach(id -> ends[id] = cut[id]);
-        EventFilter filter = event -> wanted.matches(event) && assignment.shouldDeliver(event);
-        PageLimit size =
-                readable.stream().anyMatch(assignment::hasSuspects)
-                        ? new PageLimit(1, limit.bytes())
-                        : limit;
-        FeedPage page =
-                new FeedMerger(reader, filter, size, session)
-                        .merge(assignment.start(ends.length), ends);
 
         boolean isSingle = page.events().size() == 1;
         Unacknowledged.Event only = isSingle ? describe(page.events().getFirst(), reader) : null;
         if (isSingle && only == null) {
             return Outcome.UNFINISHED;
         }
-        // A page that skips expired events ends the wait, because the member does not keep the
-        // flag.
+        // Expired events end the wait, because the member does not remember that it skipped them.
         boolean replies = !mayWait || !page.events().isEmpty() || page.skipsExpired();
         if (replies) {
             boolean isCaughtUp = page.isCaughtUp() && areAllReadable && assignment.isComplete();
@@ -134,7 +132,7 @@ final class GroupPoll extends FeedReply {
                     assignment.tokenOf(page, GroupToken.scopeOf(key, arguments.filterHash()));
             FeedPage whole =
                     new FeedPage(page.events(), page.token(), isCaughtUp, page.skipsExpired());
-            encode(reader, filter, whole, ends, token.encode());
+            encode(reader, filterOf(assignment), whole, cut, token.encode());
         }
         if (!current.member().tryRecord(current.poller(), assignment, page, only)) {
             discardPage();
@@ -149,12 +147,29 @@ final class GroupPoll extends FeedReply {
         return areAllReadable ? Outcome.WAITING : Outcome.RETRY_SOON;
     }
 
-    /** Returns the available partitions of the member. Fails a final attempt if all are offline. */
-    private List<Integer> readableOf(MemberAssignment assignment, boolean mayWait) {
+    private FeedPage merge(
+            EventReader reader, MemberAssignment assignment, List<Integer> partitionIds, long[] cut)
+            throws IOException {
+        long[] ends = new long[cut.length];
+        partitionIds.forEach(id -> ends[id] = cut[id]);
+        boolean hasSuspects = partitionIds.stream().anyMatch(assignment::hasSuspects);
+        PageLimit size = hasSuspects ? new PageLimit(1, limit.bytes()) : limit;
+        return new FeedMerger(reader, filterOf(assignment), size, session)
+                .merge(assignment.start(ends.length), ends);
+    }
+
+    private EventFilter filterOf(MemberAssignment assignment) {
+        return event -> wanted.matches(event) && assignment.shouldDeliver(event);
+    }
+
+    /** Returns the available partitions of the member. Fails a final attempt if there are none. */
+    private List<Integer> readableOf(
+            MemberAssignment assignment, ReadProblems problems, boolean mayWait) {
         List<Integer> readable = new ArrayList<>();
         Failure lastProblem = null;
         for (int id : assignment.partitionIds()) {
-            Failure problem = node.subscriptions().problemOf(id);
+            Failure offline = node.subscriptions().problemOf(id);
+            Failure problem = offline == null ? problems.recent(id) : offline;
             if (problem == null) {
                 readable.add(id);
             } else {

@@ -2,6 +2,7 @@ package io.sierra.server.commands.feed;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import io.sierra.protocol.reply.Failure;
 import io.sierra.server.commands.internal.InFlightTracker;
 import io.sierra.server.commands.internal.InFlightTracker.GroupInstruction;
 import io.sierra.server.commands.internal.InFlightTracker.Snapshot;
@@ -15,6 +16,7 @@ import io.sierra.server.groups.internal.NamedMember;
 import io.sierra.server.internal.PollerRegistry;
 import io.sierra.server.internal.PollerRegistry.MemberKey;
 import io.sierra.server.internal.PollerStatus;
+import io.sierra.server.resp.ErrorReplies;
 import io.sierra.storage.concurrent.Published;
 import java.time.Duration;
 import java.util.Arrays;
@@ -40,6 +42,7 @@ final class PollingMember extends TrackedMember implements NamedMember, PollerRe
     private final PollerRegistry registry;
     private final int partitionCount;
     private final long maxPageEvents;
+    private final ReadProblems readProblems = new ReadProblems();
 
     /** The token of the joining poll. Confined to the group's thread. */
     private @Nullable GroupToken inherited;
@@ -86,6 +89,10 @@ final class PollingMember extends TrackedMember implements NamedMember, PollerRe
     }
 
     // ---- Called by polls
+
+    ReadProblems readProblems() {
+        return readProblems;
+    }
 
     /**
      * Applies an acknowledgement, and makes a poll the member's only poll. Returns false if the
@@ -227,6 +234,12 @@ final class PollingMember extends TrackedMember implements NamedMember, PollerRe
         if (tracker.apply(instruction) != null) {
             wakePoll();
         }
+    }
+
+    @Override
+    protected @Nullable String readProblemOf(int partitionId) {
+        Failure failure = readProblems.last(partitionId);
+        return failure == null ? null : ErrorReplies.of(failure);
     }
 
     @Override

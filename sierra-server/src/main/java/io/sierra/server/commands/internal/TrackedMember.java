@@ -66,9 +66,7 @@ public abstract class TrackedMember implements GroupMember {
     protected abstract void deliver(GroupInstruction instruction);
 
     /** Returns why this member's last read of a partition failed, or null. */
-    protected @Nullable String readProblemOf(int partitionId) {
-        return null;
-    }
+    protected abstract @Nullable String readProblemOf(int partitionId);
 
     public static Filter filterOf(SubscriptionOptions options) {
         return new Filter(

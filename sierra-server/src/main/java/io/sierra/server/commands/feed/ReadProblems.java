@@ -1,0 +1,71 @@
+package io.sierra.server.commands.feed;
+
+import io.sierra.protocol.reply.Failure;
+import io.sierra.server.resp.ReadFailures;
+import io.sierra.storage.read.SharedThreads;
+import java.io.IOException;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.TimeUnit;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The partitions that a polling member has failed to read, for example because of corruption. The
+ * member continues with its other partitions. Thread-safe.
+ */
+final class ReadProblems {
+    private static final long RETRY_NANOS = TimeUnit.MILLISECONDS.toNanos(500);
+
+    private record Problem(Failure failure, long atNanos) {}
+
+    private final Map<Integer, Problem> problems = new ConcurrentHashMap<>();
+
+    /** Reads a page from one partition. */
+    interface Probe {
+        void read(int partitionId) throws IOException;
+    }
+
+    /** Returns the failure of a partition's last read, or null. */
+    @Nullable Failure last(int partitionId) {
+        Problem problem = problems.get(partitionId);
+        return problem == null ? null : problem.failure();
+    }
+
+    /** Like {@link #last}, but returns null once the partition is due for another read. */
+    @Nullable Failure recent(int partitionId) {
+        Problem problem = problems.get(partitionId);
+        return problem == null || System.nanoTime() - problem.atNanos() >= RETRY_NANOS
+                ? null
+                : problem.failure();
+    }
+
+    /** Finds the partitions that made a merge fail. Rethrows {@code cause} if there are none. */
+    void isolate(IOException cause, List<Integer> partitionIds, Probe probe) throws IOException {
+        if (cause instanceof SharedThreads.InArchiveException) {
+            throw cause;
+        }
+        Map<Integer, Failure> found = new HashMap<>();
+        for (int id : partitionIds) {
+            try {
+                probe.read(id);
+            } catch (SharedThreads.InArchiveException e) {
+                throw e;
+            } catch (IOException e) {
+                found.put(id, ReadFailures.of(e));
+            }
+        }
+        if (found.isEmpty()) {
+            throw cause;
+        }
+        long now = System.nanoTime();
+        found.forEach((id, failure) -> problems.put(id, new Problem(failure, now)));
+    }
+
+    /** Forgets the partitions that a merge has read, and those that the member no longer has. */
+    void onMerged(List<Integer> read, Set<Integer> assigned) {
+        problems.keySet().removeIf(id -> read.contains(id) || !assigned.contains(id));
+    }
+}
