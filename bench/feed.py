@@ -14,7 +14,7 @@ import statistics
 import subprocess
 import tempfile
 import time
-from collections.abc import Callable
+from collections.abc import Callable, Sequence
 from pathlib import Path
 
 POSITION = re.compile(rb"partition_id\r\n:(\d+)\r\n.{0,80}?partition_sequence\r\n:(\d+)", re.DOTALL)
@@ -32,7 +32,7 @@ class Connection:
         self.send(["HELLO", 3])
         self.receive()
 
-    def send(self, *commands: list[object]) -> None:
+    def send(self, *commands: Sequence[object]) -> None:
         parts = []
         for command in (*commands, ["PING"]):
             words = [str(word) for word in command]
