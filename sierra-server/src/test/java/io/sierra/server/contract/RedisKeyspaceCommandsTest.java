@@ -140,6 +140,44 @@ class RedisKeyspaceCommandsTest extends AbstractServerTest<RealServer> {
         assertThat(String.join(",", ids(call(command)))).isEqualTo(ids);
     }
 
+    @ParameterizedTest
+    @CsvSource({
+        "XRANGE s 1500-0 3500-0, '2000-1,3000-2'",
+        "XRANGE s 3500-0 +, '4000-3'",
+        "XRANGE s - 2000-18446744073709551615, '1000-0,2000-1'",
+        "XRANGE s 77777-3 77777-3, ''",
+        "XREVRANGE s 999-18446744073709551615 - COUNT 2, ''"
+    })
+    void rangeBound_thatNoEntryHas_isPlacedByTime(String command, String ids) throws IOException {
+        for (long millis = 1000; millis <= 4000; millis += 1000) {
+            append("s", millis);
+        }
+        assertThat(String.join(",", ids(call(command)))).isEqualTo(ids);
+    }
+
+    @ParameterizedTest
+    @CsvSource({
+        "XTRIM s MAXLEN 2, 2, 2-1",
+        "ETRIM s KEEP 1, 1, 3-2",
+        "XTRIM s MINID 9, 0, 0-0",
+        "ETRIM s BEFORE 3, 0, 0-0"
+    })
+    void xinfoStream_afterATrim_isAsInRedis(String trim, int length, String firstId)
+            throws IOException {
+        for (long millis = 1; millis <= 3; millis++) {
+            append("s", millis);
+        }
+        assertThat(call(trim).isError()).isFalse();
+
+        List<RespReply> info = call("XINFO STREAM s").elements();
+        assertThat(info.get(1).number()).isEqualTo(length);
+        assertThat(info.get(7).string()).as("last-generated-id").isEqualTo("3-2");
+        assertThat(info.get(9).string()).as("max-deleted-entry-id").isEqualTo("0-0");
+        assertThat(info.get(11).number()).as("entries-added").isEqualTo(3);
+        assertThat(info.get(13).string()).isEqualTo(firstId);
+        assertThat(info.get(17).isNull()).isEqualTo(length == 0);
+    }
+
     @Test
     void xinfoStream_describesTheStream() throws IOException {
         append("s", 5);
