@@ -6,7 +6,6 @@ import io.sierra.cluster.subscription.PollListener;
 import io.sierra.protocol.command.Command;
 import io.sierra.protocol.reply.Failure;
 import io.sierra.server.resp.ErrorReplies;
-import io.sierra.server.streams.GroupRequest.Take;
 import io.sierra.storage.read.EventView;
 import java.util.ArrayList;
 import java.util.List;
@@ -67,23 +66,21 @@ final class BlockedConsumerQueue {
 
     /**
      * Adds a waiter for which the stream's thread has nothing to do before the next event or tick.
-     * Returns false for any other waiter. The round may be out of date: the poll is still active,
-     * so it will report every later event.
+     * Returns false for any other waiter. {@code readyMillis}, the time from which the waiter can
+     * get an entry, may be out of date: the poll is still active, so it will report every later
+     * event.
      */
-    boolean tryAdd(Round round, Waiter waiter) {
+    boolean tryAdd(Waiter waiter, long readyMillis) {
         NewEventListener current = watch;
-        Take take = waiter.take();
         if (current == null
                 || current.end.isDone()
-                || round.groups().group(take.group()) == null
-                || round.hasEntryFor(take)
-                || round.dueMillis(take) <= round.nowMillis() + GroupCallBatcher.TICK_MILLIS) {
+                || readyMillis <= System.currentTimeMillis() + GroupCallBatcher.TICK_MILLIS) {
             return false;
         }
         if (waiters.size() > 2 * keptWaiters) {
             removeFinished();
         }
-        quietUntilMillis = Math.min(quietUntilMillis, round.dueMillis(take));
+        quietUntilMillis = Math.min(quietUntilMillis, readyMillis);
         waiters.add(waiter);
         return true;
     }

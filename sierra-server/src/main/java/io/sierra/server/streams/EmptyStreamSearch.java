@@ -3,14 +3,12 @@ package io.sierra.server.streams;
 import io.sierra.cluster.Node;
 import io.sierra.protocol.id.StreamId;
 import io.sierra.server.streams.GroupRequest.Take;
-import java.io.IOException;
 import java.util.BitSet;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.IntPredicate;
-import java.util.function.Predicate;
 
 /**
  * Finds the streams of one {@code XREADGROUP} that have no entry for the consumer, without waking
@@ -20,6 +18,7 @@ final class EmptyStreamSearch {
     private final Node node;
     private final Map<StreamId, GroupCallBatcher> queues;
     private final Take take;
+    private final long nowMillis = System.currentTimeMillis();
 
     EmptyStreamSearch(Node node, Map<StreamId, GroupCallBatcher> queues, Take take) {
         this.node = node;
@@ -32,13 +31,8 @@ final class EmptyStreamSearch {
         IntPredicate isLatest = node.seesLatest() ? _ -> true : awaitLatest(streams);
         BitSet empty = new BitSet();
         for (int i = 0; i < streams.size(); i++) {
-            empty.set(
-                    i,
-                    borrow(
-                            streams.get(i),
-                            groups ->
-                                    isLatest.test(groups.stream().partitionId())
-                                            && isEmpty(groups)));
+            GroupCallBatcher queue = queues.get(streams.get(i));
+            empty.set(i, queue != null && queue.pollIfEmpty(take, isLatest, nowMillis));
         }
         return empty;
     }
@@ -47,13 +41,11 @@ final class EmptyStreamSearch {
     private IntPredicate awaitLatest(List<StreamId> streams) {
         BitSet partitions = new BitSet();
         for (StreamId stream : streams) {
-            var _ =
-                    borrow(
-                            stream,
-                            groups -> {
-                                partitions.set(groups.stream().partitionId());
-                                return true;
-                            });
+            GroupCallBatcher queue = queues.get(stream);
+            int partitionId = queue == null ? -1 : queue.partitionIfIdle();
+            if (partitionId >= 0) {
+                partitions.set(partitionId);
+            }
         }
         Map<Integer, CompletableFuture<Boolean>> answers = new HashMap<>();
         partitions.stream()
@@ -64,29 +56,5 @@ final class EmptyStreamSearch {
                 });
         answers.forEach((id, answer) -> partitions.set(id, answer.join()));
         return partitions::get;
-    }
-
-    private boolean borrow(StreamId stream, Predicate<StoredGroups> action) {
-        GroupCallBatcher queue = queues.get(stream);
-        return queue != null && queue.borrow(action);
-    }
-
-    private boolean isEmpty(StoredGroups groups) {
-        try {
-            if (!groups.isCurrent()) {
-                return false;
-            }
-        } catch (IOException | RuntimeException _) {
-            return false; // the stream's thread meets the same problem, and reports it
-        }
-        Round round = new Round(groups);
-        StreamGroup group = groups.group(take.group());
-        if (group == null
-                || !group.consumers().containsKey(take.consumer())
-                || round.hasEntryFor(take)) {
-            return false;
-        }
-        groups.onPoll(take.group(), take.consumer(), round.nowMillis());
-        return true;
     }
 }

@@ -6,6 +6,7 @@ import io.sierra.protocol.reply.Failure;
 import io.sierra.server.connection.RefusedException;
 import io.sierra.server.resp.ErrorReplies;
 import io.sierra.server.resp.ReadFailures;
+import io.sierra.server.streams.GroupRequest.Take;
 import io.sierra.server.streams.StreamGroupBudget.Purpose;
 import io.sierra.storage.concurrent.Published;
 import java.io.IOException;
@@ -18,7 +19,7 @@ import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
-import java.util.function.Predicate;
+import java.util.function.IntPredicate;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -54,13 +55,14 @@ final class GroupCallBatcher {
     /** Tasks from other threads. Unbounded, because each connection limits its calls in flight. */
     private final BlockingQueue<Runnable> inbox = new LinkedBlockingQueue<>();
 
-    /** Available while the stream's thread waits for work. See {@link #borrow}. */
+    /** Available while the stream's thread waits and has no calls. See {@link #whileWaiting}. */
     private final Semaphore waiting = new Semaphore(0);
 
     private final BlockedConsumerQueue blocked;
     private final List<CompletableFuture<List<GroupStatus>>> askedForStatus = new ArrayList<>();
     private List<GroupCall> calls = new ArrayList<>();
     private @Nullable StoredGroups groups;
+    private @Nullable DrainedGroup drained;
     private long waitMillis = TICK_MILLIS;
     private long usedNanos = System.nanoTime();
     private boolean isClosed;
@@ -72,7 +74,10 @@ final class GroupCallBatcher {
     /** True if the next batch must see all committed events, as they may have freed memory. */
     private boolean mustAskLeader;
 
-    /** Counts the tasks from {@link #enqueue}, whose callers exclude each other. */
+    /**
+     * Counts the tasks from {@link #enqueue}, whose callers exclude each other. To any other
+     * reader, the count is only a hint.
+     */
     private long enqueuedTasks;
 
     private long finishedTasks;
@@ -137,33 +142,87 @@ final class GroupCallBatcher {
 
     /** Adds a blocked consumer without waking the thread. Returns false if that is not possible. */
     boolean tryLineUp(Waiter waiter) {
-        return borrow(loaded -> blocked.tryAdd(new Round(loaded), waiter));
+        Take take = waiter.take();
+        return whileWaiting(() -> {
+            DrainedGroup known = drained;
+            if (known != null && known.covers(take)) {
+                return blocked.tryAdd(waiter, Long.MAX_VALUE);
+            }
+            StoredGroups loaded = groups;
+            StreamGroup group = loaded == null ? null : loaded.group(take.group());
+            return loaded != null
+                    && group != null
+                    && blocked.tryAdd(waiter, loaded.readyMillis(group, take));
+        });
+    }
+
+    /** Returns the stream's partition, or -1 if the stream is in use or has not been located. */
+    int partitionIfIdle() {
+        int[] partitionId = {-1};
+        var _ =
+                whileWaiting(() -> {
+                    StoredGroups known = groups;
+                    partitionId[0] = known == null ? -1 : known.stream().partitionId();
+                    return true;
+                });
+        return partitionId[0];
+    }
+
+    /**
+     * Records a poll and returns true if the consumer exists and certainly has no entry to read.
+     *
+     * @param isLatest tests whether this node has all committed events of a partition
+     */
+    boolean pollIfEmpty(Take take, IntPredicate isLatest, long nowMillis) {
+        return whileWaiting(() -> {
+            DrainedGroup known = drained;
+            if (known == null || !known.covers(take) || !known.isCurrent(node)) {
+                known = findDrained(take, nowMillis);
+            }
+            usedNanos = System.nanoTime();
+            calledNanos = usedNanos;
+            return known != null
+                    && isLatest.test(known.partitionId())
+                    && known.group().onPoll(take.consumer(), nowMillis);
+        });
+    }
+
+    private @Nullable DrainedGroup findDrained(Take take, long nowMillis) {
+        StoredGroups loaded = groups;
+        try {
+            if (loaded == null || !loaded.isCurrent()) {
+                return null;
+            }
+        } catch (IOException | RuntimeException _) {
+            return null; // the stream's thread meets the same problem, and reports it
+        }
+        StreamGroup group = loaded.group(take.group());
+        if (group == null || loaded.readyMillis(group, take) <= nowMillis) {
+            return null;
+        }
+        StoredStream stream = loaded.stream();
+        DrainedGroup found =
+                new DrainedGroup(take.group(), group, stream.partitionId(), stream.watermark());
+        DrainedGroup known = drained;
+        if (known == null
+                || known.covers(take)) { // groups that poll in turn do not displace each other
+            drained = found;
+        }
+        return found;
     }
 
     /**
      * Runs an action on the calling thread while the stream's thread has nothing to do. A read of a
      * thousand streams would otherwise wake a thousand threads.
      *
-     * @return the action's result, or false if the groups are in use or not loaded
+     * @return the action's result, or false if the groups are in use
      */
-    boolean borrow(Predicate<StoredGroups> action) {
-        return whileWaiting(() -> {
-            StoredGroups loaded = groups;
-            if (loaded == null || !loaded.isLoaded()) {
-                return false;
-            }
-            usedNanos = System.nanoTime();
-            calledNanos = usedNanos;
-            return action.test(loaded);
-        });
-    }
-
     private boolean whileWaiting(BooleanSupplier action) {
         if (!waiting.tryAcquire()) {
             return false;
         }
         try {
-            return !isClosed && !hasWork() && action.getAsBoolean();
+            return !isClosed && enqueuedTasks == finishedTasks && action.getAsBoolean();
         } finally {
             waiting.release();
         }
@@ -185,6 +244,7 @@ final class GroupCallBatcher {
                     return false; // streams that evict each other in turn would do little else
                 }
                 loaded.unload();
+                drained = null;
                 lastStatus = List.of();
             }
             if (purpose == Purpose.LOAD_URGENTLY) {
@@ -264,6 +324,7 @@ final class GroupCallBatcher {
     /** Waits for work, then processes one batch. */
     void work() {
         drainInbox();
+        drained = null;
         if (isRetired) {
             return;
         }
@@ -317,7 +378,7 @@ final class GroupCallBatcher {
 
     private void drainInbox() {
         try {
-            Runnable task = awaitTask(calls.isEmpty() ? waitMillis : 0);
+            Runnable task = calls.isEmpty() ? awaitTask(waitMillis) : inbox.poll();
             while (task != null) {
                 task.run();
                 task = calls.size() < MAX_CALLS ? inbox.poll() : null;

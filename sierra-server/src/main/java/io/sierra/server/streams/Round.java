@@ -96,9 +96,7 @@ public final class Round {
     /** Returns when {@code take} can claim a pending entry, or {@link Long#MAX_VALUE} for never. */
     long dueMillis(Take take) {
         StreamGroup group = groups.group(take.group());
-        return group == null || take.minIdleMillis() == GroupRequest.NONE
-                ? Long.MAX_VALUE
-                : group.pending().firstDueMillis(take.minIdleMillis(), !groups.setsAside());
+        return group == null ? Long.MAX_VALUE : groups.dueMillis(group, take);
     }
 
     /**

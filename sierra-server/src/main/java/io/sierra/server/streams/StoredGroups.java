@@ -321,7 +321,7 @@ public final class StoredGroups {
     public void onPoll(String group, String consumer, long nowMillis) {
         StreamGroup known = group(group);
         if (known != null) {
-            known.onPoll(consumer, nowMillis);
+            var _ = known.onPoll(consumer, nowMillis);
         }
     }
 
@@ -330,6 +330,20 @@ public final class StoredGroups {
         StreamGroup known = group(group);
         return Math.max(
                 consumer.seenMillis(), known == null ? 0 : known.polledMillis(consumer.name()));
+    }
+
+    /**
+     * Returns when {@code take} can get an entry from its group: 0 now, or the maximum for never.
+     */
+    long readyMillis(StreamGroup group, GroupRequest.Take take) {
+        return stream.end() > group.position().next() ? 0 : dueMillis(group, take);
+    }
+
+    /** Returns when {@code take} can claim a pending entry, or {@link Long#MAX_VALUE} for never. */
+    long dueMillis(StreamGroup group, GroupRequest.Take take) {
+        return take.minIdleMillis() == GroupRequest.NONE
+                ? Long.MAX_VALUE
+                : group.pending().firstDueMillis(take.minIdleMillis(), !setsAside());
     }
 
     /** Returns the number of entries that a group has yet to deliver. */

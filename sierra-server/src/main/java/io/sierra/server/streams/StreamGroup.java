@@ -14,7 +14,7 @@ public final class StreamGroup {
     private final NavigableMap<String, Consumer> consumers = new TreeMap<>();
 
     /** When each consumer last polled on this node and got nothing. Such polls are not logged. */
-    private final Map<String, Long> polledMillis = new HashMap<>();
+    private final Map<String, Poll> polls = new HashMap<>();
 
     private long consumerBytes;
     private Position position;
@@ -31,6 +31,11 @@ public final class StreamGroup {
     public record Consumer(String name, long seenMillis, long activeMillis) {
         /** The {@code activeMillis} of a consumer that has never received an entry. */
         public static final long NEVER = -1;
+    }
+
+    /** Mutable, because storing a new object in old state is costly for the garbage collector. */
+    private static final class Poll {
+        private long millis;
     }
 
     StreamGroup(Position position, long epoch, long dropped, long sweptHour) {
@@ -88,19 +93,28 @@ public final class StreamGroup {
     void remove(String consumer) {
         if (consumers.remove(consumer) != null) {
             consumerBytes -= StateSizes.ofConsumer(consumer);
-            polledMillis.remove(consumer);
+            polls.remove(consumer);
         }
     }
 
-    void onPoll(String consumer, long nowMillis) {
-        Consumer known = consumers.get(consumer);
-        if (known != null) {
-            polledMillis.put(known.name(), nowMillis);
+    /** Records a poll. Returns false if there is no such consumer. */
+    boolean onPoll(String consumer, long nowMillis) {
+        Poll poll = polls.get(consumer);
+        if (poll == null) {
+            Consumer known = consumers.get(consumer);
+            if (known == null) {
+                return false;
+            }
+            poll = new Poll();
+            polls.put(known.name(), poll);
         }
+        poll.millis = nowMillis;
+        return true;
     }
 
     long polledMillis(String consumer) {
-        return polledMillis.getOrDefault(consumer, 0L);
+        Poll poll = polls.get(consumer);
+        return poll == null ? 0 : poll.millis;
     }
 
     void moveTo(Position newPosition) {
