@@ -37,8 +37,13 @@ public final class StateBudget {
         if (bytes > limitBytes) {
             return false;
         }
-        caches.forEach(cache -> cache.accept(limitBytes - bytes));
+        evictDownTo(limitBytes - bytes);
         return tryReserveWithin(bytes, limitBytes);
+    }
+
+    /** Shrinks the caches until at most {@code maxUsedBytes} are in use, if that is possible. */
+    public void evictDownTo(long maxUsedBytes) {
+        caches.forEach(cache -> cache.accept(maxUsedBytes));
     }
 
     /** Reserves memory if the total then is at most {@code maxUsedBytes}. Evicts nothing. */

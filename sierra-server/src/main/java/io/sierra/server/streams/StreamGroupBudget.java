@@ -85,6 +85,9 @@ final class StreamGroupBudget {
         }
         // Eviction sorts all streams, so make room for later reservations too.
         evictor.evictDownTo(ceiling - bytes - partBytes(), purpose);
+        if (budget.usedBytes() > ceiling - bytes) {
+            budget.evictDownTo(ceiling - bytes);
+        }
         return budget.tryReserveWithin(bytes, ceiling);
     }
 

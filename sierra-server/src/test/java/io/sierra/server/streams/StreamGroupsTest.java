@@ -17,6 +17,7 @@ import io.sierra.server.testing.RealCluster;
 import java.io.IOException;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterEach;
@@ -123,6 +124,15 @@ final class StreamGroupsTest {
         RealCluster.await("they are evicted", () -> budget.tryReserve(budget.limitBytes()));
 
         budget.release(budget.limitBytes());
+    }
+
+    @Test
+    void groups_evictOtherCaches() {
+        AtomicLong cachedBytes = new AtomicLong(budget.limitBytes());
+        budget.add(cachedBytes.get());
+        budget.addCache(_ -> budget.release(cachedBytes.getAndSet(0)));
+
+        assertThat(submit(JOBS, CREATE).join()).isEqualTo("OK");
     }
 
     @Test
