@@ -19,6 +19,7 @@ final class GroupMemoryTest {
     void groupsBeyondTheBudget_areRejected_untilMembersLeave() throws Exception {
         try (RealServer server = new RealServer(settings -> settings.memoryBytes = 512 << 10);
                 RespClient other = server.connect()) {
+            String unused = stateMemory(other);
             try (RespClient client = server.connect()) {
                 client.call("HELLO", "3");
                 String reply = "";
@@ -29,7 +30,7 @@ final class GroupMemoryTest {
                 assertThat(other.call("ESUBS", "GROUPS")).contains("g0");
             }
 
-            while (!other.call("INFO", "memory").contains("state_memory:0\r")) {
+            while (!stateMemory(other).equals(unused)) {
                 PollingSupport.pause();
             }
             other.call("HELLO", "3");
@@ -66,6 +67,14 @@ final class GroupMemoryTest {
 
             assertThat(call(client, "ESUBS")).startsWith("-OOM the reply would exceed");
         }
+    }
+
+    private static String stateMemory(RespClient client) throws IOException {
+        return client.call("INFO", "memory")
+                .lines()
+                .filter(line -> line.startsWith("state_memory:"))
+                .findFirst()
+                .orElseThrow();
     }
 
     private static String join(RespClient client, String group) throws IOException {
