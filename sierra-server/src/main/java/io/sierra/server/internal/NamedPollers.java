@@ -2,6 +2,7 @@ package io.sierra.server.internal;
 
 import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Objects;
 import java.util.SequencedMap;
 import java.util.concurrent.TimeUnit;
 
@@ -47,7 +48,7 @@ public final class NamedPollers {
     }
 
     private void evictEldest() {
-        budget.release(sizeOf(pollers.pollFirstEntry().getValue()));
+        budget.release(sizeOf(Objects.requireNonNull(pollers.pollFirstEntry()).getValue()));
     }
 
     private static long sizeOf(PollerStatus status) {

@@ -142,6 +142,22 @@ final class MaintenanceStatusTest {
 
     @Test
     @SystemTest
+    void namedPoller_appearsInTheMetricsAndTheConsole() throws Exception {
+        client.call("EAPPEND", "a", "E");
+        client.callWithText("EFEED", "NAME", GROUP);
+
+        assertThat(metrics()).contains("poller_lag_events{group=\"\",name=\"" + GROUP + "\"} 1.0");
+        ProgramAssumptions.assumeInstalled(HeadlessBrowser.PROGRAM, "the console");
+        try (HeadlessBrowser browser = new HeadlessBrowser()) {
+            browser.open(server.page() + "#/consumers");
+            browser.await("[aria-label=Subscriptions] tbody", "EFEED, idle for");
+            assertThat(browser.textOf("[aria-label=Subscriptions] tbody tr"))
+                    .contains(GROUP, "\t1\t");
+        }
+    }
+
+    @Test
+    @SystemTest
     void parkedStream_isCountedAndCanBeRetriedFromTheConsole() throws Exception {
         String metric = "\nsierradb_group_set_aside_streams{group=\"" + GROUP + "\"} ";
         client.callWithText("EAPPEND", "<i>客户", "E");

@@ -4,13 +4,16 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.sierra.cluster.BlockingAppend;
+import io.sierra.cluster.ClusterStatus;
 import io.sierra.cluster.LocalNode;
 import io.sierra.cluster.Node;
 import io.sierra.cluster.NodeOptions;
 import io.sierra.protocol.command.Command;
 import io.sierra.protocol.reply.Failure;
 import io.sierra.server.groups.Group.Filter;
+import io.sierra.server.groups.internal.NamedMember;
 import io.sierra.server.internal.StateBudget;
+import io.sierra.server.testing.ClusterStatusFixture;
 import io.sierra.storage.agent.AppendRequest;
 import io.sierra.storage.read.EventReader;
 import java.io.IOException;
@@ -34,6 +37,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.Timeout.ThreadMode;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 /** Tests how a node updates a consumer group despite failed appends and concurrent changes. */
 final class LocalGroupCoordinatorTest {
@@ -57,6 +62,9 @@ final class LocalGroupCoordinatorTest {
     /** True to simulate a node without a replica of any partition. */
     private boolean isRemote;
 
+    /** The cluster that the node reports; null for a single node. */
+    private @Nullable ClusterStatus cluster;
+
     @BeforeEach
     void open() throws IOException {
         store = LocalNode.open(NodeOptions.in(directory));
@@ -68,6 +76,9 @@ final class LocalGroupCoordinatorTest {
                                 (_, method, arguments) -> {
                                     if (method.getName().equals("offer") && failure != null) {
                                         return fail((AppendRequest) arguments[0]);
+                                    }
+                                    if (method.getName().equals("clusterStatus")) {
+                                        return cluster;
                                     }
                                     if (method.getName().equals("reader") && isRemote) {
                                         return remoteReader();
@@ -134,7 +145,7 @@ final class LocalGroupCoordinatorTest {
     }
 
     /** A group member whose checkpoints the test sets. */
-    private static final class TestMember implements GroupMember {
+    private static class TestMember implements GroupMember {
         final UUID id = UUID.randomUUID();
         final Filter filter;
         SortedMap<Integer, Long> partitions = new TreeMap<>();
@@ -256,6 +267,61 @@ final class LocalGroupCoordinatorTest {
 
         assertThat(member.isTimedOut).isFalse();
         assertThat(state().members()).hasSize(2);
+    }
+
+    /** A polling member whose joining request acknowledges seven events of partition 0. */
+    private static final class Successor extends TestMember implements NamedMember {
+        Successor() {
+            super(ALL);
+        }
+
+        @Override
+        public boolean replaces(Group.Member other) {
+            return true;
+        }
+
+        @Override
+        public Map<Integer, Long> acknowledgedFor(UUID predecessor, Group state) {
+            return Map.of(0, 7L);
+        }
+
+        @Override
+        public long lastPollNanos() {
+            return System.nanoTime();
+        }
+
+        @Override
+        public long extraBytes() {
+            return 0;
+        }
+
+        @Override
+        public void setBalanced(boolean isBalanced) {}
+    }
+
+    /** A restored state can still list a member, but that member's node has restarted. */
+    @ParameterizedTest
+    @CsvSource({"0, 7", "1, 0"})
+    void ackForAMemberOnAnotherNode_countsOnlyIfThatNodeHasNotRestarted(
+            long earlierStartMillis, long checkpoint) throws Exception {
+        cluster = new ClusterStatusFixture().status();
+        TestMember creator = new TestMember(ALL);
+        join(creator);
+        Group.Member remote =
+                new Group.Member(
+                        UUID.randomUUID(),
+                        "a",
+                        1,
+                        ClusterStatusFixture.START_MILLIS - earlierStartMillis);
+        change(known -> known.replaced(creator.id, remote, ALL));
+        Successor successor = new Successor();
+
+        join(successor);
+
+        assertThat(state().members()).extracting(Group.Member::id).containsExactly(successor.id);
+        assertThat(successor.partitions)
+                .hasSize(store.partitioning().partitionCount())
+                .containsEntry(0, checkpoint);
     }
 
     @Test

@@ -38,6 +38,19 @@ final class MemberTimeoutDetectorTest {
     }
 
     @Test
+    void namedMember_isAbandonedEvenWithZeroTimeout_butLaterIfItHasEvents() {
+        timeout = new MemberTimeoutDetector(Duration.ZERO, 0);
+        advanceTo(44);
+        assertThat(timeout.isAbandoned(0, /* hasUnacknowledged= */ false)).isFalse();
+        advanceTo(45);
+        assertThat(timeout.isAbandoned(0, /* hasUnacknowledged= */ false)).isTrue();
+        advanceTo(3599);
+        assertThat(timeout.isAbandoned(0, /* hasUnacknowledged= */ true)).isFalse();
+        advanceTo(3600);
+        assertThat(timeout.isAbandoned(0, /* hasUnacknowledged= */ true)).isTrue();
+    }
+
+    @Test
     void zeroTimeout_neverExpires_butStallsAreDetected() {
         timeout = new MemberTimeoutDetector(Duration.ZERO, 0);
         advanceTo(44);

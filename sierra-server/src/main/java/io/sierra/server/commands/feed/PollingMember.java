@@ -67,10 +67,12 @@ final class PollingMember extends TrackedMember implements NamedMember, PollerRe
             Groups groups,
             PollerRegistry registry,
             PageLimit limit) {
-        MemberKey member = Objects.requireNonNull(arguments.member());
-        super(member.group(), groups, arguments.asSubscription());
-        this.key = member;
-        this.id = newId(member.consumer());
+        super(
+                Objects.requireNonNull(arguments.member()).group(),
+                groups,
+                arguments.asSubscription());
+        this.key = Objects.requireNonNull(arguments.member());
+        this.id = newId(key.consumer());
         this.registry = registry;
         this.partitionCount = groups.node().partitioning().partitionCount();
         this.maxPageEvents = limit.bytes() / EventHeader.FIXED_BYTES;

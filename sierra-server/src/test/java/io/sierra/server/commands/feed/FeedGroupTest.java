@@ -105,7 +105,7 @@ final class FeedGroupTest {
 
         restart(_ -> {});
 
-        assertThat(a.drain(client)).isEqualTo(streams.subList(4, 6));
+        assertThat(b.drain(client)).isEqualTo(streams.subList(4, 6)); // its token has no effect
     }
 
     @Test

@@ -1,0 +1,43 @@
+package io.sierra.server.commands.feed;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.sierra.server.commands.feed.GroupToken.Checkpoint;
+import io.sierra.server.groups.Group;
+import io.sierra.server.groups.Group.Filter;
+import io.sierra.server.groups.Group.Share;
+import io.sierra.server.groups.SetAside;
+import java.util.List;
+import java.util.Map;
+import java.util.UUID;
+import org.junit.jupiter.api.Test;
+
+final class GroupTokenTest {
+    private final GroupToken token =
+            new GroupToken(
+                    /* scope= */ -1,
+                    new UUID(1, -2),
+                    /* generation= */ 3,
+                    /* cursor= */ 4,
+                    List.of(
+                            new Checkpoint(0, 5, 0),
+                            new Checkpoint(1, 6, 0),
+                            new Checkpoint(65_535, 1L << 47, 2)));
+
+    @Test
+    void text_roundTrips() {
+        assertThat(GroupToken.decode(token.encode().getBytes(UTF_8))).isEqualTo(token);
+    }
+
+    @Test
+    void positions_ofAnotherGenerationOrParkingEpoch_areIgnored() {
+        Filter all = new Filter(List.of(), "");
+        SetAside laterEpoch = new SetAside(1, 0, 0, 0, List.of());
+        List<Share> shares = List.of(new Share(0, null), new Share(0, null, laterEpoch));
+
+        assertThat(token.positionsIn(new Group(all, 3, List.of(), shares)))
+                .isEqualTo(Map.of(0, 5L));
+        assertThat(token.positionsIn(new Group(all, 4, List.of(), shares))).isEmpty();
+    }
+}
