@@ -80,7 +80,7 @@ final class MetricsPageTest {
                             """
                             The `member` label is the name that the client set with `CLIENT SETNAME`, or else the client's address.
                             A [consumer group](../develop/consumer-groups.md) parks at most 100 streams.
-                            The `sierradb_poller_*` metrics cover up to 1,000 [named `EFEED` consumers](../develop/feed.md#monitoring) that poll this node.
+                            The poller metrics cover up to 1,000 [named `EFEED` consumers](../develop/feed.md#monitoring) that poll this node.
                             """),
                     new Section(
                             "Redis Streams consumer groups",
