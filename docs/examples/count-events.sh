@@ -8,10 +8,9 @@ file=$1
 port=${2:-9090}
 
 # Retries until the server returns a page, and sets $page. Exits on DIVERGED, which no retry can fix.
-# Unlike FORMAT JSON, --json leaves payloads as strings, so jq never has to parse one.
 next_page() { # token
   while :; do
-    page=$(redis-cli --json -p "$port" EFEED AFTER "$1" BLOCK 1000 2>&1) || true
+    page=$(redis-cli -p "$port" EFEED AFTER "$1" BLOCK 1000 FORMAT JSON 2>&1) || true
     case $page in
       '{'*) return ;;
       *DIVERGED*) echo "$page" >&2 && exit 1 ;;

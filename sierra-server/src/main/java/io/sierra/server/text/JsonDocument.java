@@ -15,9 +15,17 @@ public final class JsonDocument {
     /** Maximum nesting depth. Deeper documents count as text, since parsers have limits too. */
     public static final int MAX_DEPTH = 500;
 
+    /** With three enclosing levels, this stays within the limit of 64 in .NET, the lowest known. */
+    private static final int PORTABLE_DEPTH = 60;
+
+    /** With a fraction and an exponent, this stays within Jackson's limit of 1,000 characters. */
+    private static final int PORTABLE_DIGITS = 320;
+
     private static final byte[] NOTHING = {};
     private static final int HEX_DIGITS = 4;
     private static final int CHUNK_BYTES = 16 << 10;
+
+    private final boolean isPortable;
 
     private byte[] data = NOTHING;
     private int end;
@@ -28,6 +36,22 @@ public final class JsonDocument {
     private @Nullable StoredBytes rest;
 
     private int restOffset;
+
+    public JsonDocument() {
+        this(/* isPortable= */ false);
+    }
+
+    private JsonDocument(boolean isPortable) {
+        this.isPortable = isPortable;
+    }
+
+    /**
+     * Creates a validator that also rejects what common parsers reject: deep nesting, very long
+     * numbers and unpaired surrogates.
+     */
+    public static JsonDocument portable() {
+        return new JsonDocument(/* isPortable= */ true);
+    }
 
     /** Returns true if the first {@code length} bytes, which must be UTF-8, are one JSON value. */
     public boolean is(byte[] utf8, int length) {
@@ -144,7 +168,7 @@ public final class JsonDocument {
 
     private boolean enter(char bracket) {
         depth++;
-        boolean isEntered = take(bracket) && depth <= MAX_DEPTH;
+        boolean isEntered = take(bracket) && depth <= (isPortable ? PORTABLE_DEPTH : MAX_DEPTH);
         skipWhitespace();
         return isEntered;
     }
@@ -176,18 +200,34 @@ public final class JsonDocument {
         position++;
         return switch (kind) {
             case '"', '\\', '/', 'b', 'f', 'n', 'r', 't' -> true;
-            case 'u' -> hexDigits();
+            case 'u' -> unicodeEscape();
             default -> false;
         };
     }
 
-    private boolean hexDigits() {
-        int digits = 0;
-        while (digits < HEX_DIGITS && Character.digit(peek(), 16) >= 0) {
-            position++;
-            digits++;
+    private boolean unicodeEscape() {
+        int unit = hexDigits();
+        if (unit < 0 || !isPortable || !Character.isSurrogate((char) unit)) {
+            return unit >= 0;
         }
-        return digits == HEX_DIGITS;
+        return Character.isHighSurrogate((char) unit)
+                && take('\\')
+                && take('u')
+                && Character.isLowSurrogate((char) hexDigits());
+    }
+
+    /** Consumes four hexadecimal digits and returns their value, or -1 if there are fewer. */
+    private int hexDigits() {
+        int value = 0;
+        for (int i = 0; i < HEX_DIGITS; i++) {
+            int digit = Character.digit(peek(), 16);
+            if (digit < 0) {
+                return -1;
+            }
+            position++;
+            value = 16 * value + digit;
+        }
+        return value;
     }
 
     private boolean number() {
@@ -211,14 +251,14 @@ public final class JsonDocument {
         }
     }
 
-    /** Consumes digits; returns false if there are none. */
+    /** Consumes digits; returns false if there are none, or too many. */
     private boolean digits() {
-        boolean isMatch = false;
+        int count = 0;
         while (peek() >= '0' && peek() <= '9') {
             position++;
-            isMatch = true;
+            count++;
         }
-        return isMatch;
+        return count > 0 && (!isPortable || count <= PORTABLE_DIGITS);
     }
 
     private boolean word(String word) {

@@ -80,13 +80,17 @@ public final class EventJsonEncoder {
     /** Metadata and payloads of at least this size are always streamed instead of copied. */
     private static final int LONG_BYTES = 64 * 1024;
 
-    private final JsonDocument document = new JsonDocument();
+    private final JsonDocument anyDocument = new JsonDocument();
+    private final JsonDocument portableDocument = JsonDocument.portable();
     private final ByteBuf uuid = Unpooled.buffer(UuidText.LENGTH);
     private ByteBuf data = Unpooled.buffer(INITIAL_CAPACITY);
     private ByteBuf out = Unpooled.buffer(INITIAL_CAPACITY);
     private Frames text = new Frames(out);
     private JsonGenerator generator;
     private int longFromBytes;
+
+    /** Decides which values of the current event are embedded. */
+    private JsonDocument document = anyDocument;
 
     EventJsonEncoder() {
         try {
@@ -103,6 +107,7 @@ public final class EventJsonEncoder {
     /** Encodes a subscription's event for {@code out}. The result is valid until the next call. */
     public Frames event(UUID subscriptionId, long cursor, EventView event, RespWriter out) {
         try {
+            document = anyDocument;
             begin(subscriptionId);
             number(CURSOR, cursor);
             return endWith(event, out);
@@ -111,9 +116,14 @@ public final class EventJsonEncoder {
         }
     }
 
-    /** Encodes an event without {@code subscription_id} and {@code cursor}. */
+    /**
+     * Encodes an event of a page, without {@code subscription_id} and {@code cursor}. Only
+     * {@linkplain JsonDocument#portable portable} JSON is embedded, because one value that a parser
+     * rejects would make the whole page unreadable.
+     */
     public Frames event(EventView event, RespWriter out) {
         try {
+            document = portableDocument;
             begin();
             return endWith(event, out);
         } catch (IOException e) {

@@ -102,6 +102,28 @@ final class FeedCommandTest {
     }
 
     @Test
+    void json_doesNotEmbedValuesThatParsersReject() throws IOException {
+        List<String> payloads =
+                List.of(
+                        "\"\\ud83d\"",
+                        "\"\\ud83d\\u0041\"",
+                        "\"\\ude00\"",
+                        "9".repeat(5_000),
+                        "[".repeat(61) + "]".repeat(61));
+        for (String payload : payloads) {
+            client.run("EAPPEND", "a", "A", payload);
+        }
+        client.run("EAPPEND", "a", "A", "[\"\\ud83d\\ude00\", 1.7e308]");
+
+        List<JsonNode> events = client.poll("").events();
+
+        assertThat(events.subList(0, 5))
+                .extracting(event -> event.get("payload").textValue())
+                .isEqualTo(payloads);
+        assertThat(events.getLast().at("/payload/0").textValue()).isEqualTo("😀");
+    }
+
+    @Test
     void from_appliesOnlyWithoutAToken() throws IOException {
         client.run("EAPPEND", "a", "Old", "TIMESTAMP", 1_000);
         client.run("EAPPEND", "b", "Newer", "TIMESTAMP", 2_000);
