@@ -52,6 +52,8 @@ public final class Processor<E> {
     private String prefix = "";
     private Map<String, Integer> versions;
     private int parallel;
+    private boolean isInTimeOrder;
+    private int shareCount = 1;
     private PartitionAssignor share;
     private @Nullable DataSource leases;
     private Duration timeLimit = AdaptiveTimeout.DEFAULT;
@@ -65,7 +67,8 @@ public final class Processor<E> {
         /**
          * Applies a batch of events to the database. The processor commits the transaction.
          *
-         * @param events events of one partition, in order
+         * @param events events of one partition, in order; with {@link #inTimeOrder}, of any
+         *     partitions
          */
         void handle(Connection transaction, List<Recorded<E>> events) throws Exception;
     }
@@ -104,6 +107,8 @@ public final class Processor<E> {
         prefix = other.prefix;
         versions = other.versions;
         parallel = other.parallel;
+        isInTimeOrder = other.isInTimeOrder;
+        shareCount = other.shareCount;
         share = other.share;
         leases = other.leases;
         timeLimit = other.timeLimit;
@@ -152,6 +157,17 @@ public final class Processor<E> {
     }
 
     /**
+     * Makes {@code intoSql} apply the events of all partitions in time order, live and in a replay
+     * alike. Use this for a read model that joins streams. A batch then has events of several
+     * partitions, and a failing event holds back all others until it is parked. With {@link
+     * #shareBy}, one instance handles all partitions and the others stand by. Cannot be combined
+     * with {@link #parallel}, {@link #share} or {@code forEach}.
+     */
+    public Processor<E> inTimeOrder() {
+        return with(copy -> copy.isInTimeOrder = true);
+    }
+
+    /**
      * Assigns this instance a fixed share of the partitions, for statically numbered instances.
      *
      * @param index the number of this instance, starting at 0
@@ -163,7 +179,10 @@ public final class Processor<E> {
                     "the instance index must be from 0 to the instance count minus 1, but got %d of %d"
                             .formatted(index, of));
         }
-        return with(copy -> copy.share = PartitionAssignor.of(dispatcher::partitions, index, of));
+        return with(copy -> {
+            copy.share = PartitionAssignor.of(dispatcher::partitions, index, of);
+            copy.shareCount = of;
+        });
     }
 
     /**
@@ -250,8 +269,20 @@ public final class Processor<E> {
                         new EventLookup(dispatcher),
                         retries,
                         handler::handle,
-                        /* isParallel= */ parallel > 1,
+                        mode(),
                         isolation));
+    }
+
+    private SqlBatchWorker.Mode mode() {
+        if (!isInTimeOrder) {
+            return parallel > 1 ? SqlBatchWorker.Mode.PARALLEL : SqlBatchWorker.Mode.SERIAL;
+        }
+        if (parallel > 1 || shareCount > 1) {
+            throw new IllegalArgumentException(
+                    "time order needs one transaction at a time for all partitions, but got parallel %d and %d shares"
+                            .formatted(Math.max(1, parallel), shareCount));
+        }
+        return SqlBatchWorker.Mode.TIME_ORDER;
     }
 
     /**
@@ -295,6 +326,10 @@ public final class Processor<E> {
     }
 
     private Subscription forEach(CheckpointStore store, EventHandler<E> handler) {
+        if (isInTimeOrder) {
+            throw new IllegalArgumentException(
+                    "time order needs intoSql, because forEach handles streams independently");
+        }
         return start(
                 store,
                 new SingleEventWorker<>(
@@ -324,7 +359,11 @@ public final class Processor<E> {
                         leases == null
                                 ? share
                                 : new LeasePartitionAssignor(
-                                                leases, timeLimit, name, dispatcher::partitions)
+                                                leases,
+                                                timeLimit,
+                                                name,
+                                                dispatcher::partitions,
+                                                isInTimeOrder)
                                         .withTables(),
                         worker);
         boolean canRegister =

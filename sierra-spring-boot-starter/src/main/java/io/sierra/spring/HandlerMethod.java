@@ -40,7 +40,7 @@ final class HandlerMethod {
                     Propagation.NOT_SUPPORTED.value(),
                     Propagation.NEVER.value());
 
-    /** The attributes of the annotation. Both annotations declare the same attributes. */
+    /** The attributes of the annotation. Only {@link Projection} declares {@code inTimeOrder}. */
     final AnnotationAttributes attributes;
 
     final boolean isProjection;

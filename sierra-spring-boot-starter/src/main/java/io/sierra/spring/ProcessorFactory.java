@@ -93,6 +93,9 @@ final class ProcessorFactory {
                                 new SpringTransactions(
                                         database,
                                         uniqueBean(PlatformTransactionManager.class, handler, "")));
+        if (handler.attributes.getBoolean("inTimeOrder")) {
+            shared = shared.inTimeOrder();
+        }
         return new StartedProcessor(
                 shared.intoSql(
                         transactions, (connection, events) -> handle(handler, events, registry)),

@@ -29,6 +29,12 @@ public @interface Projection {
     /** The number of concurrent transactions per instance; 1 means one across all instances. */
     int parallel() default 1;
 
+    /**
+     * Whether to handle the events of all partitions in time order, as a read model that joins
+     * streams needs. One instance then handles all events. Requires {@code parallel = 1}.
+     */
+    boolean inTimeOrder() default false;
+
     /** How to treat events that an earlier release of the application skipped. */
     MissedEvents missedEvents() default MissedEvents.FAIL;
 }

@@ -58,6 +58,27 @@ class ProjectionTest extends AbstractStarterTest {
                                     JdbcTemplateAutoConfiguration.class,
                                     JdbcClientAutoConfiguration.class));
 
+    static class JoiningProjection {
+        final List<String> streams = new CopyOnWriteArrayList<>();
+
+        @Projection(name = "joining", inTimeOrder = true)
+        void on(Recorded<ShopEvent> event) {
+            streams.add(event.stream());
+        }
+    }
+
+    @Test
+    void inTimeOrder_replaysStreamsInTheOrderOfTheirAppends() {
+        List<String> streams = IntStream.range(0, 50).mapToObj(i -> "order-" + i).toList();
+        List<Appended> all =
+                streams.stream().map(stream -> append(stream, new Placed("c", 1))).toList();
+        withJdbc.withBean(JoiningProjection.class)
+                .run(context -> {
+                    awaitPast(context, "joining", all.getLast());
+                    assertThat(context.getBean(JoiningProjection.class).streams).isEqualTo(streams);
+                });
+    }
+
     @Entity(name = "sales")
     static class Sale {
         @Id String stream = "";

@@ -106,6 +106,7 @@ final class MemoryConnection {
             }
             case "EPSUB", "ESUB" ->
                     subscribe(MemorySubscription.of(command, words, store, this), out);
+            case "EFEED" -> new MemoryFeedCommand(words, store).answer(out);
             case "EACK" -> {
                 MemorySubscription subscription = subscriptions.get(words.next("subscription"));
                 if (subscription == null) {

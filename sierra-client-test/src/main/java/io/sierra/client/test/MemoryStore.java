@@ -11,6 +11,7 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
@@ -41,6 +42,9 @@ class MemoryStore {
     private final Map<PartitionScoped<UUID>, MemoryEvent> byId = new HashMap<>();
     private final Map<UUID, MemoryTombstone> erasures = new HashMap<>();
 
+    /** The number of earlier events in the whole store, by sequence. */
+    private final Map<PartitionScoped<Long>, Integer> ranks = new HashMap<>();
+
     /** The owner thread, which exits when idle, so that the store needs no closing. */
     private final Executor owner =
             new ThreadPoolExecutor(
@@ -58,7 +62,7 @@ class MemoryStore {
 
     private record StreamKey(String stream, PartitionKey key) {}
 
-    /** A stream id or event id, which is unique only within its partition. */
+    /** A stream id, event id or sequence, which is unique only within its partition. */
     private record PartitionScoped<T>(int partition, T id) {}
 
     /** An event to store. A timestamp of {@link #NOW} stands for the time of the append. */
@@ -245,6 +249,7 @@ class MemoryStore {
                         event.payload(),
                         /* formerName= */ null);
         put(stored);
+        ranks.put(new PartitionScoped<>(partition, stored.sequence()), ranks.size());
         keys.put(new PartitionScoped<>(partition, stored.stream()), key);
 
         return stored;
@@ -405,6 +410,12 @@ class MemoryStore {
     /** Returns the sequence of a partition's last event, or -1. */
     long lastSequence(int partition) throws CommandException {
         return partitions.get(partition).end() - 1;
+    }
+
+    /** Returns the position of an event in the order of all appends. */
+    long rankOf(MemoryEvent event) {
+        return Objects.requireNonNull(
+                ranks.get(new PartitionScoped<>(event.partition(), event.sequence())));
     }
 
     MemoryLog partition(int partition) {

@@ -1,5 +1,7 @@
 package io.sierra.client.test;
 
+import static java.nio.charset.StandardCharsets.ISO_8859_1;
+
 import io.sierra.server.testing.ThreadGate;
 import java.io.IOException;
 import java.io.InputStream;
@@ -27,6 +29,9 @@ final class FaultyProxy implements AutoCloseable {
 
     /** If true, new connections are closed immediately, as if the node were down. */
     volatile boolean isDown;
+
+    /** If true, {@code EFEED} is renamed, so that the server appears not to have it. */
+    volatile boolean hidesFeed;
 
     FaultyProxy(InetSocketAddress server) throws IOException {
         this.server = server;
@@ -73,6 +78,11 @@ final class FaultyProxy implements AutoCloseable {
             byte[] buffer = new byte[1 << 16];
             for (int length = in.read(buffer); length >= 0; length = in.read(buffer)) {
                 gate.pass();
+                int feed =
+                        hidesFeed ? new String(buffer, 0, length, ISO_8859_1).indexOf("EFEED") : -1;
+                if (feed >= 0) {
+                    buffer[feed] = '_';
+                }
                 if (!silent.contains(from)) {
                     out.write(buffer, 0, length);
                 }

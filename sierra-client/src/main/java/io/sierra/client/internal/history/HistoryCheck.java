@@ -214,7 +214,8 @@ public record HistoryCheck(RetryingDispatcher dispatcher, String consumer, Strin
                         checkpoint.position(), hashIn(log, replies.get(replies.size() - 1)));
     }
 
-    private DivergedException diverged(String finding) {
+    /** Returns the exception for a finding, which is a predicate about the consumer. */
+    public DivergedException diverged(String finding) {
         return dispatcher
                 .exceptions()
                 .diverged(

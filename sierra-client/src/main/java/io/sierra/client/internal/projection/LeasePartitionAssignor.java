@@ -26,6 +26,10 @@ import javax.sql.DataSource;
  * <p>Instances of a release that another release supersedes are standbys: they get partitions only
  * while no regular instance runs. Their leases use a different name, because every client version
  * counts the leases under the processor's name.
+ *
+ * <p>If the partitions must not be divided, the first instance takes all of them. Its id sorts
+ * before the ids of instances that divide them, so that a rolling deployment leaves no partition
+ * without an owner.
  */
 public final class LeasePartitionAssignor implements PartitionAssignor {
     private static final long LEASE_NANOS = TimeUnit.SECONDS.toNanos(5);
@@ -37,17 +41,26 @@ public final class LeasePartitionAssignor implements PartitionAssignor {
     private final LeaseGroup regular;
     private final LeaseGroup standby;
     private final IntSupplier partitions;
-    private final String instance = UUID.randomUUID().toString();
+    private final boolean isUndivided;
+    private final String instance;
 
     private LeaseGroup joined;
-    private List<String> instances = List.of(instance);
+    private List<String> instances;
     private long changedNanos = System.nanoTime() - HANDOVER_NANOS;
     private Set<Integer> own = Set.of();
 
     private record Heartbeat(long count, long nanos) {}
 
     public LeasePartitionAssignor(
-            DataSource database, Duration timeLimit, String processor, IntSupplier partitions) {
+            DataSource database,
+            Duration timeLimit,
+            String processor,
+            IntSupplier partitions,
+            boolean isUndivided) {
+        this.isUndivided = isUndivided;
+        String id = UUID.randomUUID().toString();
+        this.instance = isUndivided ? "!" + id.substring(1) : id;
+        this.instances = List.of(instance);
         this.database = new SqlDatabase(database, timeLimit, SqlDatabase.Table.SIERRA_LEASES);
         this.regular = new LeaseGroup(processor);
         this.standby = new LeaseGroup(processor + "~");
@@ -81,10 +94,10 @@ public final class LeasePartitionAssignor implements PartitionAssignor {
         }
         int index = running.indexOf(instance);
         Set<Integer> part =
-                index < 0
+                index < 0 || (isUndivided && index > 0)
                         ? new TreeSet<>()
                         : PartitionAssignor.partitionsOf(
-                                partitions.getAsInt(), index, running.size());
+                                partitions.getAsInt(), index, isUndivided ? 1 : running.size());
         if (now - changedNanos < HANDOVER_NANOS) {
             part.retainAll(own);
         }

@@ -249,6 +249,11 @@ final class PartitionQueue {
         return event.equals(received.waiting().get(event.sequence())) && begin();
     }
 
+    /** Returns true if this copy of the event is queued and the checkpoint still requires it. */
+    boolean isWaiting(StoredEvent event) {
+        return event.equals(received.waiting().get(event.sequence())) && !isOutdated(event);
+    }
+
     /** Starts work, which must finish with {@link #end}. Returns false if the queue is closed. */
     boolean begin() {
         return running.getAndUpdate(count -> count < 0 ? count : count + 1) >= 0;

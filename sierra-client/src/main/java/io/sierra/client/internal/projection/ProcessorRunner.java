@@ -78,6 +78,9 @@ public final class ProcessorRunner extends SubscriptionTask {
 
     private int failedTicks;
 
+    /** True if, in time order, an event for another release stops all partitions. Receiver only. */
+    private boolean isPaused;
+
     /**
      * The state that is visible to other threads.
      *
@@ -282,6 +285,7 @@ public final class ProcessorRunner extends SubscriptionTask {
 
     private void subscribe() {
         unsubscribe();
+        isPaused = false;
         Map<Integer, Checkpoint> start = new TreeMap<>();
         partitions.forEach((partition, queue) -> {
             var unused = queue.prepareResubscribe();
@@ -299,8 +303,17 @@ public final class ProcessorRunner extends SubscriptionTask {
                             new Positions(new AnchoredPositions(start)),
                             this::onEvent,
                             caughtUp -> {});
+            if (worker.isInTimeOrder()) {
+                runner = runner.inTimeOrder(feedName());
+            }
             view = view.withRunner(runner.begin(this::onPosition));
         }
+    }
+
+    /** Returns the name in {@code ESUBS}: the client's name, if any, and the processor's. */
+    private String feedName() {
+        String client = context.connector().name();
+        return (client.isEmpty() ? "" : client + "/") + name();
     }
 
     /** Ends the subscription, which makes this thread the receiver of all partitions. */
@@ -316,7 +329,12 @@ public final class ProcessorRunner extends SubscriptionTask {
 
     private void onEvent(StoredEvent event) {
         PartitionQueue queue = partitions.get(event.partition());
-        if (queue != null && worker.accepts(queue, event) && queue.add(event)) {
+        if (queue == null || isPaused) {
+            return;
+        }
+        if (!worker.accepts(queue, event)) {
+            isPaused = worker.isInTimeOrder() && queue.unsupported() != null;
+        } else if (queue.add(event)) {
             worker.onEvent(queue, event);
             memory.await();
         }
@@ -325,7 +343,7 @@ public final class ProcessorRunner extends SubscriptionTask {
     /** Advances past events that the subscription filtered out. */
     private void onPosition(int partition, Checkpoint next) {
         PartitionQueue queue = partitions.get(partition);
-        if (queue != null) {
+        if (queue != null && !isPaused) {
             queue.skipTo(next);
         }
     }
@@ -389,12 +407,13 @@ public final class ProcessorRunner extends SubscriptionTask {
     @Override
     public boolean awaitPast(Appended appended, Duration timeout) {
         long start = System.nanoTime();
-        Checkpoint done;
-        while ((done = handledIn(appended.partition())).position() <= appended.lastSequence()) {
+        Checkpoint done = handledIn(appended.partition());
+        while (done.position() <= appended.lastSequence()) {
             boolean isOver = System.nanoTime() - start > timeout.toNanos();
             if (isOver || closing.getCount() == 0 || !awaitProgress(appended)) {
                 return false;
             }
+            done = handledIn(appended.partition());
         }
         return verifier.isInStore(
                 appended.partition(), done, timeout.toNanos() - (System.nanoTime() - start));

@@ -91,6 +91,11 @@ public abstract class ProcessorWorker<E> {
     /** Schedules the handling of an event that was just queued. */
     abstract void onEvent(PartitionQueue queue, StoredEvent event);
 
+    /** Returns true if the events of all partitions must be received and handled in time order. */
+    boolean isInTimeOrder() {
+        return false;
+    }
+
     /** Returns the executor key under which a stream's events are handled. */
     abstract Object executorKeyOf(int partition, String stream);
 
@@ -453,16 +458,35 @@ public abstract class ProcessorWorker<E> {
     static boolean move(
             PartitionQueue queue, long from, Checkpoint to, CheckpointStore.Operations changes)
             throws Exception {
+        if (!moveUnchecked(queue, from, to, changes)) {
+            return false;
+        }
+        requireSameSelections(List.of(queue), changes);
+        return true;
+    }
+
+    /** Compares and sets a checkpoint. The caller must then {@link #requireSameSelections}. */
+    static boolean moveUnchecked(
+            PartitionQueue queue, long from, Checkpoint to, CheckpointStore.Operations changes)
+            throws Exception {
         if (!changes.move(queue.partition, from, to.position())) {
             return false;
         }
         changes.setAnchor(queue.partition, to);
-        // Checked after the update, whose lock blocks a new application version's checkpoint read.
-        if (!changes.latestSelections().equals(queue.selections)) {
-            queue.close(); // the next tick reopens the partition
+        return true;
+    }
+
+    /**
+     * Call this after the updates, whose locks block a new application version's checkpoint read.
+     */
+    static void requireSameSelections(
+            Collection<PartitionQueue> queues, CheckpointStore.Operations changes)
+            throws Exception {
+        SelectionRegistry latest = changes.latestSelections();
+        if (!queues.stream().allMatch(queue -> latest.equals(queue.selections))) {
+            queues.forEach(PartitionQueue::close); // the next tick reopens the partitions
             throw new ConcurrentUpdateException();
         }
-        return true;
     }
 
     /** Rolls a transaction back because the selections or parked events changed concurrently. */

@@ -9,14 +9,19 @@ import io.sierra.client.internal.sql.AdaptiveTimeout;
 import io.sierra.client.internal.sql.SqlDatabase;
 import io.sierra.client.resp.StoredEvent;
 import java.util.ArrayList;
+import java.util.Collection;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.IntFunction;
+import org.jspecify.annotations.Nullable;
 
 /**
- * Applies events to a database in batches. Each transaction ends with a conditional update of the
- * partition's checkpoint, and rolls back if another instance has moved the checkpoint.
+ * Applies events to a database in batches. Each transaction ends with a conditional update of its
+ * checkpoints, and rolls back if another instance has moved one of them. A batch has the events of
+ * one partition, or of all partitions if they are handled in time order.
  *
  * <p>A handler may read the rows it updates, so by default only one transaction runs at a time
  * across all instances.
@@ -30,12 +35,28 @@ public final class SqlBatchWorker<E> extends ProcessorWorker<E> {
     /** A transaction adds batches for this long, because commits often cost more than batches. */
     private static final long TRANSACTION_NANOS = 50_000_000;
 
+    /** The executor key of the task that handles all partitions in time order. */
+    private static final int ALL_PARTITIONS = -1;
+
+    /** How transactions are scheduled. */
+    public enum Mode {
+        /** One transaction at a time, each for one partition. */
+        SERIAL,
+        /** Concurrent transactions for different partitions. */
+        PARALLEL,
+        /** One transaction at a time, in time order. Requires an executor with one thread. */
+        TIME_ORDER
+    }
+
     private final SqlCheckpointStore store;
     private final SqlCheckpointStore.Handler<E> handler;
     private final boolean isParallel;
     private final int isolation;
 
-    /** The timeout of handler transactions, by partition. */
+    /** The order of the events across partitions; null unless they are handled in time order. */
+    private final @Nullable ArrivalQueue arrivals;
+
+    /** The timeout of handler transactions, by executor key. */
     private final Map<Integer, AdaptiveTimeout> limits = new ConcurrentHashMap<>();
 
     public SqlBatchWorker(
@@ -46,20 +67,36 @@ public final class SqlBatchWorker<E> extends ProcessorWorker<E> {
             EventLookup lookup,
             RetryPolicy retries,
             SqlCheckpointStore.Handler<E> handler,
-            boolean isParallel,
+            Mode mode,
             int isolation) {
         super(store, executor, decoder, selection, lookup, retries);
         this.store = store;
         this.handler = handler;
-        this.isParallel = isParallel;
+        this.isParallel = mode == Mode.PARALLEL;
+        this.arrivals = mode == Mode.TIME_ORDER ? new ArrivalQueue() : null;
         this.isolation = isolation;
     }
 
     @Override
     void onEvent(PartitionQueue queue, StoredEvent event) {
-        if (queue.schedule()) {
-            executor.add(queue.partition, new BatchTask(queue));
+        if (arrivals != null) {
+            if (arrivals.add(queue, event)) {
+                executor.add(ALL_PARTITIONS, new BatchTask(ALL_PARTITIONS, arrivals::begin, queue));
+            }
+        } else if (queue.schedule()) {
+            Map<Integer, PartitionQueue> queues = Map.of(queue.partition, queue);
+            executor.add(
+                    queue.partition,
+                    new BatchTask(
+                            queue.partition,
+                            limit -> new EventBatch(queue.begin(limit), queues),
+                            queue));
         }
+    }
+
+    @Override
+    boolean isInTimeOrder() {
+        return arrivals != null;
     }
 
     @Override
@@ -67,30 +104,37 @@ public final class SqlBatchWorker<E> extends ProcessorWorker<E> {
         return partition;
     }
 
-    /** Drains the queue of one partition. */
+    /** Handles batches until there are no more events. */
     private final class BatchTask implements KeyedExecutor.Task {
         /** The number of batches that run exclusively after a deadlock. */
         private static final int EXCLUSIVE_BATCHES = 20;
 
-        private final PartitionQueue queue;
+        private final int key;
+        private final IntFunction<EventBatch> batches;
         private final FailureTracker failures = new FailureTracker();
         private int size = MAX_TRANSACTION_EVENTS;
         private int exclusiveBatches;
 
+        /** The queue of the latest batch's first event. */
+        private PartitionQueue queue;
+
         /** True if the handler was called in the current transaction. */
         private boolean wasCalled;
 
-        private BatchTask(PartitionQueue queue) {
+        private BatchTask(int key, IntFunction<EventBatch> batches, PartitionQueue queue) {
+            this.key = key;
+            this.batches = batches;
             this.queue = queue;
         }
 
         @Override
         public long run() {
-            List<StoredEvent> batch = queue.begin(size);
-            if (batch.isEmpty()) {
+            EventBatch batch = batches.apply(size);
+            if (batch.events().isEmpty()) {
                 failures.end(queue);
                 return KeyedExecutor.DONE;
             }
+            queue = batch.queueOf(batch.events().get(0));
             failures.begin();
             try {
                 handle(batch);
@@ -101,21 +145,25 @@ public final class SqlBatchWorker<E> extends ProcessorWorker<E> {
             } catch (ConcurrentUpdateException e) {
                 return 0;
             } catch (Throwable e) { // includes errors such as NoClassDefFoundError
-                size = Math.max(1, batch.size() / 2); // bisect to find the failing event
+                size = Math.max(1, batch.events().size() / 2); // bisect to find the failing event
                 exclusiveBatches = SqlDatabase.isConflict(e) ? EXCLUSIVE_BATCHES : exclusiveBatches;
                 return onFailure(batch, e);
             } finally {
-                queue.end();
+                batch.queues().values().forEach(PartitionQueue::end);
             }
         }
 
-        private void handle(List<StoredEvent> events) throws Exception {
+        private void handle(EventBatch batch) throws Exception {
+            List<StoredEvent> events = batch.events();
             boolean hasParked =
-                    events.stream().anyMatch(event -> queue.parked.contains(event.stream()));
+                    events.stream()
+                            .anyMatch(
+                                    event -> batch.queueOf(event).parked.contains(event.stream()));
             wasCalled = false;
             boolean isCommitted =
                     commit(
-                            queue,
+                            key,
+                            batch.queues().values(),
                             !isParallel || exclusiveBatches > 0,
                             hasParked,
                             changes -> {
@@ -126,23 +174,24 @@ public final class SqlBatchWorker<E> extends ProcessorWorker<E> {
                                 int done = 0;
                                 do {
                                     int end = Math.min(done + MAX_BATCH_EVENTS, events.size());
-                                    handle(changes, events.subList(done, end));
+                                    handle(changes, batch, events.subList(done, end));
                                     done = end;
                                 } while (done < events.size()
                                         && System.nanoTime() - start < TRANSACTION_NANOS
                                         && takesMore);
-                                return Checkpoint.after(events.get(done - 1));
+                                return checkpointsAfter(events.subList(0, done));
                             });
             if (isCommitted && wasCalled) {
                 onSuccess();
             }
         }
 
-        private void handle(SqlCheckpointStore.SqlOperations changes, List<StoredEvent> batch)
+        private void handle(
+                SqlCheckpointStore.SqlOperations changes, EventBatch batch, List<StoredEvent> part)
                 throws Exception {
-            List<Recorded<E>> events = new ArrayList<>(batch.size());
-            for (StoredEvent event : batch) {
-                if (!parkIfStreamIsParked(queue, event, changes)) {
+            List<Recorded<E>> events = new ArrayList<>(part.size());
+            for (StoredEvent event : part) {
+                if (!parkIfStreamIsParked(batch.queueOf(event), event, changes)) {
                     events.add(read(event));
                 }
             }
@@ -153,8 +202,8 @@ public final class SqlBatchWorker<E> extends ProcessorWorker<E> {
         }
 
         /** Returns the delay in milliseconds before the next attempt. */
-        private long onFailure(List<StoredEvent> batch, Throwable reason) {
-            StoredEvent first = batch.get(0);
+        private long onFailure(EventBatch batch, Throwable reason) {
+            StoredEvent first = batch.events().get(0);
             try {
                 if (position(queue.partition) != queue.stored()) { // another instance moved it
                     reopen(queue);
@@ -166,62 +215,97 @@ public final class SqlBatchWorker<E> extends ProcessorWorker<E> {
             if (isTransient(reason)) {
                 return failures.onTransient(queue, first, reason);
             }
-            return batch.size() > 1 ? 0 : failures.onFailure(queue, first, reason);
+            return batch.events().size() > 1 ? 0 : failures.onFailure(queue, first, reason);
         }
     }
 
+    private static Map<Integer, Checkpoint> checkpointsAfter(List<StoredEvent> events) {
+        Map<Integer, Checkpoint> checkpoints = new HashMap<>();
+        for (int i = events.size() - 1; i >= 0; i--) {
+            StoredEvent event = events.get(i);
+            checkpoints.computeIfAbsent(event.partition(), partition -> Checkpoint.after(event));
+        }
+        return checkpoints;
+    }
+
     /**
-     * Commits a transaction together with its checkpoint.
+     * Commits a transaction together with its checkpoints.
      *
+     * @param key the executor key, which has its own timeout
      * @param isExclusive whether to exclude all other transactions of the processor
      * @param isLocked whether to lock the checkpoint first, to prevent concurrent parking and
      *     retries
-     * @param transaction returns the new checkpoint
-     * @return false if another instance moved the checkpoint first
+     * @param transaction returns the new checkpoints by partition
+     * @return false if another instance moved a checkpoint first
      */
     private boolean commit(
-            PartitionQueue queue,
+            int key,
+            Collection<PartitionQueue> queues,
             boolean isExclusive,
             boolean isLocked,
-            SqlCheckpointStore.SqlTransaction<Checkpoint> transaction)
+            SqlCheckpointStore.SqlTransaction<Map<Integer, Checkpoint>> transaction)
             throws Exception {
-        long from = queue.stored();
         try {
-            queue.moveTo(
+            Map<Integer, Checkpoint> ends =
                     store.transact(
                             isolation,
-                            limits.computeIfAbsent(queue.partition, partition -> store.newLimit()),
+                            limits.computeIfAbsent(key, unused -> store.newLimit()),
                             changes -> {
                                 if (isExclusive) { // locks the one row that all instances share
                                     var unused = changes.lockSelections();
                                 }
-                                return moveAfter(transaction, queue, from, isLocked, changes);
-                            }));
+                                requireUnmoved(queues, isLocked, changes);
+                                return moveAfter(transaction, queues, changes);
+                            });
+            queues.forEach(queue ->
+                    queue.moveTo(ends.getOrDefault(queue.partition, queue.storedCheckpoint())));
             return true;
         } catch (CheckpointMovedException e) {
-            reopen(queue);
+            for (PartitionQueue queue : queues) {
+                reopen(queue);
+            }
             return false;
         }
     }
 
-    private static Checkpoint moveAfter(
-            SqlCheckpointStore.SqlTransaction<Checkpoint> transaction,
-            PartitionQueue queue,
-            long from,
+    private static void requireUnmoved(
+            Collection<PartitionQueue> queues,
             boolean isLocked,
             SqlCheckpointStore.SqlOperations changes)
             throws Exception {
-        if (isLocked
-                ? changes.move(queue.partition, from, from)
-                : changes.position(queue.partition) == from) {
-            Checkpoint end = transaction.run(changes);
-            // Update the checkpoint last, because a handler statement may have ended the
-            // transaction: a failed one does in PostgreSQL, and CREATE TABLE in H2 and MySQL.
-            if (move(queue, from, end, changes)) {
-                return end;
+        Map<Integer, Long> positions = isLocked || queues.size() == 1 ? null : changes.positions();
+        for (PartitionQueue queue : queues) {
+            long from = queue.stored();
+            boolean isUnmoved;
+            if (positions != null) {
+                isUnmoved = positions.getOrDefault(queue.partition, -1L) == from;
+            } else if (isLocked) {
+                isUnmoved = changes.move(queue.partition, from, from);
+            } else {
+                isUnmoved = changes.position(queue.partition) == from;
+            }
+            if (!isUnmoved) {
+                throw new CheckpointMovedException();
             }
         }
-        throw new CheckpointMovedException();
+    }
+
+    private static Map<Integer, Checkpoint> moveAfter(
+            SqlCheckpointStore.SqlTransaction<Map<Integer, Checkpoint>> transaction,
+            Collection<PartitionQueue> queues,
+            SqlCheckpointStore.SqlOperations changes)
+            throws Exception {
+        Map<Integer, Checkpoint> ends = transaction.run(changes);
+        // Update the checkpoints last, because a handler statement may have ended the
+        // transaction: a failed one does in PostgreSQL, and CREATE TABLE in H2 and MySQL.
+        for (PartitionQueue queue : queues) {
+            Checkpoint end = ends.get(queue.partition);
+            if (end != null && !moveUnchecked(queue, queue.stored(), end, changes)) {
+                throw new CheckpointMovedException();
+            }
+        }
+        requireSameSelections(queues, changes);
+        return ends;
     }
 
     /** Rolls a transaction back because another instance has moved the checkpoint. */
@@ -232,12 +316,13 @@ public final class SqlBatchWorker<E> extends ProcessorWorker<E> {
     @Override
     void park(PartitionQueue queue, StoredEvent event, String reason) throws Exception {
         commit(
-                queue,
+                queue.partition,
+                List.of(queue),
                 /* isExclusive= */ false,
                 /* isLocked= */ true,
                 changes -> {
                     changes.park(ParkedEntryFactory.of(event, reason));
-                    return Checkpoint.after(event);
+                    return checkpointsAfter(List.of(event));
                 });
     }
 
@@ -245,7 +330,8 @@ public final class SqlBatchWorker<E> extends ProcessorWorker<E> {
     void handleParked(PartitionQueue queue, ParkedEvents.Entry entry, Recorded<E> event)
             throws Exception {
         commit(
-                queue,
+                queue.partition,
+                List.of(queue),
                 !isParallel,
                 /* isLocked= */ true,
                 changes -> {
@@ -259,7 +345,7 @@ public final class SqlBatchWorker<E> extends ProcessorWorker<E> {
                         }
                         changes.retryFirstOf(queue.partition, entry.stream());
                     }
-                    return queue.storedCheckpoint(); // the checkpoint does not move
+                    return Map.of(queue.partition, queue.storedCheckpoint()); // does not move
                 });
     }
 }

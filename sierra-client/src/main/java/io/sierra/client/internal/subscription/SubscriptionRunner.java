@@ -4,6 +4,7 @@ import io.sierra.client.Appended;
 import io.sierra.client.DivergedException;
 import io.sierra.client.Positions;
 import io.sierra.client.Subscription.State;
+import io.sierra.client.Subscription.Status;
 import io.sierra.client.internal.CauseChain;
 import io.sierra.client.internal.Published;
 import io.sierra.client.internal.connection.NodeAddress;
@@ -44,9 +45,6 @@ public final class SubscriptionRunner extends SubscriptionTask {
     private static final long STABLE_NANOS = 1_000_000_000;
     private static final long MAX_BACKOFF_MILLIS = 500;
 
-    /** The partition of a {@link ScanTarget} that is a stream. */
-    private static final int STREAM = -1;
-
     private final String name;
     private final ClientContext context;
     private final HistoryCheck history;
@@ -67,6 +65,10 @@ public final class SubscriptionRunner extends SubscriptionTask {
      */
     private final Map<Integer, CompletableFuture<RespValue>> unavailable = new TreeMap<>();
 
+    /** The name under which all partitions are read in time order; null to subscribe instead. */
+    private @Nullable String feedName;
+
+    private boolean hasLoggedFallback;
     private long pauseMillis;
 
     @Published private volatile State state = waiting("the first connection");
@@ -99,6 +101,16 @@ public final class SubscriptionRunner extends SubscriptionTask {
 
         this.thread = new Thread(this::run, "sierra-subscription");
         thread.setDaemon(true);
+    }
+
+    /**
+     * Reads all partitions in time order from nodes that support it. Call this before starting.
+     *
+     * @param consumer the name that operators see
+     */
+    public SubscriptionRunner inTimeOrder(String consumer) {
+        feedName = consumer;
+        return this;
     }
 
     public SubscriptionRunner begin() {
@@ -233,11 +245,39 @@ public final class SubscriptionRunner extends SubscriptionTask {
         verifyHistory(server);
         List<Integer> partitions = cursor.scope.partitionsOf(partitionCount);
         partitions.removeAll(unavailable.keySet());
-        if (partitions.isEmpty() || unavailable.containsKey(STREAM)) {
+        if (partitions.isEmpty()) {
             unavailable.clear();
-            throw new IOException("the subscribed events are unavailable");
+            throw new IOException("the subscribed partitions are unavailable");
         }
         NodeLink link = new NodeLink(server, partitions, cursor, names, context.exceptions());
+        if (feedName == null || !readFeed(new FeedReader(link, history, feedName))) {
+            readPushes(link);
+        }
+    }
+
+    /** Returns false if the node has no feed. */
+    private boolean readFeed(FeedReader feed) throws IOException {
+        while (!isClosed()) {
+            if (!feed.read(this::onConnected)) {
+                LOG.log(
+                        hasLoggedFallback ? Level.DEBUG : Level.WARNING,
+                        "{0} receives events in order only within each partition, because the"
+                                + " server is too old to support EFEED",
+                        history.consumer());
+                hasLoggedFallback = true;
+                return false;
+            }
+        }
+        return true;
+    }
+
+    private void onConnected() {
+        if (state.status() != Status.RUNNING) {
+            state = RUNNING;
+        }
+    }
+
+    private void readPushes(NodeLink link) throws IOException {
         State connected =
                 unavailable.isEmpty()
                         ? RUNNING
@@ -258,16 +298,28 @@ public final class SubscriptionRunner extends SubscriptionTask {
         }
     }
 
-    /** Checks the checkpoints against this node, and leaves out the partitions it cannot read. */
+    /**
+     * Checks the checkpoints against this node, and leaves out the partitions that it cannot read,
+     * if the subscription can do without them.
+     */
     private void verifyHistory(RespConnection server) throws IOException {
         var unused = hasPartitionReturned();
         Map<ScanTarget, Checkpoint> passed = cursor.passed();
         passed.keySet().removeIf(log -> unavailable.containsKey(log.partition()));
-        history.verify(
+        boolean needsAll = feedName != null || cursor.scope.stream() != null;
+        Map<ScanTarget, Checkpoint> verified =
+                history.verify(
                         server,
                         passed,
-                        log -> unavailable.put(log.partition(), history.send(log.last())))
-                .forEach(cursor::skipTo);
+                        log -> {
+                            if (!needsAll) {
+                                unavailable.put(log.partition(), history.send(log.last()));
+                            }
+                        });
+        verified.forEach(cursor::skipTo);
+        if (needsAll && verified.size() < passed.size()) {
+            throw new IOException("a subscribed partition is unavailable");
+        }
     }
 
     /** Returns true if a partition that was left out is available again, and includes it. */

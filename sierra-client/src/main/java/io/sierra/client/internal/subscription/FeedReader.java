@@ -1,0 +1,123 @@
+package io.sierra.client.internal.subscription;
+
+import io.sierra.client.internal.Utf8;
+import io.sierra.client.internal.history.Checkpoint;
+import io.sierra.client.internal.history.HistoryCheck;
+import io.sierra.client.resp.RespReader;
+import io.sierra.client.resp.StoredEvent;
+import io.sierra.protocol.internal.FeedToken;
+import java.io.IOException;
+import java.net.ProtocolException;
+import java.util.ArrayList;
+import java.util.List;
+
+/** Polls all partitions in time order with {@code EFEED}, on one connection. */
+final class FeedReader {
+    private static final int MAX_NAME_BYTES = 255;
+
+    private final NodeLink link;
+    private final SubscriptionCursor cursor;
+    private final HistoryCheck history;
+    private final StallDetector stalls;
+    private final String name;
+    private final int filterHash;
+    private boolean isFirstPage = true;
+
+    /** Creates a reader that operators see in {@code ESUBS} as {@code name}. */
+    FeedReader(NodeLink link, HistoryCheck history, String name) {
+        this.link = link;
+        this.cursor = link.cursor();
+        this.history = history;
+        this.stalls = new StallDetector(cursor, link.partitions());
+        this.name = acceptable(name);
+        this.filterHash =
+                FeedToken.filterHashOf(
+                        link.names().stream().map(Utf8::bytes).toList(),
+                        Utf8.bytes(cursor.scope.prefix()));
+    }
+
+    /** Shortens a name and replaces its control characters, as the server requires. */
+    private static String acceptable(String name) {
+        String text = name.replaceAll("\\p{Cc}", "_");
+        while (Utf8.bytes(text).length > MAX_NAME_BYTES) {
+            text = text.substring(text.offsetByCodePoints(0, 1));
+        }
+        return text;
+    }
+
+    /**
+     * Delivers one page. Returns false if the node is too old to have {@code EFEED}.
+     *
+     * @param onAccepted runs before the delivery
+     */
+    boolean read(Runnable onAccepted) throws IOException {
+        link.send(command());
+        RespReader in = link.server().reader();
+        if (in.peek() == '-') {
+            String error = in.error();
+            if (error.startsWith("ERR unknown command")) {
+                return false;
+            }
+            if (error.startsWith("DIVERGED")) {
+                throw history.diverged("has passed events that the store no longer has");
+            }
+            link.fail(error);
+        }
+        isFirstPage = false;
+        onAccepted.run();
+        readPage(in);
+        List<Object> probe = stalls.nextProbe();
+        if (probe != null) {
+            stalls.onReply(link.requireSuccess(link.server().call(probe.toArray())));
+        }
+        return true;
+    }
+
+    private List<Object> command() {
+        FeedToken token = FeedToken.atStart(filterHash, link.partitions().size());
+        for (int partition = 0; partition < token.partitionCount(); partition++) {
+            Checkpoint checkpoint = cursor.at(partition);
+            token.next()[partition] = checkpoint.position();
+            token.hashes()[partition] = checkpoint.precedingHash();
+        }
+        List<Object> words = new ArrayList<>(List.of("EFEED", "AFTER", token.encode()));
+        words.addAll(link.filter());
+        words.addAll(List.of("NAME", name));
+        if (!isFirstPage) {
+            words.addAll(List.of("BLOCK", NodeLink.HEARTBEAT_MILLIS));
+        }
+        return words;
+    }
+
+    /** Reads the whole page before delivering it, so that a slow handler holds no server memory. */
+    private void readPage(RespReader in) throws IOException {
+        List<StoredEvent> events = new ArrayList<>();
+        String text = "";
+        for (long fields = in.number(); fields > 0; fields--) {
+            switch (in.text()) {
+                case "events" -> {
+                    for (long left = in.number(); left > 0; left--) {
+                        events.add(StoredEvent.read(in));
+                    }
+                }
+                case "token" -> text = in.text();
+                default -> in.skip();
+            }
+        }
+        FeedToken token;
+        try {
+            token = FeedToken.decode(Utf8.bytes(text));
+        } catch (IllegalArgumentException e) {
+            throw new ProtocolException("the token of the EFEED reply " + e.getMessage());
+        }
+        events.forEach(cursor::deliver);
+        if (!events.isEmpty()) {
+            stalls.onEvent();
+        }
+        for (int partition = 0; partition < token.partitionCount(); partition++) {
+            cursor.skipTo(
+                    cursor.logOf(partition),
+                    Checkpoint.START.advance(token.next()[partition], token.hashes()[partition]));
+        }
+    }
+}
