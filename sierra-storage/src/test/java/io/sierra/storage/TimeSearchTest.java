@@ -30,7 +30,7 @@ final class TimeSearchTest {
     void fill() throws IOException {
         disk = new TestStore(1);
         for (int start = 0; start < EVENTS; start += 1_000) {
-            times[start] = EVENTS - 1 - (start / 1_000);
+            times[start] = EVENTS - 1L - (start / 1_000);
             times[start + 1] = (start / 1_000);
             List<NewEvent> transaction = new ArrayList<>();
             for (int i = start; i < start + 1_000; i++) {
