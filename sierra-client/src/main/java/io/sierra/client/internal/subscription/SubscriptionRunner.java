@@ -220,7 +220,6 @@ public final class SubscriptionRunner extends SubscriptionTask {
         long startNanos = System.nanoTime();
         try {
             OpenedConnection opened = context.connector().open(node);
-
             connection = opened.connection();
             if (!isClosed()) {
                 opened.socket().setSoTimeout(READ_TIMEOUT_MILLIS);
@@ -246,7 +245,7 @@ public final class SubscriptionRunner extends SubscriptionTask {
         List<Integer> partitions = cursor.scope.partitionsOf(partitionCount);
         partitions.removeAll(unavailable.keySet());
         if (partitions.isEmpty()) {
-            unavailable.clear();
+
             throw new IOException("the subscribed partitions are unavailable");
         }
         NodeLink link = new NodeLink(server, partitions, cursor, names, context.exceptions());
