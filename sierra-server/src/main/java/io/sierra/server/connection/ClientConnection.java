@@ -348,7 +348,10 @@ public final class ClientConnection extends ChannelInboundHandlerAdapter {
 
     void onAppendDone(PendingAppend append) {
         inFlight.remove(append.lengthBytes());
-        replies.onDone(append);
+        if (replies.isStreaming()) { // the events stay in memory until the client reads on
+            append.block();
+            replies.onBlocked(append);
+        }
         boolean failed = false;
         if (append.result() instanceof Refused(var failure) && !append.isNil(failure)) {
             failed = true;

@@ -32,6 +32,9 @@ public final class ReplyQueue {
     /** The queued reply that pushes may overtake, or null. */
     private @Nullable PendingReply overtakable;
 
+    /** True if the first queued reply is the rest of a reply that is sent in pieces. */
+    private boolean isFirstPartlySent;
+
     private @Nullable ByteBuf output;
     private @Nullable RespWriter writer;
     private @Nullable ByteBuf writerTarget;
@@ -60,8 +63,7 @@ public final class ReplyQueue {
 
     /** Returns true if a reply is being sent at the client's pace, so later replies pile up. */
     boolean isStreaming() {
-        return chunkedWriter.isBusy()
-                || (waiting.peek() instanceof PendingRead read && read.isPartlySent());
+        return chunkedWriter.isBusy() || isFirstPartlySent;
     }
 
     /** Returns the memory of the reply or push that is being streamed. */
@@ -117,6 +119,7 @@ public final class ReplyQueue {
         PendingReply first = waiting.peek();
         while (first != null && first.isDone() && !chunkedWriter.isBusy()) {
             waiting.remove();
+            isFirstPartlySent = false;
             if (first == overtakable) {
                 overtakable = null;
             }
@@ -195,6 +198,7 @@ public final class ReplyQueue {
             piece.cut(gapIndex - bytes.readerIndex());
         }
         addFirst(rest);
+        isFirstPartlySent = true;
         sendInChunks(piece, whenWritten);
     }
 
@@ -208,12 +212,9 @@ public final class ReplyQueue {
         }
     }
 
-    /** Counts the events of a finished append if its reply must wait for the client to read. */
-    void onDone(PendingAppend append) {
-        if (isStreaming()) {
-            append.block();
-            blockedBytes += append.heldBytes();
-        }
+    /** Counts the memory of a reply that is done until it has been written. */
+    void onBlocked(PendingReply reply) {
+        blockedBytes += reply.heldBytes();
     }
 
     /** Counts the memory of an encoded reply until it has been written. */
@@ -277,6 +278,7 @@ public final class ReplyQueue {
         chunkedWriter.discard();
         waiting.forEach(PendingReply::discard);
         waiting.clear();
+        isFirstPartlySent = false;
         overtakable = null;
         tailBuffer = null;
         blockedBytes = 0;
