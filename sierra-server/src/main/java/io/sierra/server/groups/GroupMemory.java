@@ -40,7 +40,7 @@ final class GroupMemory {
     }
 
     static long memberBytes(GroupMember member) {
-        long bytes = MEMBER_BYTES + member.name().length();
+        long bytes = (long) MEMBER_BYTES + member.name().length();
         if (member instanceof NamedMember named) {
             bytes += named.extraBytes();
         }

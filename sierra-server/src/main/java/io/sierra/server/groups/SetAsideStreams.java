@@ -123,7 +123,7 @@ public final class SetAsideStreams {
         if (group != null) {
             addFirsts(group, firsts);
         }
-        long bytes = ENTRY_BYTES + stream.streamId().utf8().length;
+        long bytes = (long) ENTRY_BYTES + stream.streamId().utf8().length;
         for (Place place : firsts.keySet()) {
             bytes += ENTRY_BYTES + place.stream().length();
         }

@@ -140,7 +140,7 @@ public final class SlowLog {
     }
 
     private static long bytesOf(Entry entry) {
-        long bytes = ENTRY_BYTES + entry.clientName().length();
+        long bytes = (long) ENTRY_BYTES + entry.clientName().length();
         for (byte[] argument : entry.arguments()) {
             bytes += ARGUMENT_BYTES + argument.length;
         }

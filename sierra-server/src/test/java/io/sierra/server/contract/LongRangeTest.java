@@ -84,8 +84,16 @@ class LongRangeTest extends AbstractServerTest<RealServer> {
     void pipeline_keepsItsOrderAndHidesLaterWrites() throws IOException {
         fill(client, 100, 500);
         client.sendRaw(
-                "XRANGE s - +\r\nPING\r\nXREVRANGE s + -\r\nXLEN s\r\nXADD s 101-* a b\r\n"
-                        + "XRANGE s - +\r\nEERASE s 0 49\r\nXRANGE s - +\r\n");
+                """
+                XRANGE s - +\r
+                PING\r
+                XREVRANGE s + -\r
+                XLEN s\r
+                XADD s 101-* a b\r
+                XRANGE s - +\r
+                EERASE s 0 49\r
+                XRANGE s - +\r
+                """);
 
         assertThat(ids(RespReply.read(client))).isEqualTo(ids(1, 100));
         assertThat(client.readFrame()).isEqualTo("+PONG\r\n");

@@ -140,7 +140,7 @@ final class PendingTombstones {
     }
 
     private static long bytesOf(Erasure tombstone) {
-        long bytes = TOMBSTONE_BYTES + tombstone.streamId().lengthBytes();
+        long bytes = (long) TOMBSTONE_BYTES + tombstone.streamId().lengthBytes();
         return switch (tombstone.expiry()) {
             case null -> bytes;
             case Expiry.Trim trim -> trim.snapshotsEnd() == 0 ? bytes : 2 * bytes;
