@@ -26,7 +26,17 @@ record EventHeader(
 
     private static final long NANOS_PER_MILLI = 1_000_000;
 
-    static EventHeader of(EventView event, boolean isSelected) {
+    /** Returns the header of an event that the page does not deliver. */
+    static EventHeader of(EventView event) {
+        return of(event, /* isSelected= */ false, /* extraBytes= */ 0);
+    }
+
+    /** Returns the header of an event that the page delivers if it has room. */
+    static EventHeader ofSelected(EventView event, PageLimit limit) {
+        return of(event, /* isSelected= */ true, limit.escapeBytesOf(event));
+    }
+
+    private static EventHeader of(EventView event, boolean isSelected, long extraBytes) {
         return new EventHeader(
                 event.partitionSequence(),
                 event.timestampNanos(),
@@ -34,7 +44,8 @@ record EventHeader(
                 event.eventIdLeastSignificantBits(),
                 event.transactionIdMostSignificantBits(),
                 event.transactionIdLeastSignificantBits(),
-                (long) FIXED_BYTES
+                FIXED_BYTES
+                        + extraBytes
                         + event.streamIdLengthBytes()
                         + event.nameLengthBytes()
                         + event.metadataLengthBytes()
@@ -48,7 +59,7 @@ record EventHeader(
         if (position > 0) {
             EventVisitor visitor =
                     event -> {
-                        hash[0] = of(event, /* isSelected= */ false).hash();
+                        hash[0] = of(event).hash();
                         return false;
                     };
             var _ =

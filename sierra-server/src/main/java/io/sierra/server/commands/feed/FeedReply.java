@@ -39,7 +39,11 @@ abstract class FeedReply extends PollReply implements RepeatedRead {
         this.node = client.node();
         this.memory = client.frontEnd().memory();
         this.session = FeedSession.of(client);
-        this.limit = new PageLimit(arguments.count(), client.frontEnd().options().pageBytes());
+        this.limit =
+                new PageLimit(
+                        arguments.count(),
+                        client.frontEnd().options().pageBytes(),
+                        arguments.isJson());
     }
 
     /**

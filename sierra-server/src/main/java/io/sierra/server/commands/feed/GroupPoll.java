@@ -153,7 +153,7 @@ final class GroupPoll extends FeedReply {
         long[] ends = new long[cut.length];
         partitionIds.forEach(id -> ends[id] = cut[id]);
         boolean hasSuspects = partitionIds.stream().anyMatch(assignment::hasSuspects);
-        PageLimit size = hasSuspects ? new PageLimit(1, limit.bytes()) : limit;
+        PageLimit size = hasSuspects ? limit.withEvents(1) : limit;
         return new FeedMerger(reader, filterOf(assignment), size, session)
                 .merge(assignment.start(ends.length), ends);
     }

@@ -116,7 +116,10 @@ final class PartitionCursor {
     }
 
     private boolean add(EventView event) {
-        EventHeader header = EventHeader.of(event, filter.matches(event));
+        EventHeader header =
+                filter.matches(event)
+                        ? EventHeader.ofSelected(event, share)
+                        : EventHeader.of(event);
         buffer.add(header);
         unread = header.sequence() + 1;
         readCount++;

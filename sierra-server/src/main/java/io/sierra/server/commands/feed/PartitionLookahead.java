@@ -83,7 +83,7 @@ final class PartitionLookahead {
     }
 
     private boolean examine(EventView event) {
-        EventHeader header = EventHeader.of(event, /* isSelected= */ false);
+        EventHeader header = EventHeader.of(event);
         searchedTo = header.sequence();
         found = header.hasServerTime() ? header : null;
         return found == null;

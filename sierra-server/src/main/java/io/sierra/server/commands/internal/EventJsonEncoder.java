@@ -131,6 +131,31 @@ public final class EventJsonEncoder {
         }
     }
 
+    /**
+     * Returns how many bytes the six-byte escapes of control characters may add to the memory of an
+     * encoded event. No other encoding more than doubles a value.
+     */
+    public long escapeBytes(EventView event) {
+        return escapeBytes(event.metadataLengthBytes(), event::copyMetadata)
+                + escapeBytes(event.payloadLengthBytes(), event::copyPayload);
+    }
+
+    private long escapeBytes(int lengthBytes, Consumer<ByteBuffer> copy) {
+        if (lengthBytes == 0 || lengthBytes >= LONG_BYTES) {
+            return 0;
+        }
+        copy.accept(scratch(lengthBytes));
+        byte[] bytes = data.array();
+        int controls = 0;
+        for (int i = 0; i < lengthBytes; i++) {
+            byte b = bytes[i];
+            if ((b & 0xE0) == 0 && b != '\n' && b != '\r' && b != '\t') {
+                controls++;
+            }
+        }
+        return 5L * controls;
+    }
+
     /** Encodes {@code {"subscription_id":…,"error":problem}}. Valid until the next call. */
     public Frames error(UUID subscriptionId, String problem) {
         try {

@@ -163,6 +163,18 @@ final class FeedCommandTest {
     }
 
     @Test
+    void jsonPage_isLimitedByItsSizeWithEscapes() throws IOException {
+        for (int i = 0; i < 20; i++) {
+            client.run("EAPPEND", "s" + i, "A", "PAYLOAD", "\0".repeat(PAGE_BYTES / 32));
+        }
+
+        assertThat(client.run("EFEED").events()).hasSize(20);
+        assertThat(client.run("EFEED", "FORMAT", "JSON").text().length())
+                .isBetween(PAGE_BYTES / 2, PAGE_BYTES);
+        assertThat(client.drain("").events()).hasSize(20);
+    }
+
+    @Test
     void eventDatedInTheFuture_doesNotHoldItsPartitionBack() throws IOException {
         client.run("EAPPEND", "guest", "Planned", "TIMESTAMP", FUTURE_MILLIS);
         client.append("guest", "Registered");
