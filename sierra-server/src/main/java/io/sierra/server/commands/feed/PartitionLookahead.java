@@ -1,7 +1,7 @@
 package io.sierra.server.commands.feed;
 
 import io.sierra.storage.read.EventReader;
-import io.sierra.storage.read.EventView;
+import io.sierra.storage.read.EventVisitor;
 import java.io.IOException;
 import org.jspecify.annotations.Nullable;
 
@@ -9,6 +9,9 @@ import org.jspecify.annotations.Nullable;
 final class PartitionLookahead {
     /** How many sequences are searched for a server-assigned time: a page of the default size. */
     private static final int WINDOW = 2_048;
+
+    /** A search ends early after this much data, which bounds the time that a page takes. */
+    private static final long MAX_SEARCH_BYTES = 4L << 20;
 
     private final int partitionId;
 
@@ -24,6 +27,9 @@ final class PartitionLookahead {
 
     /** The event at {@link #searchedTo} if it has a server-assigned time; otherwise null. */
     private @Nullable EventHeader found;
+
+    /** After a search that ended early, the sequence from which the next search may start. */
+    private long nextSearch;
 
     PartitionLookahead(int partitionId) {
         this.partitionId = partitionId;
@@ -62,30 +68,36 @@ final class PartitionLookahead {
         if (sequence < searchedFrom || sequence > searchedTo) {
             searchedFrom = sequence;
             searchedTo = sequence;
+            nextSearch = sequence;
             found = null;
         }
-        if (found == null && searchedTo < Math.min(end, sequence + 1 + WINDOW)) {
-            // Search further than necessary, so that the next events need no read of their own.
-            long searchEnd = Math.min(end, sequence + WINDOW + WINDOW / 4);
-            var _ =
-                    reader.scanPartition(
-                            partitionId,
-                            searchedTo,
-                            searchEnd - 1,
-                            Long.MAX_VALUE,
-                            end,
-                            this::examine);
-            if (found == null) {
-                searchedTo = searchEnd;
-            }
+        if (found == null
+                && sequence >= nextSearch
+                && searchedTo < Math.min(end, sequence + 1 + WINDOW)) {
+            search(sequence, reader, end);
         }
         return found;
     }
 
-    private boolean examine(EventView event) {
-        EventHeader header = EventHeader.of(event);
-        searchedTo = header.sequence();
-        found = header.hasServerTime() ? header : null;
-        return found == null;
+    /** Searches further than necessary, so that the next events need no read of their own. */
+    private void search(long sequence, EventReader reader, long end) throws IOException {
+        long searchEnd = Math.min(end, sequence + WINDOW + WINDOW / 4);
+        long[] bytes = {0};
+        EventVisitor visitor =
+                event -> {
+                    EventHeader header = EventHeader.of(event);
+                    found = header.hasServerTime() ? header : null;
+                    searchedTo = header.sequence() + (found == null ? 1 : 0);
+                    bytes[0] += header.sequence() == sequence ? 0 : header.sizeBytes();
+                    return found == null && bytes[0] < MAX_SEARCH_BYTES;
+                };
+        var _ =
+                reader.scanPartition(
+                        partitionId, searchedTo, searchEnd - 1, Long.MAX_VALUE, end, visitor);
+        if (bytes[0] >= MAX_SEARCH_BYTES) {
+            nextSearch = sequence + (searchedTo - sequence) / 2;
+        } else if (found == null) {
+            searchedTo = searchEnd;
+        }
     }
 }

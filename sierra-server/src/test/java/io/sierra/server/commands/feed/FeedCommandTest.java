@@ -187,6 +187,20 @@ final class FeedCommandTest {
     }
 
     @Test
+    void searchForAServerTime_readsOnlyAFewMegabytes() throws IOException {
+        String large = "x".repeat(1 << 20);
+        for (int i = 0; i < 6; i++) {
+            client.run("EAPPEND", "guest", "Planned", "TIMESTAMP", FUTURE_MILLIS, "PAYLOAD", large);
+        }
+        client.append("guest", "Registered");
+        client.append("booking", "Booked");
+
+        Page first = client.poll("", "COUNT", 1);
+        assertThat(first.names()).containsExactly("Booked");
+        assertThat(client.drain(first.token()).names()).hasSize(7).endsWith("Registered");
+    }
+
+    @Test
     void eventDatedInThePast_doesNotPullItsTransactionForward() throws IOException {
         client.append("guest", "Registered");
         client.run("MULTI");
