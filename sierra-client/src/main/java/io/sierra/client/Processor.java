@@ -12,12 +12,14 @@ import io.sierra.client.internal.projection.PartitionAssignor;
 import io.sierra.client.internal.projection.ProcessorRunner;
 import io.sierra.client.internal.projection.ProcessorWorker;
 import io.sierra.client.internal.projection.ProcessorWorker.RetryPolicy;
+import io.sierra.client.internal.projection.ProjectionReset;
 import io.sierra.client.internal.projection.SingleEventWorker;
 import io.sierra.client.internal.projection.SqlBatchWorker;
 import io.sierra.client.internal.projection.SqlCheckpointStore;
 import io.sierra.client.internal.projection.StreamCheckpointStore;
 import io.sierra.client.internal.request.EventLookup;
 import io.sierra.client.internal.sql.AdaptiveTimeout;
+import io.sierra.client.internal.subscription.SubscriptionTask;
 import java.nio.file.Path;
 import java.sql.Connection;
 import java.time.Duration;
@@ -53,6 +55,7 @@ public final class Processor<E> {
     private Map<String, Integer> versions;
     private int parallel;
     private boolean isInTimeOrder;
+    private boolean startsFromNow;
     private int shareCount = 1;
     private PartitionAssignor share;
     private @Nullable DataSource leases;
@@ -71,6 +74,13 @@ public final class Processor<E> {
          *     partitions
          */
         void handle(Connection transaction, List<Recorded<E>> events) throws Exception;
+    }
+
+    /** Empties a read model inside a database transaction. */
+    @FunctionalInterface
+    public interface SqlCleaner {
+        /** Deletes the rows that the projection wrote. May be called again after a conflict. */
+        void clear(Connection transaction) throws Exception;
     }
 
     /** Handles one event at a time, with at-least-once delivery. */
@@ -108,6 +118,7 @@ public final class Processor<E> {
         versions = other.versions;
         parallel = other.parallel;
         isInTimeOrder = other.isInTimeOrder;
+        startsFromNow = other.startsFromNow;
         shareCount = other.shareCount;
         share = other.share;
         leases = other.leases;
@@ -136,6 +147,15 @@ public final class Processor<E> {
                     type.getName() + " matches none of the event classes of this processor");
         }
         return with(copy -> copy.versions = selected);
+    }
+
+    /**
+     * Makes a new processor ignore the events that are stored before its first start. A processor
+     * that has checkpoints resumes from them, so it also handles the events that were stored while
+     * it was stopped. A new version of a processor counts as a new processor.
+     */
+    public Processor<E> startFromNow() {
+        return with(copy -> copy.startsFromNow = true);
     }
 
     /** Sets how to treat events that an earlier release skipped. The default is to fail. */
@@ -273,6 +293,37 @@ public final class Processor<E> {
                         isolation));
     }
 
+    /**
+     * Rebuilds a projection in place. One transaction empties the read model, rewinds the
+     * checkpoints and discards the parked events. Running instances then replay all events; see
+     * {@link Subscription#hasCaughtUp}. An instance that has ended, for example with a {@link
+     * DivergedException}, must be closed and started again.
+     *
+     * @throws IllegalStateException if the transaction fails
+     */
+    public void rebuild(DataSource database, SqlCleaner cleaner) {
+        rebuild(new SqlCheckpointStore(database, timeLimit, name), cleaner);
+    }
+
+    /** Like {@link #rebuild(DataSource, SqlCleaner)}, but in a framework's transaction. */
+    public void rebuild(Transactions transactions, SqlCleaner cleaner) {
+        rebuild(new SqlCheckpointStore(transactions, timeLimit, name), cleaner);
+    }
+
+    private void rebuild(SqlCheckpointStore store, SqlCleaner cleaner) {
+        try {
+            new ProjectionReset(store, selection()).run(cleaner::clear);
+        } catch (Exception e) {
+            throw new IllegalStateException("cannot rebuild " + name + ": " + e, e);
+        } finally { // a transaction that failed may have committed
+            for (SubscriptionTask task : client.context().subscriptions()) {
+                if (task instanceof ProcessorRunner running && running.name().equals(name)) {
+                    running.onReset();
+                }
+            }
+        }
+    }
+
     private SqlBatchWorker.Mode mode() {
         if (!isInTimeOrder) {
             return parallel > 1 ? SqlBatchWorker.Mode.PARALLEL : SqlBatchWorker.Mode.SERIAL;
@@ -355,7 +406,7 @@ public final class Processor<E> {
                 new ProcessorRunner(
                         client.context(),
                         new EventSelectionRegistrar(
-                                client.context(), store, name, selection(), missed),
+                                client.context(), store, name, selection(), missed, startsFromNow),
                         leases == null
                                 ? share
                                 : new LeasePartitionAssignor(
@@ -367,7 +418,9 @@ public final class Processor<E> {
                                         .withTables(),
                         worker);
         boolean canRegister =
-                !(store instanceof StreamCheckpointStore) || dispatcher.hasConnected();
+                startsFromNow
+                        || !(store instanceof StreamCheckpointStore)
+                        || dispatcher.hasConnected();
         return new SubscriptionHandle(processor.begin(canRegister));
     }
 

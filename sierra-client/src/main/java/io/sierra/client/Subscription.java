@@ -41,6 +41,18 @@ public abstract class Subscription implements AutoCloseable {
      */
     public abstract boolean awaitPast(Appended appended, Duration timeout);
 
+    /**
+     * Returns true once the instances of a {@link Processor} have handled or parked all events that
+     * were stored when this instance started, or when the projection was last {@linkplain
+     * Processor#rebuild(javax.sql.DataSource, Processor.SqlCleaner) rebuilt}. Later lag does not
+     * change the result, so it suits a readiness check. Does not block, and is updated once a
+     * second.
+     *
+     * @return false also if the processor has ended
+     * @throws UnsupportedOperationException if this subscription is not a processor
+     */
+    public abstract boolean hasCaughtUp();
+
     /** Waits until the subscription ends, and rethrows the failure that ended it, if any. */
     public abstract void join();
 

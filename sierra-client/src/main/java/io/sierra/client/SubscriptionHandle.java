@@ -1,5 +1,6 @@
 package io.sierra.client;
 
+import io.sierra.client.Subscription.State;
 import io.sierra.client.internal.subscription.SubscriptionTask;
 import java.time.Duration;
 
@@ -24,6 +25,11 @@ final class SubscriptionHandle extends Subscription {
     @Override
     public boolean awaitPast(Appended appended, Duration timeout) {
         return task.awaitPast(appended, timeout);
+    }
+
+    @Override
+    public boolean hasCaughtUp() {
+        return task.hasCaughtUp();
     }
 
     @Override

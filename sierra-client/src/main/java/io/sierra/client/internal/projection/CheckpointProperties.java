@@ -13,13 +13,15 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * A processor's state as properties, with the keys {@code selections}, {@code
- * position.<partition>}, {@code anchor.<partition>} and {@code parked.<partition>.<sequence>}. The
- * value for a parked event is its id, reason and stream, separated by line feeds.
+ * position.<partition>}, {@code anchor.<partition>}, {@code note.<key>} and {@code
+ * parked.<partition>.<sequence>}. The value for a parked event is its id, reason and stream,
+ * separated by line feeds.
  */
 record CheckpointProperties(Properties properties) implements CheckpointStore.Operations {
     static final String POSITION = "position.";
     static final String ANCHOR = "anchor.";
     private static final String SELECTIONS = "selections";
+    private static final String NOTE = "note.";
     private static final String PARKED = "parked.";
     private static final Comparator<ParkedEvents.Entry> ORDER =
             Comparator.comparing(ParkedEvents.Entry::partition)
@@ -67,6 +69,16 @@ record CheckpointProperties(Properties properties) implements CheckpointStore.Op
     @Override
     public void setAnchor(int partition, Checkpoint checkpoint) {
         properties.setProperty(ANCHOR + partition, checkpoint.toString());
+    }
+
+    @Override
+    public String note(String key) {
+        return properties.getProperty(NOTE + key, "");
+    }
+
+    @Override
+    public void setNote(String key, String text) {
+        properties.setProperty(NOTE + key, text);
     }
 
     @Override

@@ -68,6 +68,12 @@ public interface CheckpointStore {
         /** Records a checkpoint's anchor. The caller must have moved the position. */
         void setAnchor(int partition, Checkpoint checkpoint) throws Exception;
 
+        /** Returns the text that is stored under a key, or an empty string. */
+        String note(String key) throws Exception;
+
+        /** Stores a text under a key of letters. The caller must have locked the selections. */
+        void setNote(String key, String text) throws Exception;
+
         /** Returns all parked events, ordered by partition and sequence. */
         List<ParkedEvents.Entry> parked() throws Exception;
 

@@ -32,13 +32,15 @@ public final class EventSelectionRegistrar {
     private final CheckpointStore store;
     private final String processor;
     private final MissedEvents policy;
+    private final boolean startsFromNow;
 
     public EventSelectionRegistrar(
             ClientContext context,
             CheckpointStore store,
             String processor,
             EventSelection own,
-            MissedEvents policy) {
+            MissedEvents policy,
+            boolean startsFromNow) {
         this.context = context;
         this.store = store;
         this.processor = processor;
@@ -48,8 +50,21 @@ public final class EventSelectionRegistrar {
                         context.dispatcher(),
                         processor,
                         "Increase the version of the processor to replay all events into an empty"
-                                + " read model");
+                            + " read model, or rebuild the projection in place");
         this.policy = policy;
+        this.startsFromNow = startsFromNow;
+    }
+
+    /** Creates the checkpoints of a processor that starts from now, unless it has checkpoints. */
+    void createStart() throws Exception {
+        if (startsFromNow) {
+            StartPositions.createAtEnd(store, context);
+        }
+    }
+
+    /** Returns the id of the processor's latest reset, or an empty string. */
+    String latestReset() throws Exception {
+        return store.transact(changes -> changes.note(ProjectionReset.NOTE));
     }
 
     /** Registers this processor's selection as unchecked if needed, and returns all selections. */
@@ -164,6 +179,7 @@ public final class EventSelectionRegistrar {
         ends.keySet().retainAll(stored.keySet());
         ends.replaceAll((partition, end) -> Math.min(end, stored.getOrDefault(partition, 0L)));
 
+        Map<Integer, Long> start = StartPositions.read(store);
         int enough = policy == MissedEvents.HANDLE ? MAX_MISSED + 1 : 1;
         List<StoredEvent> missed = new CopyOnWriteArrayList<>();
         Consumer<StoredEvent> collector =
@@ -183,7 +199,7 @@ public final class EventSelectionRegistrar {
                                 history,
                                 scope,
                                 names,
-                                Positions.START,
+                                new Positions(start),
                                 collector,
                                 positions -> {})
                         .begin()) {

@@ -4,6 +4,7 @@ import io.sierra.client.Appended;
 import io.sierra.client.DivergedException;
 import io.sierra.client.MissedEventsException;
 import io.sierra.client.Positions;
+import io.sierra.client.SierraException;
 import io.sierra.client.Subscription.State;
 import io.sierra.client.UnavailableException;
 import io.sierra.client.internal.CauseChain;
@@ -31,6 +32,7 @@ import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
+import java.util.concurrent.atomic.AtomicInteger;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -69,7 +71,19 @@ public final class ProcessorRunner extends SubscriptionTask {
     private final Map<Integer, PartitionQueue> partitions = new ConcurrentHashMap<>();
 
     @Published
-    private volatile PublishedState view = new PublishedState(SelectionRegistry.NONE, null, "", 0);
+    private volatile PublishedState view =
+            new PublishedState(SelectionRegistry.NONE, null, "", 0, 0, false);
+
+    /** The number of resets through this client, which outdate the published state at once. */
+    private final AtomicInteger resets = new AtomicInteger();
+
+    /** The id of the latest reset through any client. */
+    private String latestReset = "";
+
+    /**
+     * The end positions that remain to be reached after the start or a reset; null if not known.
+     */
+    private @Nullable Map<Integer, Long> catchUpEnds;
 
     /** The end positions cached for the lag metrics. Guarded by {@link #closing}. */
     private @Nullable CompletableFuture<Positions> latestEnds;
@@ -86,26 +100,41 @@ public final class ProcessorRunner extends SubscriptionTask {
      *
      * @param blockedReason why events are not being handled; empty if they are
      * @param parked the number of parked events across all instances
+     * @param resets the value of {@link #resets} before the selections were read
      */
     private record PublishedState(
             SelectionRegistry selections,
             @Nullable SubscriptionRunner runner,
             String blockedReason,
-            int parked) {
+            int parked,
+            int resets,
+            boolean hasCaughtUp) {
         PublishedState withSelections(SelectionRegistry present) {
-            return new PublishedState(present, runner, blockedReason, parked);
+            return new PublishedState(present, runner, blockedReason, parked, resets, hasCaughtUp);
         }
 
         PublishedState withRunner(@Nullable SubscriptionRunner current) {
-            return new PublishedState(selections, current, blockedReason, parked);
+            return new PublishedState(
+                    selections, current, blockedReason, parked, resets, hasCaughtUp);
         }
 
         PublishedState withBlockedReason(String reason) {
-            return new PublishedState(selections, runner, reason, parked);
+            return new PublishedState(selections, runner, reason, parked, resets, hasCaughtUp);
         }
 
         PublishedState withParked(int events) {
-            return new PublishedState(selections, runner, blockedReason, events);
+            return new PublishedState(
+                    selections, runner, blockedReason, events, resets, hasCaughtUp);
+        }
+
+        PublishedState withResets(int count) {
+            return new PublishedState(
+                    selections, runner, blockedReason, parked, count, hasCaughtUp);
+        }
+
+        PublishedState withCaughtUp(boolean isCaughtUp) {
+            return new PublishedState(
+                    selections, runner, blockedReason, parked, resets, isCaughtUp);
         }
     }
 
@@ -182,6 +211,7 @@ public final class ProcessorRunner extends SubscriptionTask {
             worker.onTick(partitions, parked -> view = view.withParked(parked));
             failedTicks = 0;
             view = view.withBlockedReason("");
+            renewCaughtUp();
         } catch (MissedEventsException | DivergedException e) {
             throw e;
         } catch (Exception e) {
@@ -201,15 +231,20 @@ public final class ProcessorRunner extends SubscriptionTask {
     /** Returns true once the event selection is registered and checked; false if closed first. */
     private boolean renewSelections() throws Exception {
         while (closing.getCount() > 0) {
+            int knownResets = resets.get();
             SelectionRegistry present;
             try {
                 present = registration.renew();
+                if (view.selections().equals(SelectionRegistry.NONE)) {
+                    registration.createStart();
+                }
             } finally {
                 firstAttempt.countDown();
             }
             if (!present.equals(view.selections())) {
                 adopt(present);
             }
+            view = view.withResets(knownResets);
             if (present.allows(registration.own)) {
                 return true;
             }
@@ -220,7 +255,12 @@ public final class ProcessorRunner extends SubscriptionTask {
     }
 
     /** Restarts from the stored checkpoints, as the new selections may include skipped events. */
-    private void adopt(SelectionRegistry present) {
+    private void adopt(SelectionRegistry present) throws Exception {
+        String reset = registration.latestReset();
+        if (!reset.equals(latestReset)) {
+            latestReset = reset;
+            startOver();
+        }
         unsubscribe();
         release(Set.copyOf(partitions.keySet()), HANDOVER_MILLIS, /* saves= */ true);
         if (present.supersedes(registration.own) && !isSuperseded()) {
@@ -231,6 +271,62 @@ public final class ProcessorRunner extends SubscriptionTask {
                     name());
         }
         view = view.withSelections(present);
+    }
+
+    /** Forgets the progress, because all events are replayed. */
+    private void startOver() {
+        catchUpEnds = null;
+        view = view.withCaughtUp(false);
+    }
+
+    /** Checks whether the instances have reached the ends that the partitions had at the start. */
+    private void renewCaughtUp() throws Exception {
+        if (view.hasCaughtUp()) {
+            return;
+        }
+        Map<Integer, Long> ends = catchUpEnds;
+        Map<Integer, Long> stored;
+        try {
+            if (ends == null) {
+                ends =
+                        new TreeMap<>(
+                                context.endPositions()
+                                        .get(TICK_MILLIS, TimeUnit.MILLISECONDS)
+                                        .next());
+                catchUpEnds = ends;
+            }
+            stored = partitions.keySet().containsAll(ends.keySet()) ? Map.of() : worker.positions();
+            for (int partition : List.copyOf(ends.keySet())) {
+                long end = ends.getOrDefault(partition, 0L);
+                PartitionQueue queue = partitions.get(partition);
+                long position =
+                        queue == null
+                                ? worker.firstSelected(
+                                        partition,
+                                        stored.getOrDefault(partition, 0L),
+                                        end,
+                                        view.selections())
+                                : queue.handledPosition();
+                if (position < end) {
+                    return;
+                }
+                ends.remove(partition);
+            }
+            view = view.withCaughtUp(true);
+        } catch (ExecutionException | TimeoutException | SierraException e) {
+            LOG.log(Level.DEBUG, "{0} cannot determine whether it has caught up: {1}", name(), e);
+        }
+    }
+
+    @Override
+    public boolean hasCaughtUp() {
+        PublishedState seen = view;
+        return seen.hasCaughtUp() && seen.resets() == resets.get() && closing.getCount() > 0;
+    }
+
+    /** Stops trusting the known progress until the checkpoints are reloaded after a reset. */
+    public void onReset() {
+        resets.incrementAndGet();
     }
 
     private boolean isSuperseded() {
@@ -437,7 +533,8 @@ public final class ProcessorRunner extends SubscriptionTask {
     }
 
     private boolean isAllowed() {
-        return view.selections().allows(registration.own);
+        PublishedState seen = view;
+        return seen.selections().allows(registration.own) && seen.resets() == resets.get();
     }
 
     /** Returns a checkpoint before which some instance has handled all events. */

@@ -503,6 +503,30 @@ public abstract class ProcessorWorker<E> {
         return store.transact(changes -> readCheckpoint(changes, partition));
     }
 
+    /** Returns the stored positions of all partitions. */
+    Map<Integer, Long> positions() throws Exception {
+        return store.transact(CheckpointStore.Operations::positions);
+    }
+
+    /**
+     * Returns the sequence of the first selected event from {@code start} on, or else {@code end}.
+     * A stored checkpoint may stay before events that the processor does not select.
+     */
+    long firstSelected(int partition, long start, long end, SelectionRegistry selections) {
+        if (start >= end) {
+            return end;
+        }
+        return lookup.end(partition) < end
+                ? start
+                : lookup.scan(
+                        partition,
+                        start,
+                        end,
+                        selections.names(),
+                        /* hasPayload= */ false,
+                        event -> !selections.select(event));
+    }
+
     long position(int partition) throws Exception {
         return store.transact(changes -> changes.positions().getOrDefault(partition, 0L));
     }

@@ -57,6 +57,11 @@ public record SelectionRegistry(
                 unchecked.stream().filter(other -> !release.covers(other)));
     }
 
+    /** Returns a new revision that allows {@code release}, for checkpoints that skipped nothing. */
+    SelectionRegistry afterReset(EventSelection release) {
+        return allows(release) ? next(checked.stream(), unchecked.stream()) : withChecked(release);
+    }
+
     private Stream<EventSelection> all() {
         return Stream.concat(checked.stream(), unchecked.stream());
     }

@@ -265,6 +265,51 @@ public final class SqlCheckpointStore implements CheckpointStore {
                     anchorKey(partition));
         }
 
+        @Override
+        public String note(String key) throws SQLException {
+            return String.join(
+                    "",
+                    SqlDatabase.query(
+                            connection,
+                            row -> row.getString(1),
+                            "SELECT selection FROM sierra_selections WHERE processor = ?",
+                            processor + "#" + key));
+        }
+
+        @Override
+        public void setNote(String key, String text) throws SQLException {
+            String row = processor + "#" + key;
+            if (!note(key).isEmpty()) {
+                SqlDatabase.update(
+                        connection, "DELETE FROM sierra_selections WHERE processor = ?", row);
+            }
+            if (!text.isEmpty()) {
+                SqlDatabase.update(
+                        connection,
+                        "INSERT INTO sierra_selections (processor, selection) VALUES (?, ?)",
+                        row,
+                        text);
+            }
+        }
+
+        /** Rewinds all checkpoints to the start. Returns false if they were all there already. */
+        boolean rewind() throws SQLException {
+            for (int partition : lockPositions().keySet()) {
+                setAnchor(partition, Checkpoint.START);
+            }
+            return SqlDatabase.update(
+                            connection,
+                            "UPDATE sierra_positions SET next_sequence = 0 WHERE processor = ? AND"
+                                + " next_sequence <> 0",
+                            processor)
+                    > 0;
+        }
+
+        void removeAllParked() throws SQLException {
+            SqlDatabase.update(
+                    connection, "DELETE FROM sierra_parked WHERE processor = ?", processor);
+        }
+
         private List<ParkedEvents.Entry> select(String condition, Object... values)
                 throws SQLException {
             return SqlDatabase.query(

@@ -11,6 +11,7 @@ import io.sierra.client.resp.StoredEvent;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.Collection;
 import java.util.List;
 import java.util.Optional;
 import java.util.UUID;
@@ -18,6 +19,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BiPredicate;
+import java.util.function.Predicate;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
@@ -72,6 +74,81 @@ public final class EventLookup {
                 && !events.elements().isEmpty();
     }
 
+    /**
+     * Visits the events of a partition without their contents, unless {@code hasPayload} is set.
+     *
+     * @param end the sequence after the last event to visit
+     * @param names the names of the events to visit; empty for all
+     * @param visitor returns false to stop at an event
+     * @return the sequence at which the visitor stopped, or else {@code end}
+     */
+    public long scan(
+            int partition,
+            long start,
+            long end,
+            Collection<String> names,
+            boolean hasPayload,
+            Predicate<StoredEvent> visitor) {
+        long next = start;
+        while (next < end) {
+            List<Object> words =
+                    ScanTarget.ofPartition(partition)
+                            .scan(Long.toString(next), Long.toString(end - 1));
+            if (!names.isEmpty()) {
+                words.addAll(List.of("NAMES", names.size()));
+                words.addAll(names);
+            }
+            if (!hasPayload) {
+                words.addAll(List.of("PREVIEW", 0));
+            }
+            Page page =
+                    dispatcher.call(
+                            new RemoteCall<>(
+                                    RespConnection.encode(words),
+                                    RemoteCall.READ,
+                                    EventLookup::readPage));
+            for (StoredEvent event : page.events()) {
+                if (!visitor.test(event)) {
+                    return event.sequence();
+                }
+            }
+            next = page.next();
+        }
+        return end;
+    }
+
+    /** A page of a partition, and the sequence at which the next page starts. */
+    private record Page(List<StoredEvent> events, long next) {}
+
+    private static Page readPage(RespReader in) throws IOException {
+        List<StoredEvent> events = new ArrayList<>();
+        boolean hasMore = false;
+        long next = -1;
+        for (long fields = in.number(); fields > 0; fields--) {
+            switch (in.text()) {
+                case "has_more" -> hasMore = in.read().equals(new RespValue.Bool(true));
+                case "next" -> next = readVersion(in);
+                case "events" -> {
+                    for (long left = in.number(); left > 0; left--) {
+                        events.add(StoredEvent.read(in));
+                    }
+                }
+                default -> in.skip();
+            }
+        }
+        if (next < 0 && !events.isEmpty()) {
+            next = events.get(events.size() - 1).sequence() + 1;
+        }
+        return new Page(events, hasMore && next >= 0 ? next : Long.MAX_VALUE);
+    }
+
+    /** Returns the sequence after a partition's last event, up to which the node can then read. */
+    public long end(int partition) {
+        byte[] command = RespConnection.encode(List.of("EPSEQ", partition));
+        return dispatcher.call(new RemoteCall<>(command, RemoteCall.READ, EventLookup::readVersion))
+                + 1;
+    }
+
     public StreamGeneration generation(String stream) {
         return dispatcher.await(
                 StreamGeneration.of(dispatcher, stream, AppendRequest.keyOf(stream)));
@@ -79,11 +156,8 @@ public final class EventLookup {
 
     /** Returns true if the event that was stored at this sequence has expired. */
     public boolean hasExpired(String stream, int partition, long sequence) {
-        // After EPSEQ has reached the leader, the node can read the partition up to its end.
-        byte[] command = RespConnection.encode(List.of("EPSEQ", partition));
         String at = Long.toString(sequence);
-        return dispatcher.call(new RemoteCall<>(command, RemoteCall.READ, EventLookup::readVersion))
-                        > sequence
+        return end(partition) > sequence
                 && !scanFindsEvents(ScanTarget.ofPartition(partition).scan(at, at))
                 && generation(stream).expiryEnabled();
     }

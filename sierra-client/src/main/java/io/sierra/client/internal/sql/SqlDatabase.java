@@ -49,6 +49,11 @@ public final class SqlDatabase {
     /** MySQL's error code for a lock timeout, which has no specific SQLSTATE. */
     private static final int LOCK_WAIT_TIMEOUT = 1205;
 
+    /**
+     * MariaDB's error code for a write conflict under snapshot isolation, with a generic SQLSTATE.
+     */
+    private static final int RECORD_CHANGED = 1020;
+
     private final Transactions transactions;
     private final Duration timeLimit;
     private final List<Table> tables;
@@ -164,9 +169,14 @@ public final class SqlDatabase {
             throws Exception {
         long start = System.nanoTime();
         Duration allowed = Duration.ofMillis(limit.millis());
-        TransactionAttempt<T> attempt = new TransactionAttempt<>(transaction, limit.millis());
+        // A driver sets the level for the session, which a pooler such as PgBouncer does not keep.
+        boolean isSetInside = dialect == SqlDialect.POSTGRESQL;
+        int outer = isSetInside ? Transactions.DEFAULT_ISOLATION : isolation;
+        int inner = isSetInside ? isolation : Transactions.DEFAULT_ISOLATION;
+        TransactionAttempt<T> attempt =
+                new TransactionAttempt<>(transaction, inner, limit.millis());
         try {
-            transactions.run(isolation, allowed, attempt);
+            transactions.run(outer, allowed, attempt);
             T result = attempt.result();
             limit.onSuccess(System.nanoTime() - start);
             return result;
@@ -186,12 +196,14 @@ public final class SqlDatabase {
     /** One execution of a transaction. Records its outcome, which frameworks may wrap or drop. */
     private final class TransactionAttempt<T> implements Transactions.Work {
         private final Transaction<T> transaction;
+        private final int isolation;
         private final int limitMillis;
         private boolean hasBegun;
         private @Nullable T result;
         private @Nullable Exception failure;
 
-        private TransactionAttempt(Transaction<T> transaction, int limitMillis) {
+        private TransactionAttempt(Transaction<T> transaction, int isolation, int limitMillis) {
+            this.isolation = isolation;
             this.transaction = transaction;
             this.limitMillis = limitMillis;
         }
@@ -218,6 +230,9 @@ public final class SqlDatabase {
                 connection.setNetworkTimeout(Runnable::run, limitMillis);
             }
             try {
+                if (isolation != Transactions.DEFAULT_ISOLATION) {
+                    SqlDialect.setIsolation(connection, isolation);
+                }
                 dialect(connection).setIdleTimeout(connection, limitMillis);
                 return transaction.run(connection);
             } finally {
@@ -369,7 +384,8 @@ public final class SqlDatabase {
             if (cause instanceof SQLException sql && sql.getSQLState() != null) {
                 return hasState(sql, TRANSIENT)
                         || hasState(sql, MISSING)
-                        || sql.getErrorCode() == LOCK_WAIT_TIMEOUT;
+                        || sql.getErrorCode() == LOCK_WAIT_TIMEOUT
+                        || sql.getErrorCode() == RECORD_CHANGED;
             }
             if (cause instanceof SQLRecoverableException
                     || cause instanceof SQLTransientException) {
@@ -392,7 +408,8 @@ public final class SqlDatabase {
     /** Returns true if the transaction lost a deadlock or a serialization conflict. */
     public static boolean isConflict(Throwable failure) {
         for (Throwable cause : CauseChain.of(failure)) {
-            if (cause instanceof SQLException sql && hasState(sql, CONFLICT)) {
+            if (cause instanceof SQLException sql
+                    && (hasState(sql, CONFLICT) || sql.getErrorCode() == RECORD_CHANGED)) {
                 return true;
             }
         }

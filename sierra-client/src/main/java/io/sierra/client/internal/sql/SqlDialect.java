@@ -73,6 +73,17 @@ public enum SqlDialect {
         };
     }
 
+    /** Sets the isolation level of an open PostgreSQL transaction, before its first query. */
+    static void setIsolation(Connection connection, int level) throws SQLException {
+        String name =
+                switch (level) {
+                    case Connection.TRANSACTION_SERIALIZABLE -> "SERIALIZABLE";
+                    case Connection.TRANSACTION_REPEATABLE_READ -> "REPEATABLE READ";
+                    default -> "READ COMMITTED";
+                };
+        execute(connection, "SET TRANSACTION ISOLATION LEVEL " + name);
+    }
+
     /** Makes the database abort an idle transaction, which could otherwise hold locks for hours. */
     void setIdleTimeout(Connection connection, int millis) throws SQLException {}
 

@@ -30,6 +30,12 @@ public abstract class SubscriptionTask implements AutoCloseable {
 
     public abstract boolean awaitPast(Appended appended, Duration timeout);
 
+    public boolean hasCaughtUp() {
+        throw new UnsupportedOperationException(
+                "hasCaughtUp is available only for processors: call it on the result of a"
+                    + " Processor's intoSql() or forEach()");
+    }
+
     public abstract void join();
 
     /** Waits for {@code end} and throws the failure that it holds. Returns early if interrupted. */

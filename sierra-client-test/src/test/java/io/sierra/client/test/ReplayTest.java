@@ -1,0 +1,189 @@
+package io.sierra.client.test;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.sierra.client.Appended;
+import io.sierra.client.DivergedException;
+import io.sierra.client.Processor;
+import io.sierra.client.Recorded;
+import io.sierra.client.SierraClient;
+import io.sierra.client.Subscription;
+import io.sierra.client.TypedEvents;
+import io.sierra.protocol.version.ExpectedVersion;
+import io.sierra.testing.IntegrationTest;
+import io.sierra.testing.ScaledTest;
+import java.io.IOException;
+import java.math.BigDecimal;
+import java.sql.Connection;
+import java.sql.ResultSet;
+import java.sql.SQLException;
+import java.sql.Statement;
+import java.time.Duration;
+import java.util.List;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.Semaphore;
+import java.util.function.Function;
+import java.util.stream.IntStream;
+import javax.sql.DataSource;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedClass;
+import org.junit.jupiter.params.provider.MethodSource;
+
+/** Tests where a processor starts, and how it starts over. */
+@ParameterizedClass(name = "{0}")
+@MethodSource("io.sierra.client.test.TestDatabases#kinds")
+@ScaledTest
+@IntegrationTest
+class ReplayTest {
+    private static final Duration TIMEOUT = Duration.ofSeconds(30);
+    private static final OrderFixture.Event PLACED =
+            new OrderFixture.Placed("c", BigDecimal.TEN, "EUR");
+    private static final OrderFixture.Event PAID = new OrderFixture.Paid("cash");
+
+    private final DataSource database;
+    private final SierraClient client = TestStore.open(/* nodes= */ null);
+    private final TypedEvents<OrderFixture.Event> orders = client.store(OrderFixture.TYPES);
+    private final Processor<OrderFixture.Event> processor =
+            orders.processor("größe", 1).retry(0, Duration.ZERO);
+
+    ReplayTest(String kind) throws IOException, SQLException {
+        database = TestDatabases.open(kind);
+        TestDatabases.run(database, "CREATE TABLE seen (stream VARCHAR(64))");
+    }
+
+    @AfterEach
+    void close() {
+        client.close();
+    }
+
+    private Appended append(String stream, OrderFixture.Event event) {
+        return orders.append(stream, ExpectedVersion.any(), event);
+    }
+
+    private List<Appended> place(int streams) {
+        return IntStream.range(0, streams).mapToObj(i -> append("order-" + i, PLACED)).toList();
+    }
+
+    private static void insert(Connection transaction, List<Recorded<OrderFixture.Event>> events)
+            throws SQLException {
+        for (Recorded<OrderFixture.Event> event : events) {
+            execute(transaction, "INSERT INTO seen VALUES ('%s')".formatted(event.stream()));
+        }
+    }
+
+    private static void clear(Connection transaction) throws SQLException {
+        execute(transaction, "DELETE FROM seen");
+    }
+
+    private static void execute(Connection connection, String sql) throws SQLException {
+        try (Statement statement = connection.createStatement()) {
+            statement.execute(sql);
+        }
+    }
+
+    private int rows() throws SQLException {
+        try (Connection connection = database.getConnection();
+                Statement statement = connection.createStatement();
+                ResultSet row = statement.executeQuery("SELECT COUNT(*) FROM seen")) {
+            return row.next() ? row.getInt(1) : 0;
+        }
+    }
+
+    private static void awaitPast(Subscription running, List<Appended> appended) {
+        assertThat(appended).allMatch(one -> running.awaitPast(one, TIMEOUT));
+    }
+
+    private static void stop(Subscription running) {
+        running.close();
+        running.join();
+    }
+
+    @Test
+    void startFromNow_ignoresHistory_alsoWhenLaterReleaseSelectsMore() {
+        List<String> seen = new CopyOnWriteArrayList<>();
+        Processor.EventHandler<OrderFixture.Event> handler = event -> seen.add(event.stream());
+        List<Function<Processor<OrderFixture.Event>, Subscription>> stores =
+                List.of(mails -> mails.forEach(database, handler), mails -> mails.forEach(handler));
+        for (var start : stores) {
+            place(8);
+            append("old", PAID);
+            seen.clear();
+            Subscription first =
+                    start.apply(processor.startFromNow().only(OrderFixture.Placed.class));
+            awaitPast(first, List.of(append("new", PLACED)));
+            stop(first);
+            Appended whileStopped = append("later", PLACED);
+            Subscription second = start.apply(processor.startFromNow());
+            awaitPast(second, List.of(whileStopped));
+            stop(second);
+            assertThat(seen).containsExactly("new", "later");
+        }
+    }
+
+    @Test
+    void rebuild_whileInstancesWrite_appliesEachEventOnce() throws SQLException {
+        Subscription one = processor.parallel(4).intoSql(database, ReplayTest::insert);
+        Subscription two = processor.inTimeOrder().intoSql(database, ReplayTest::insert);
+        awaitPast(one, place(16));
+        place(16);
+        processor.rebuild(database, ReplayTest::clear);
+        ProcessorTest.await(() -> one.hasCaughtUp() && two.hasCaughtUp());
+        assertThat(rows()).isEqualTo(32);
+
+        List<Appended> last = place(16);
+        processor.rebuild(database, transaction -> execute(transaction, "TRUNCATE TABLE seen"));
+        awaitPast(two, last);
+        assertThat(rows()).isEqualTo(48);
+    }
+
+    @Test
+    void rebuild_isNotCaughtUpUntilReplayed_andChangesNothingIfCleanerFails() throws SQLException {
+        place(1);
+        Semaphore batches = new Semaphore(1);
+        Subscription running =
+                processor.intoSql(
+                        database,
+                        (transaction, events) -> {
+                            batches.acquire();
+                            insert(transaction, events);
+                        });
+        ProcessorTest.await(running::hasCaughtUp);
+        assertThatThrownBy(() ->
+                        processor.rebuild(
+                                database,
+                                transaction -> {
+                                    clear(transaction);
+                                    throw new IOException("no");
+                                }))
+                .hasMessage("cannot rebuild größe-1: java.io.IOException: no");
+        assertThat(rows()).isOne();
+
+        processor.rebuild(database, ReplayTest::clear);
+        assertThat(running.hasCaughtUp()).isFalse();
+        ProcessorTest.await(batches::hasQueuedThreads);
+        assertThat(running.hasCaughtUp()).isFalse();
+        batches.release();
+        ProcessorTest.await(running::hasCaughtUp);
+        assertThat(rows()).isOne();
+    }
+
+    @Test
+    void rebuild_afterDivergence_replaysTheNewHistory() throws SQLException {
+        Subscription before = processor.intoSql(database, ReplayTest::insert);
+        awaitPast(before, place(4));
+        stop(before);
+        try (SierraClient restored = TestStore.open(/* nodes= */ null)) {
+            TypedEvents<OrderFixture.Event> events = restored.store(OrderFixture.TYPES);
+            Appended only = events.append("order-0", ExpectedVersion.any(), PAID);
+            Processor<OrderFixture.Event> same = events.processor("größe", 1);
+            try (Subscription diverged = same.intoSql(database, ReplayTest::insert)) {
+                assertThatThrownBy(diverged::join).isInstanceOf(DivergedException.class);
+            }
+            same.rebuild(database, ReplayTest::clear);
+            awaitPast(same.intoSql(database, ReplayTest::insert), List.of(only));
+            assertThat(rows()).isOne();
+        }
+    }
+}

@@ -1,0 +1,61 @@
+package io.sierra.client.internal.projection;
+
+import io.sierra.client.Transactions;
+import io.sierra.client.internal.sql.AdaptiveTimeout;
+import io.sierra.client.internal.sql.SqlDatabase;
+import java.sql.Connection;
+import java.sql.SQLException;
+
+/**
+ * Resets a projection, so that its instances replay all events.
+ *
+ * <p>The reset gives the selections a new revision. Every client version compares that revision
+ * before it commits, and reloads its checkpoints if the revision has changed. No transaction that
+ * began before the reset can therefore commit after it.
+ */
+public record ProjectionReset(SqlCheckpointStore store, EventSelection selection) {
+    /** The key of the note that identifies the latest reset. */
+    static final String NOTE = "reset";
+
+    private static final int ATTEMPTS = 10;
+
+    /** The application's statements that empty its tables. */
+    public interface Cleaner {
+        void clear(Connection transaction) throws Exception;
+    }
+
+    /** Resets the checkpoints and empties the read model in one transaction. */
+    public void run(Cleaner cleaner) throws Exception {
+        AdaptiveTimeout limit = store.newLimit();
+        for (int attempt = 1; ; attempt++) {
+            try {
+                store.transact(
+                        Transactions.DEFAULT_ISOLATION, limit, changes -> reset(changes, cleaner));
+                return;
+            } catch (Exception e) {
+                if (attempt == ATTEMPTS || !SqlDatabase.isConflict(e)) {
+                    throw e;
+                }
+            }
+        }
+    }
+
+    private boolean reset(SqlCheckpointStore.SqlOperations changes, Cleaner cleaner)
+            throws Exception {
+        SelectionRegistry next = changes.lockSelections().afterReset(selection);
+        changes.setSelections(next);
+        var unused = changes.rewind();
+        changes.removeAllParked();
+        changes.setNote(StartPositions.NOTE, "");
+        changes.setNote(NOTE, next.revision());
+        cleaner.clear(changes.connection());
+        // TRUNCATE commits in MySQL and H2, after which instances may have written rows too early.
+        if (!changes.lockSelections().equals(next) || changes.rewind()) {
+            throw new SQLException(
+                    "the transaction ended while the tables were being cleared: use DELETE instead"
+                        + " of TRUNCATE, and neither commit nor roll back",
+                    "40000");
+        }
+        return true;
+    }
+}
