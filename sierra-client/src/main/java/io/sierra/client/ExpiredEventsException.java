@@ -1,8 +1,15 @@
 package io.sierra.client;
 
-/** Thrown if a state cannot be rebuilt because events have expired that no snapshot covers. */
+/**
+ * Thrown if a state cannot be rebuilt because events have expired that no snapshot covers, or if a
+ * processor {@linkplain Processor#failOnExpiredEvents stops at expired events}.
+ */
 public final class ExpiredEventsException extends SierraException {
     private static final long serialVersionUID = 1L;
+
+    ExpiredEventsException(String message) {
+        super(message);
+    }
 
     ExpiredEventsException(String stream, long firstVersion, long lastVersion) {
         super(

@@ -5,6 +5,7 @@ import io.sierra.client.internal.projection.CheckpointStore;
 import io.sierra.client.internal.projection.DeadLetterQueue;
 import io.sierra.client.internal.projection.EventSelection;
 import io.sierra.client.internal.projection.EventSelectionRegistrar;
+import io.sierra.client.internal.projection.ExpiredEvents;
 import io.sierra.client.internal.projection.FileCheckpointStore;
 import io.sierra.client.internal.projection.KeyedExecutor;
 import io.sierra.client.internal.projection.LeasePartitionAssignor;
@@ -56,6 +57,7 @@ public final class Processor<E> {
     private int parallel;
     private boolean isInTimeOrder;
     private boolean startsFromNow;
+    private boolean failsOnExpired;
     private int shareCount = 1;
     private PartitionAssignor share;
     private @Nullable DataSource leases;
@@ -119,6 +121,7 @@ public final class Processor<E> {
         parallel = other.parallel;
         isInTimeOrder = other.isInTimeOrder;
         startsFromNow = other.startsFromNow;
+        failsOnExpired = other.failsOnExpired;
         shareCount = other.shareCount;
         share = other.share;
         leases = other.leases;
@@ -156,6 +159,16 @@ public final class Processor<E> {
      */
     public Processor<E> startFromNow() {
         return with(copy -> copy.startsFromNow = true);
+    }
+
+    /**
+     * Stops the processor with an {@link ExpiredEventsException} at events that expired before it
+     * could read them. By default, the processor skips them, logs a warning and reports them in its
+     * state. The names of expired events are unknown, so all streams with the {@linkplain
+     * #streamsWithPrefix prefix} count.
+     */
+    public Processor<E> failOnExpiredEvents() {
+        return with(copy -> copy.failsOnExpired = true);
     }
 
     /** Sets how to treat events that an earlier release skipped. The default is to fail. */
@@ -416,7 +429,9 @@ public final class Processor<E> {
                                                 dispatcher::partitions,
                                                 isInTimeOrder)
                                         .withTables(),
-                        worker);
+                        worker,
+                        new ExpiredEvents(
+                                name, failsOnExpired ? ExpiredEventsException::new : null));
         boolean canRegister =
                 startsFromNow
                         || !(store instanceof StreamCheckpointStore)

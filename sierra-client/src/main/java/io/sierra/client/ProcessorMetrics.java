@@ -21,6 +21,7 @@ public final class ProcessorMetrics implements MeterBinder {
                     "sierra.processor.lag",
                     "sierra.processor.retries",
                     "sierra.processor.parked",
+                    "sierra.processor.expired",
                     "sierra.processor.running");
 
     private final ProcessorRunner processor;
@@ -66,6 +67,10 @@ public final class ProcessorMetrics implements MeterBinder {
                 .register(registry);
         Gauge.builder("sierra.processor.parked", processor, ProcessorRunner::parked)
                 .description("Parked events across all instances")
+                .tags(tags)
+                .register(registry);
+        Gauge.builder("sierra.processor.expired", processor, ProcessorRunner::expired)
+                .description("Expired events that were skipped since the start or the last rebuild")
                 .tags(tags)
                 .register(registry);
         Gauge.builder(

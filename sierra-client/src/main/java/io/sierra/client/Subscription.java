@@ -22,7 +22,8 @@ public abstract class Subscription implements AutoCloseable {
     /**
      * The status of a subscription and its cause.
      *
-     * @param reason what the subscription waits for, or why it ended; empty while it is running
+     * @param reason what the subscription waits for, or why it ended. Empty while it is running,
+     *     unless a processor has skipped expired events
      */
     public record State(Status status, String reason) {}
 

@@ -319,7 +319,7 @@ class ProcessorTest {
             new ProcessorMetrics(second).bindTo(registry);
             append(1);
             await(() -> registry.get("sierra.processor.retries").functionCounter().count() > 0);
-            assertThat(registry.getMeters()).hasSize(5);
+            assertThat(registry.getMeters()).hasSize(6);
         }
     }
 

@@ -3,9 +3,13 @@ package io.sierra.client.test;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.micrometer.core.instrument.MeterRegistry;
+import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import io.sierra.client.Appended;
 import io.sierra.client.DivergedException;
+import io.sierra.client.ExpiredEventsException;
 import io.sierra.client.Processor;
+import io.sierra.client.ProcessorMetrics;
 import io.sierra.client.Recorded;
 import io.sierra.client.SierraClient;
 import io.sierra.client.Subscription;
@@ -29,7 +33,9 @@ import javax.sql.DataSource;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedClass;
+import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Tests where a processor starts, and how it starts over. */
 @ParameterizedClass(name = "{0}")
@@ -167,6 +173,49 @@ class ReplayTest {
         batches.release();
         ProcessorTest.await(running::hasCaughtUp);
         assertThat(rows()).isOne();
+    }
+
+    private Processor<OrderFixture.Event> ordered(boolean inTimeOrder) {
+        return inTimeOrder ? processor.inTimeOrder() : processor;
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void expiredEvents_stopTheProcessor_orAreCounted(boolean inTimeOrder) throws SQLException {
+        for (int i = 0; i < 12; i++) {
+            append("order-1", PLACED);
+            append("cart-1", PLACED);
+        }
+        client.trimBefore("order-1", 4);
+        client.trimBefore("order-1", 10);
+        client.trimBefore("cart-1", 10);
+        Appended last = append("order-1", PLACED);
+        Processor<OrderFixture.Event> selected = ordered(inTimeOrder).streamsWithPrefix("order-");
+
+        Subscription strict = selected.failOnExpiredEvents().intoSql(database, ReplayTest::insert);
+        assertThat(strict.awaitPast(last, TIMEOUT)).isFalse();
+        assertThatThrownBy(strict::join)
+                .isInstanceOf(ExpiredEventsException.class)
+                .hasMessageContaining("stream order-1");
+        assertThat(rows()).isZero();
+
+        Subscription lenient = selected.intoSql(database, ReplayTest::insert);
+        awaitPast(lenient, List.of(last));
+        assertThat(rows()).isEqualTo(3);
+        assertThat(lenient.state())
+                .isEqualTo(
+                        new Subscription.State(
+                                Subscription.Status.RUNNING,
+                                "skipped expired events: at least 10"));
+        MeterRegistry registry = new SimpleMeterRegistry();
+        new ProcessorMetrics(lenient).bindTo(registry);
+        assertThat(registry.get("sierra.processor.expired").gauge().value()).isEqualTo(10);
+        stop(lenient);
+
+        client.trimBefore("order-1", 13); // already handled
+        awaitPast(
+                selected.failOnExpiredEvents().intoSql(database, ReplayTest::insert),
+                List.of(append("order-1", PLACED)));
     }
 
     @Test

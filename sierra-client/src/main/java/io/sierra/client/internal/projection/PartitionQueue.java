@@ -29,6 +29,11 @@ final class PartitionQueue {
     /** The sign bit of {@link #running}, set when no new work may start. */
     private static final int CLOSED = Integer.MIN_VALUE;
 
+    /**
+     * The number of filtered events that justifies a checkpoint, because a restart rereads them.
+     */
+    private static final long MAX_UNSTORED_SKIPS = 100_000;
+
     final int partition;
 
     /** The event selections that the subscription covers. */
@@ -63,15 +68,21 @@ final class PartitionQueue {
      * @param waiting the unhandled events by sequence; each epoch has its own map
      * @param checkpoint the checkpoint after the last received event
      * @param unsupported an event that only another release can handle, at which receiving stops
+     * @param due the last sequence that is worth a stored checkpoint after it; -1 if there is none
      */
     private record ReceivedEvents(
             int epoch,
             ConcurrentNavigableMap<Long, StoredEvent> waiting,
             Checkpoint checkpoint,
-            @Nullable StoredEvent unsupported) {
+            @Nullable StoredEvent unsupported,
+            long due) {
         static ReceivedEvents nothing(int epoch, Checkpoint position) {
             return new ReceivedEvents(
-                    epoch, new ConcurrentSkipListMap<>(), position, /* unsupported= */ null);
+                    epoch,
+                    new ConcurrentSkipListMap<>(),
+                    position,
+                    /* unsupported= */ null,
+                    /* due= */ -1);
         }
 
         long end() {
@@ -79,7 +90,20 @@ final class PartitionQueue {
         }
 
         ReceivedEvents upTo(Checkpoint newEnd, @Nullable StoredEvent newUnsupported) {
-            return new ReceivedEvents(epoch, waiting, newEnd, newUnsupported);
+            return new ReceivedEvents(epoch, waiting, newEnd, newUnsupported, due);
+        }
+
+        ReceivedEvents after(StoredEvent event) {
+            return new ReceivedEvents(
+                    epoch,
+                    waiting,
+                    Checkpoint.after(event),
+                    /* unsupported= */ null,
+                    event.sequence());
+        }
+
+        ReceivedEvents withDue(long sequence) {
+            return new ReceivedEvents(epoch, waiting, checkpoint, unsupported, sequence);
         }
     }
 
@@ -113,7 +137,7 @@ final class PartitionQueue {
         }
         memory.add(event);
         received.waiting().put(event.sequence(), event);
-        received = received.upTo(Checkpoint.after(event), /* newUnsupported= */ null);
+        received = received.after(event);
         if (isOutdated(
                 event)) { // the checkpoint moved concurrently, perhaps without dropping the event
             finish(event);
@@ -126,7 +150,7 @@ final class PartitionQueue {
         return event.sequence() >= received.end() && isReceiving() && !isOutdated(event);
     }
 
-    private boolean isReceiving() {
+    boolean isReceiving() {
         return received.unsupported() == null && !isClosed();
     }
 
@@ -159,6 +183,13 @@ final class PartitionQueue {
                 && isReceiving()) {
             received = received.upTo(known.max(checkpoint), /* newUnsupported= */ null);
             waits.onMoved();
+        }
+    }
+
+    /** Makes a checkpoint worth storing until the stored one is past this sequence. */
+    void requireCheckpointPast(long sequence) {
+        if (sequence > received.due()) {
+            received = received.withDue(sequence);
         }
     }
 
@@ -326,6 +357,15 @@ final class PartitionQueue {
         return seen.epoch() == now.epoch() && isAhead
                 ? now.checkpoint().max(end)
                 : now.checkpoint();
+    }
+
+    /** Returns true if only a few filtered events have arrived since the stored checkpoint. */
+    boolean hasOnlySkipped() {
+        ReceivedEvents seen = received;
+        Checkpoint checkpoint = storedCheckpoint();
+        return seen.due() < checkpoint.position()
+                && seen.end() - checkpoint.position() < MAX_UNSTORED_SKIPS
+                && checkpoint.isAnchored();
     }
 
     long handledPosition() {

@@ -19,6 +19,7 @@ import io.sierra.client.internal.subscription.SubscriptionTask;
 import io.sierra.client.resp.StoredEvent;
 import java.lang.System.Logger.Level;
 import java.time.Duration;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -58,6 +59,7 @@ public final class ProcessorRunner extends SubscriptionTask {
     private final EventSelectionRegistrar registration;
     private final PartitionAssignor share;
     private final ProcessorWorker<?> worker;
+    private final ExpiredEvents expired;
     private final PositionVerifier verifier;
     private final Thread thread;
     private final MemoryBudget memory = new MemoryBudget();
@@ -94,6 +96,9 @@ public final class ProcessorRunner extends SubscriptionTask {
 
     /** True if, in time order, an event for another release stops all partitions. Receiver only. */
     private boolean isPaused;
+
+    /** The detectors of the subscription, by partition. Receiver only. */
+    private final Map<Integer, ExpiryDetector> detectors = new HashMap<>();
 
     /**
      * The state that is visible to other threads.
@@ -142,7 +147,9 @@ public final class ProcessorRunner extends SubscriptionTask {
             ClientContext context,
             EventSelectionRegistrar registration,
             PartitionAssignor share,
-            ProcessorWorker<?> worker) {
+            ProcessorWorker<?> worker,
+            ExpiredEvents expired) {
+        this.expired = expired;
         this.context = context;
         this.registration = registration;
         this.share = share;
@@ -277,6 +284,8 @@ public final class ProcessorRunner extends SubscriptionTask {
     private void startOver() {
         catchUpEnds = null;
         view = view.withCaughtUp(false);
+        unsubscribe();
+        expired.clear();
     }
 
     /** Checks whether the instances have reached the ends that the partitions had at the start. */
@@ -382,6 +391,7 @@ public final class ProcessorRunner extends SubscriptionTask {
     private void subscribe() {
         unsubscribe();
         isPaused = false;
+        detectors.clear();
         Map<Integer, Checkpoint> start = new TreeMap<>();
         partitions.forEach((partition, queue) -> {
             var unused = queue.prepareResubscribe();
@@ -425,7 +435,7 @@ public final class ProcessorRunner extends SubscriptionTask {
 
     private void onEvent(StoredEvent event) {
         PartitionQueue queue = partitions.get(event.partition());
-        if (queue == null || isPaused) {
+        if (queue == null || isPaused || !maySkipTo(queue, event.sequence())) {
             return;
         }
         if (!worker.accepts(queue, event)) {
@@ -439,9 +449,32 @@ public final class ProcessorRunner extends SubscriptionTask {
     /** Advances past events that the subscription filtered out. */
     private void onPosition(int partition, Checkpoint next) {
         PartitionQueue queue = partitions.get(partition);
-        if (queue != null && !isPaused) {
+        if (queue != null && !isPaused && maySkipTo(queue, next.position())) {
             queue.skipTo(next);
         }
+    }
+
+    /** Checks a gap for expired events. If that fails, the next tick reopens the partition. */
+    private boolean maySkipTo(PartitionQueue queue, long sequence) {
+        if (sequence <= queue.receivedCheckpoint().position() || !queue.isReceiving()) {
+            return true;
+        }
+        ExpiryDetector detector =
+                detectors.computeIfAbsent(
+                        queue.partition,
+                        partition ->
+                                new ExpiryDetector(
+                                        worker.lookup,
+                                        partition,
+                                        registration.own.prefix(),
+                                        queue.stored()));
+        if (!expired.maySkip(queue, detector, sequence)) {
+            queue.close();
+            isPaused = worker.isInTimeOrder();
+            return false;
+        }
+        queue.requireCheckpointPast(detector.lastExpired()); // or a restart would report it
+        return true;
     }
 
     /** Releases everything. Checkpoints of a replaced history must not overwrite restored ones. */
@@ -488,7 +521,11 @@ public final class ProcessorRunner extends SubscriptionTask {
                                     + " versions is running"
                             : "partitions");
         }
-        return current.state();
+        State state = current.state();
+        long skipped = expired.skipped();
+        return skipped > 0 && state.equals(RUNNING)
+                ? new State(state.status(), "skipped expired events: at least " + skipped)
+                : state;
     }
 
     @Override
@@ -603,6 +640,10 @@ public final class ProcessorRunner extends SubscriptionTask {
 
     public double retries() {
         return worker.retries();
+    }
+
+    public double expired() {
+        return expired.skipped();
     }
 
     public double parked() {

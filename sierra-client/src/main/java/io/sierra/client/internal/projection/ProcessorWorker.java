@@ -34,7 +34,7 @@ public abstract class ProcessorWorker<E> {
     private final CheckpointStore store;
     private final EventDecoder<E> decoder;
     private final EventSelection selection;
-    private final EventLookup lookup;
+    final EventLookup lookup;
     private final RetryPolicy retries;
     private final AtomicLong retried = new AtomicLong();
 
@@ -523,7 +523,6 @@ public abstract class ProcessorWorker<E> {
                         start,
                         end,
                         selections.names(),
-                        /* hasPayload= */ false,
                         event -> !selections.select(event));
     }
 

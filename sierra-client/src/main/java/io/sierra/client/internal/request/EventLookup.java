@@ -8,6 +8,7 @@ import io.sierra.client.resp.RespConnection;
 import io.sierra.client.resp.RespReader;
 import io.sierra.client.resp.RespValue;
 import io.sierra.client.resp.StoredEvent;
+import io.sierra.protocol.id.OwnStreams;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -17,8 +18,11 @@ import java.util.Optional;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
+import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
 import java.util.function.BiPredicate;
+import java.util.function.Consumer;
 import java.util.function.Predicate;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
@@ -29,6 +33,8 @@ public final class EventLookup {
 
     /** The replication lag that is considered normal. */
     private static final long LAG_NANOS = 1_000_000_000;
+
+    private static final int TOMBSTONES_PER_PAGE = 500;
 
     private static final Pattern ID = Pattern.compile("[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}");
 
@@ -75,7 +81,7 @@ public final class EventLookup {
     }
 
     /**
-     * Visits the events of a partition without their contents, unless {@code hasPayload} is set.
+     * Visits the events of a partition without their contents.
      *
      * @param end the sequence after the last event to visit
      * @param names the names of the events to visit; empty for all
@@ -87,7 +93,6 @@ public final class EventLookup {
             long start,
             long end,
             Collection<String> names,
-            boolean hasPayload,
             Predicate<StoredEvent> visitor) {
         long next = start;
         while (next < end) {
@@ -98,9 +103,7 @@ public final class EventLookup {
                 words.addAll(List.of("NAMES", names.size()));
                 words.addAll(names);
             }
-            if (!hasPayload) {
-                words.addAll(List.of("PREVIEW", 0));
-            }
+            words.addAll(List.of("PREVIEW", 0));
             Page page =
                     dispatcher.call(
                             new RemoteCall<>(
@@ -117,7 +120,43 @@ public final class EventLookup {
         return end;
     }
 
-    /** A page of a partition, and the sequence at which the next page starts. */
+    /**
+     * Visits a partition's tombstones from {@code start} on, the newest first.
+     *
+     * @param timeoutMillis the timeout of each request
+     */
+    public void scanTombstones(
+            int partition, long start, long timeoutMillis, Consumer<StoredEvent> visitor)
+            throws InterruptedException, ExecutionException, TimeoutException {
+        ScanTarget tombstones = ScanTarget.ofStream("$erased", OwnStreams.keyOfOrders(partition));
+        String newest = "+";
+        for (int count = 1; ; count = TOMBSTONES_PER_PAGE) { // usually no tombstone is new
+            List<Object> words = tombstones.scan(newest, "-");
+            words.addAll(List.of("COUNT", count));
+            Page page =
+                    dispatcher
+                            .start(
+                                    new RemoteCall<>(
+                                            RespConnection.encode(words),
+                                            RemoteCall.READ,
+                                            EventLookup::readPage))
+                            .get(timeoutMillis, TimeUnit.MILLISECONDS);
+            long version = 0;
+            for (StoredEvent tombstone : page.events()) {
+                if (tombstone.sequence() < start) {
+                    return;
+                }
+                visitor.accept(tombstone);
+                version = tombstone.version();
+            }
+            if (version == 0) {
+                return;
+            }
+            newest = Long.toString(version - 1);
+        }
+    }
+
+    /** A page of a scan, and the sequence at which the next page of a forward scan starts. */
     private record Page(List<StoredEvent> events, long next) {}
 
     private static Page readPage(RespReader in) throws IOException {

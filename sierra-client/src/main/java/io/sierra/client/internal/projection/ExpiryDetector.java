@@ -1,0 +1,150 @@
+package io.sierra.client.internal.projection;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import io.sierra.client.internal.codec.MetadataJsonCodec;
+import io.sierra.client.internal.request.EventLookup;
+import io.sierra.client.resp.StoredEvent;
+import java.util.Map;
+import java.util.TreeMap;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
+import java.util.stream.IntStream;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Finds the expired events among those that a subscription skips in one partition. The server omits
+ * expired and filtered events alike, so each gap is compared with the partition's tombstones. A
+ * tombstone has no event names, so only the stream prefix decides whether it matters. The
+ * subscription's thread owns this class.
+ */
+final class ExpiryDetector {
+    /** How long tombstones are cached, so that a replay with many gaps sends few requests. */
+    private static final long CACHE_NANOS = TimeUnit.MILLISECONDS.toNanos(250);
+
+    private static final long TIMEOUT_MILLIS = 1_000;
+
+    /** The most tombstones that are kept apart. Further ones are merged. */
+    private static final int MAX_AHEAD = 1_000;
+
+    private final EventLookup lookup;
+    private final int partition;
+    private final String prefix;
+
+    /** The expired ranges that the subscription has not reached, by their first sequence. */
+    private final TreeMap<Long, Expiry> ahead = new TreeMap<>();
+
+    /** The sequence from which on tombstones are not yet read. */
+    private long unread;
+
+    private long readNanos = System.nanoTime() - CACHE_NANOS;
+    private long lastExpired = -1;
+
+    /**
+     * Expired events, which a subscription has missed if it skips a sequence up to {@code last}.
+     *
+     * @param events the least number of events
+     * @param streams the streams, for messages
+     */
+    record Expiry(long last, long events, String streams) {
+        Expiry plus(Expiry other) {
+            return new Expiry(Math.max(last, other.last), events + other.events, streams);
+        }
+    }
+
+    ExpiryDetector(EventLookup lookup, int partition, String prefix, long start) {
+        this.lookup = lookup;
+        this.partition = partition;
+        this.prefix = prefix;
+        this.unread = start;
+    }
+
+    /** Reads new tombstones unless it just has. {@code position} is the first unpassed sequence. */
+    void refresh(long position) throws InterruptedException, ExecutionException, TimeoutException {
+        if (System.nanoTime() - readNanos < CACHE_NANOS) {
+            return;
+        }
+        TreeMap<Long, Expiry> found = new TreeMap<>();
+        long[] end = {unread};
+        try {
+            lookup.scanTombstones(
+                    partition,
+                    unread,
+                    TIMEOUT_MILLIS,
+                    tombstone -> {
+                        end[0] = Math.max(end[0], tombstone.sequence() + 1);
+                        read(tombstone, position, found);
+                    });
+        } finally {
+            readNanos = System.nanoTime();
+        }
+        unread = end[0];
+        found.forEach((first, expiry) -> add(ahead, first, expiry));
+    }
+
+    private void read(StoredEvent tombstone, long position, TreeMap<Long, Expiry> found) {
+        Map<String, String> fields = MetadataJsonCodec.read(new String(tombstone.payload(), UTF_8));
+        String stream = fields.getOrDefault("stream", "");
+        String streams = fields.getOrDefault("prefix", "");
+        long first = number(fields, "first_sequence");
+        long last = number(fields, "last_sequence");
+        long versions = number(fields, "last_version") - number(fields, "first_version") + 1;
+        Expiry expiry;
+        if (tombstone.name().equals("StreamTrimmed") && versions > 0 && isSelected(stream)) {
+            expiry = new Expiry(last, first >= position ? versions : 1, "stream " + stream);
+            first = last; // other streams have events in between
+        } else if (tombstone.name().equals("PrefixExpired")
+                && overlaps(streams, fields.getOrDefault("except", ""))) {
+            expiry = new Expiry(last, 1, "streams " + streams + "*");
+        } else {
+            return;
+        }
+        lastExpired = Math.max(lastExpired, last);
+        if (last >= position) {
+            add(found, first, expiry);
+        }
+    }
+
+    private static long number(Map<String, String> fields, String name) {
+        return Long.parseLong(fields.getOrDefault(name, "-1"));
+    }
+
+    /** Returns false also for system streams and snapshots, which are trimmed routinely. */
+    private boolean isSelected(String stream) {
+        return stream.startsWith(prefix) && !stream.startsWith("$") && !stream.endsWith("~");
+    }
+
+    /** Returns true if a retention policy may cover a selected stream. */
+    private boolean overlaps(String streams, String exceptions) {
+        return (streams.startsWith(prefix) || prefix.startsWith(streams))
+                && IntStream.rangeClosed(0, prefix.length())
+                        .noneMatch(length ->
+                                exceptions.contains("\"" + prefix.substring(0, length) + "*\""));
+    }
+
+    private static void add(TreeMap<Long, Expiry> ranges, long first, Expiry expiry) {
+        ranges.merge(first, expiry, Expiry::plus);
+        if (ranges.size() > MAX_AHEAD) {
+            Expiry farthest = ranges.pollLastEntry().getValue();
+            ranges.merge(ranges.lastKey(), farthest, Expiry::plus);
+        }
+    }
+
+    /** Returns the expired events that skipping from {@code start} to before {@code end} misses. */
+    @Nullable Expiry skip(long start, long end) {
+        Expiry missed = null;
+        while (!ahead.isEmpty() && ahead.firstKey() < end) {
+            Expiry next = ahead.pollFirstEntry().getValue();
+            if (next.last() >= start) {
+                missed = missed == null ? next : missed.plus(next);
+            }
+        }
+        return missed;
+    }
+
+    /** Returns the highest sequence at which a selected stream's event has expired, or -1. */
+    long lastExpired() {
+        return lastExpired;
+    }
+}
