@@ -57,7 +57,7 @@ final class ArchitectureTest {
                     "sierra-storage",
                     168,
                     "sierra-cluster",
-                    102,
+                    105,
                     "sierra-server",
                     86);
 

@@ -196,20 +196,21 @@ final class ClusterReader implements EventReader {
         ScanRange wanted = range;
         long left = count;
         while (true) {
-            ReadResponse.Found answer = others().ask(rest.of(wanted, left), timeout);
-            EventPage page = new EventPage(answer.events());
-            while (page.next()) {
-                left = visitor.onEvent(page) ? left - 1 : 0;
-                if (left == 0) {
-                    return page.next() ? position.of(page) : answer.value();
+            try (ReadResponse.Found answer = others().ask(rest.of(wanted, left), timeout)) {
+                EventPage page = new EventPage(answer.events(), answer.reservation());
+                while (page.next()) {
+                    left = visitor.onEvent(page) ? left - 1 : 0;
+                    if (left == 0) {
+                        return page.next() ? position.of(page) : answer.value();
+                    }
                 }
+                if (answer.value() == ScanRange.NO_MORE
+                        || left == 0
+                        || !range.selection().isEverything()) {
+                    return answer.value();
+                }
+                wanted = wanted.from(answer.value());
             }
-            if (answer.value() == ScanRange.NO_MORE
-                    || left == 0
-                    || !range.selection().isEverything()) {
-                return answer.value();
-            }
-            wanted = wanted.from(answer.value());
         }
     }
 
@@ -334,16 +335,17 @@ final class ClusterReader implements EventReader {
         if (parts.isEmpty()) {
             return false;
         }
-        ReadResponse.Found answer =
-                others().search(parts, asked -> new ReadRequest.FindEvent(asked, id), timeout);
-        EventPage page = new EventPage(answer.events());
-        if (!page.next()) {
-            return false;
+        try (ReadResponse.Found answer =
+                others().search(parts, asked -> new ReadRequest.FindEvent(asked, id), timeout)) {
+            EventPage page = new EventPage(answer.events(), answer.reservation());
+            if (!page.next()) {
+                return false;
+            }
+            // A client that has seen an event must also see it when scanning the partition.
+            var _ = known.raiseEnd(page.partitionId(), page.partitionSequence() + 1);
+            var _ = visitor.onEvent(page);
+            return true;
         }
-        // A client that has seen an event must also see it when scanning the partition.
-        var _ = known.raiseEnd(page.partitionId(), page.partitionSequence() + 1);
-        var _ = visitor.onEvent(page);
-        return true;
     }
 
     @Override

@@ -1,11 +1,14 @@
 package io.sierra.cluster.remote;
 
+import io.sierra.cluster.remote.LargeResponseBudget.Reservation;
 import io.sierra.cluster.routing.MessageWriter;
 import io.sierra.storage.erase.Erasure;
 import io.sierra.storage.read.EventView;
+import io.sierra.storage.read.StoredBytes;
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
 import java.nio.charset.StandardCharsets;
+import org.jspecify.annotations.Nullable;
 
 /**
  * A cursor over consecutive events in a message between nodes. Each event is little-endian:
@@ -44,12 +47,28 @@ final class EventPage implements EventView {
     private static final byte[] ERASED_NAME = Erasure.ERASED_NAME.getBytes(StandardCharsets.UTF_8);
 
     private final ByteBuffer bytes;
+    private final @Nullable Reservation reservation;
     private int start;
     private int end;
 
     /** Creates a cursor over the events in the remaining bytes of {@code source}. */
     EventPage(ByteBuffer source) {
-        bytes = source.slice().order(ByteOrder.LITTLE_ENDIAN);
+        this(source, /* reservation= */ null);
+    }
+
+    /** Creates a cursor whose retained values keep {@code reservation}, instead of being copied. */
+    EventPage(ByteBuffer source, @Nullable Reservation reservation) {
+        this.bytes = source.slice().order(ByteOrder.LITTLE_ENDIAN);
+        this.reservation = reservation;
+    }
+
+    /** Returns the number of bytes that {@link #write} writes. */
+    static int lengthOf(EventView event) {
+        return HEADER_LENGTH
+                + event.streamIdLengthBytes()
+                + (event.isErased() ? event.storedName().length : event.nameLengthBytes())
+                + event.metadataLengthBytes()
+                + event.payloadLengthBytes();
     }
 
     static void write(EventView event, MessageWriter out) {
@@ -222,5 +241,20 @@ final class EventPage implements EventView {
     @Override
     public void copyPayload(ByteBuffer target) {
         copy(payloadStart(), payloadLengthBytes(), target);
+    }
+
+    @Override
+    public StoredBytes keepMetadata() {
+        return reservation == null
+                ? EventView.super.keepMetadata()
+                : new ResponseSlice(
+                        bytes.slice(metadataStart(), metadataLengthBytes()), reservation);
+    }
+
+    @Override
+    public StoredBytes keepPayload() {
+        return reservation == null
+                ? EventView.super.keepPayload()
+                : new ResponseSlice(bytes.slice(payloadStart(), payloadLengthBytes()), reservation);
     }
 }

@@ -50,6 +50,16 @@ sealed interface ReadRequest {
         return null;
     }
 
+    /**
+     * Returns true if the response contains events. Such a request is followed by the longest
+     * response that it allows, which older releases neither send nor read.
+     */
+    default boolean returnsEvents() {
+        return this instanceof StreamEvents
+                || this instanceof PartitionEvents
+                || this instanceof FindEvent;
+    }
+
     /** A partition, and the exclusive end sequence up to which to read it. */
     record PartitionBound(int partitionId, long end) {}
 

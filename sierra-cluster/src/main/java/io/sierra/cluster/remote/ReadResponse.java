@@ -1,13 +1,22 @@
 package io.sierra.cluster.remote;
 
+import io.sierra.cluster.remote.LargeResponseBudget.Reservation;
 import io.sierra.cluster.routing.MessageReader;
 import io.sierra.cluster.routing.MessageWriter;
 import java.nio.ByteBuffer;
+import org.jspecify.annotations.Nullable;
 
 /** Another node's response to a {@link ReadRequest}. */
 sealed interface ReadResponse {
     int FOUND = 1;
     int UNAVAILABLE = 2;
+    int TOO_LARGE = 3;
+
+    /** Responses up to this length need no reservation in the {@link LargeResponseBudget}. */
+    int SMALL_BYTES = 512 << 10;
+
+    /** The bytes that follow the events of a {@link Found} response. */
+    int TRAILER_BYTES = Long.BYTES;
 
     /**
      * A successful read.
@@ -15,8 +24,20 @@ sealed interface ReadResponse {
      * @param value depends on the request: for a scan, the position at which to continue; for a
      *     search, 1 if found and else 0; for a version lookup, the last version or -1
      * @param events the encoded result, usually an {@link EventPage}
+     * @param reservation the memory of a large response, which {@link #close} releases
      */
-    record Found(long value, ByteBuffer events) implements ReadResponse {}
+    record Found(long value, ByteBuffer events, @Nullable Reservation reservation)
+            implements ReadResponse, AutoCloseable {
+        @Override
+        public void close() {
+            if (reservation != null) {
+                reservation.release();
+            }
+        }
+    }
+
+    /** The response is longer than the request allowed. Sent only if the request has a limit. */
+    record TooLarge(int lengthBytes) implements ReadResponse {}
 
     /** The node cannot serve the read, at least not yet; {@code reason} is for display. */
     record Unavailable(String reason) implements ReadResponse {}
@@ -36,10 +57,11 @@ sealed interface ReadResponse {
         return switch (code) {
             case FOUND -> {
                 ByteBuffer rest = in.rest();
-                int end = rest.remaining() - Long.BYTES;
-                yield new Found(rest.getLong(end), rest.slice(0, end));
+                int end = rest.remaining() - TRAILER_BYTES;
+                yield new Found(rest.getLong(end), rest.slice(0, end), /* reservation= */ null);
             }
             case UNAVAILABLE -> new Unavailable(in.text());
+            case TOO_LARGE -> new TooLarge(in.smallNumber());
             default -> throw MessageReader.unknown("answer", code);
         };
     }

@@ -99,12 +99,34 @@ public final class RemotePartitions implements AutoCloseable {
             Function<@Nullable StreamId, EraseStatus> erasures,
             Sender sender,
             Duration timeout) {
+        this(
+                self,
+                partitioning,
+                table,
+                store,
+                failures,
+                erasures,
+                sender,
+                timeout,
+                LargeResponseBudget.ofHeap());
+    }
+
+    RemotePartitions(
+            Member self,
+            Partitioning partitioning,
+            PartitionTable table,
+            EventReader store,
+            IntFunction<@Nullable Failure> failures,
+            Function<@Nullable StreamId, EraseStatus> erasures,
+            Sender sender,
+            Duration timeout,
+            LargeResponseBudget budget) {
         int partitionCount = partitioning.partitionCount();
         this.ownNode = self.node();
         this.partitioning = partitioning;
         this.known = new KnownPartitions(self, table, partitionCount);
         this.metadata = new MetadataBroadcaster(self.node(), partitionCount, table, store, sender);
-        this.others = new RemoteReadClient(known, releases, sender);
+        this.others = new RemoteReadClient(known, releases, sender, budget);
         this.service =
                 new RemoteReadService(
                         store,
@@ -232,6 +254,8 @@ public final class RemotePartitions implements AutoCloseable {
                     }
                     LockSupport.parkNanos(LAG_NANOS / 10);
                 }
+                case ReadResponse.TooLarge unexpected ->
+                        throw new IOException("unexpected response: " + unexpected);
             }
         }
     }
@@ -256,7 +280,7 @@ public final class RemotePartitions implements AutoCloseable {
                     }
                 }
                 case MessageKinds.READ -> service.onRequest(node, in);
-                default -> others.onResponse(node, in);
+                default -> others.onResponse(node, in, message.length);
             }
         } catch (RuntimeException e) {
             LOG.warn("cannot decode a message from node {}: {}", node, e.toString());

@@ -3,6 +3,7 @@ package io.sierra.cluster.remote;
 import io.sierra.cluster.MessageKinds;
 import io.sierra.cluster.membership.Capability;
 import io.sierra.cluster.membership.Releases;
+import io.sierra.cluster.remote.LargeResponseBudget.Reservation;
 import io.sierra.cluster.routing.MessageReader;
 import io.sierra.cluster.routing.MessageWriter;
 import io.sierra.cluster.routing.Sender;
@@ -55,6 +56,7 @@ final class RemoteReadClient implements AutoCloseable {
     private final KnownPartitions known;
     private final Releases releases;
     private final Sender sender;
+    private final LargeResponseBudget budget;
     private final AtomicLong lastNumber = new AtomicLong(ThreadLocalRandom.current().nextLong());
     private final Map<Long, InFlightRequest> inFlight = new ConcurrentHashMap<>();
     private final Map<Integer, Semaphore> permitsByNode = new ConcurrentHashMap<>();
@@ -64,12 +66,15 @@ final class RemoteReadClient implements AutoCloseable {
 
     @Published private volatile boolean closed;
 
-    private record InFlightRequest(int node, CompletableFuture<ReadResponse> answer) {}
+    private record InFlightRequest(
+            int node, int allowedBytes, CompletableFuture<ReadResponse> answer) {}
 
-    RemoteReadClient(KnownPartitions known, Releases releases, Sender sender) {
+    RemoteReadClient(
+            KnownPartitions known, Releases releases, Sender sender, LargeResponseBudget budget) {
         this.releases = releases;
         this.known = known;
         this.sender = sender;
+        this.budget = budget;
     }
 
     interface RequestFactory {
@@ -116,7 +121,8 @@ final class RemoteReadClient implements AutoCloseable {
             Capability needed = search.about(left).needs();
             for (Map.Entry<Integer, List<ReadRequest.PartitionBound>> asked :
                     byNode(left, needed, attempt).entrySet()) {
-                switch (ask(asked.getKey(), search.about(asked.getValue()))) {
+                ReadRequest request = search.about(asked.getValue());
+                switch (askWithinBudget(asked.getKey(), request, timeout)) {
                     case ReadResponse.Found found -> {
                         answers.add(found);
                         if (isEnough.test(found)) {
@@ -125,6 +131,10 @@ final class RemoteReadClient implements AutoCloseable {
                     }
                     case ReadResponse.Unavailable(String why) -> {
                         reason = why;
+                        unanswered.addAll(asked.getValue());
+                    }
+                    case ReadResponse.TooLarge _ -> {
+                        reason = "the response has grown since its memory was reserved";
                         unanswered.addAll(asked.getValue());
                     }
                 }
@@ -158,8 +168,7 @@ final class RemoteReadClient implements AutoCloseable {
             try {
                 Thread.sleep(PAUSE_MILLIS);
             } catch (InterruptedException _) {
-                Thread.currentThread().interrupt();
-                throw new InterruptedIOException("interrupted while reading from another node");
+                throw interrupted();
             }
         }
     }
@@ -214,8 +223,57 @@ final class RemoteReadClient implements AutoCloseable {
         return until != null && until - nowNanos > 0;
     }
 
+    /** Sends one request, and repeats it with reserved memory if it returns a large event. */
+    private ReadResponse askWithinBudget(int node, ReadRequest request, Duration timeout)
+            throws IOException {
+        ReadResponse response = ask(node, request);
+        if (!(response instanceof ReadResponse.TooLarge(int lengthBytes))) {
+            return response;
+        }
+        Reservation reservation = reserve(request, lengthBytes, timeout);
+        try {
+            response = ask(node, request, lengthBytes);
+            if (response instanceof ReadResponse.Found found) {
+                reservation.retain();
+                return new ReadResponse.Found(found.value(), found.events(), reservation);
+            }
+            return response;
+        } finally {
+            reservation.release();
+        }
+    }
+
+    private Reservation reserve(ReadRequest request, int lengthBytes, Duration timeout)
+            throws IOException {
+        Reservation reservation;
+        try {
+            reservation = budget.reserve(lengthBytes, timeout);
+        } catch (InterruptedException _) {
+            throw interrupted();
+        }
+        if (reservation == null) {
+            throw new PartitionUnreachableException(
+                    request.parts().getFirst().partitionId(),
+                    "a response of %d bytes does not fit: unsent events from other nodes may use %d bytes"
+                            .formatted(lengthBytes, budget.limitBytes()));
+        }
+        return reservation;
+    }
+
+    private static InterruptedIOException interrupted() {
+        Thread.currentThread().interrupt();
+        return new InterruptedIOException("interrupted while reading from another node");
+    }
+
     /** Sends one request to one node; throws {@link OlderReleaseException} if it is unsupported. */
     ReadResponse ask(int node, ReadRequest request) throws IOException {
+        return ask(
+                node,
+                request,
+                request.returnsEvents() ? ReadResponse.SMALL_BYTES : Integer.MAX_VALUE);
+    }
+
+    private ReadResponse ask(int node, ReadRequest request, int allowedBytes) throws IOException {
         if (node == NO_NODE) {
             return new ReadResponse.Unavailable("no node is known to have a replica");
         }
@@ -226,23 +284,26 @@ final class RemoteReadClient implements AutoCloseable {
                 return new ReadResponse.Unavailable("node " + node + " has too many pending reads");
             }
             try {
-                return sendAndWait(node, request);
+                return sendAndWait(node, request, allowedBytes);
             } finally {
                 permits.release();
             }
         } catch (InterruptedException _) {
-            Thread.currentThread().interrupt();
-            throw new InterruptedIOException("interrupted while reading from another node");
+            throw interrupted();
         }
     }
 
-    private ReadResponse sendAndWait(int node, ReadRequest request) throws InterruptedException {
+    private ReadResponse sendAndWait(int node, ReadRequest request, int allowedBytes)
+            throws InterruptedException {
         long number = lastNumber.incrementAndGet();
-        InFlightRequest asked = new InFlightRequest(node, new CompletableFuture<>());
+        InFlightRequest asked = new InFlightRequest(node, allowedBytes, new CompletableFuture<>());
         inFlight.put(number, asked);
         try {
             MessageWriter out = new MessageWriter(EXPECTED_BYTES);
             request.write(out.code(MessageKinds.READ).int64(number));
+            if (request.returnsEvents()) {
+                out.number(allowedBytes);
+            }
             if (closed || !sender.send(node, out.toBytes())) {
                 return new ReadResponse.Unavailable("node " + node + " is unavailable");
             }
@@ -258,10 +319,14 @@ final class RemoteReadClient implements AutoCloseable {
     }
 
     /** Handles a response whose type byte has already been read. */
-    void onResponse(int node, MessageReader in) {
+    void onResponse(int node, MessageReader in, int lengthBytes) {
         InFlightRequest asked = inFlight.get(in.int64());
         if (asked != null && asked.node == node) {
-            asked.answer.complete(ReadResponse.read(in));
+            // An older release ignores the limit, so its response is dropped and requested again.
+            asked.answer.complete(
+                    lengthBytes > asked.allowedBytes
+                            ? new ReadResponse.TooLarge(lengthBytes)
+                            : ReadResponse.read(in));
         }
     }
 

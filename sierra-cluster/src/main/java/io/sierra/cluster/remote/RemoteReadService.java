@@ -12,7 +12,6 @@ import io.sierra.protocol.reply.Failure;
 import io.sierra.storage.bucket.EraseStatus;
 import io.sierra.storage.internal.TrimTombstoneMetadata;
 import io.sierra.storage.read.EventReader;
-import io.sierra.storage.read.EventView;
 import io.sierra.storage.read.EventVisitor;
 import io.sierra.storage.read.ListIncompleteException;
 import io.sierra.storage.read.SharedThreads;
@@ -25,6 +24,7 @@ import java.util.concurrent.ArrayBlockingQueue;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.RejectedExecutionException;
+import java.util.concurrent.Semaphore;
 import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
@@ -59,6 +59,10 @@ final class RemoteReadService implements AutoCloseable {
     private final Sender sender;
     private final int partitionCount;
     private final ThreadPoolExecutor threads;
+
+    /** Large responses are built one at a time; the transport bounds those that await sending. */
+    private final Semaphore largeResponses = new Semaphore(1);
+
     private final ExecutorService archiveThreads =
             SharedThreads.newArchiveThreads(
                     Thread.ofPlatform().daemon().name("sierra-archive-remote-read-", 0).factory(),
@@ -125,8 +129,10 @@ final class RemoteReadService implements AutoCloseable {
 
     private void answer(int node, long number, MessageReader in) {
         ReadRequest request;
+        long allowedBytes;
         try {
             request = ReadRequest.read(in);
+            allowedBytes = in.hasMore() ? in.number() : Long.MAX_VALUE;
         } catch (RuntimeException e) {
             LOG.warn("cannot decode a read request from node {}: {}", node, e.toString());
             send(node, unavailable(number, e.toString()));
@@ -138,29 +144,27 @@ final class RemoteReadService implements AutoCloseable {
             answerLater(node, number, request);
             return;
         }
-        SharedThreads.run(() -> answer(node, number, request));
+        SharedThreads.run(() -> answer(node, number, request, allowedBytes));
     }
 
-    private void answer(int node, long number, ReadRequest request) {
-        MessageWriter out;
-        try {
-            out = buildResponse(request, number);
+    private void answer(int node, long number, ReadRequest request, long allowedBytes) {
+        MessageWriter found = begin(number).code(ReadResponse.FOUND);
+        try (EventPageWriter page = new EventPageWriter(found, allowedBytes, largeResponses)) {
+            send(node, buildResponse(request, number, found, page));
         } catch (SharedThreads.InArchiveException _) {
-            answerFromArchive(node, number, request);
-            return;
+            answerFromArchive(node, number, request, allowedBytes);
         } catch (IOException e) {
             LOG.warn("a read request from node {} failed: {}", node, e.toString());
-            out = unavailable(number, String.valueOf(e.getMessage()));
+            send(node, unavailable(number, String.valueOf(e.getMessage())));
         } catch (RuntimeException | Error e) {
             LOG.warn("a read request from node {} failed", node, e);
-            out = unavailable(number, e.toString());
+            send(node, unavailable(number, e.toString()));
         }
-        send(node, out);
     }
 
-    private void answerFromArchive(int node, long number, ReadRequest request) {
+    private void answerFromArchive(int node, long number, ReadRequest request, long allowedBytes) {
         try {
-            archiveThreads.execute(() -> answer(node, number, request));
+            archiveThreads.execute(() -> answer(node, number, request, allowedBytes));
         } catch (RejectedExecutionException _) {
             send(
                     node,
@@ -188,8 +192,8 @@ final class RemoteReadService implements AutoCloseable {
     /** Serves a request that does not require the local partitions to be caught up. */
     private MessageWriter answerAfterWaiting(ReadRequest request, long number) {
         MessageWriter out = begin(number).code(ReadResponse.FOUND);
-        try {
-            ReadResponse.endFound(out, executeRead(request, out));
+        try (EventPageWriter page = new EventPageWriter(out, Long.MAX_VALUE, largeResponses)) {
+            ReadResponse.endFound(out, executeRead(request, out, page));
             return out;
         } catch (IOException e) {
             return unavailable(number, String.valueOf(e.getMessage()));
@@ -214,13 +218,17 @@ final class RemoteReadService implements AutoCloseable {
         return out;
     }
 
-    private MessageWriter buildResponse(ReadRequest request, long number) throws IOException {
+    private MessageWriter buildResponse(
+            ReadRequest request, long number, MessageWriter out, EventPageWriter page)
+            throws IOException {
         String reason = unavailableReason(request);
         if (reason != null) {
             return unavailable(number, reason);
         }
-        MessageWriter out = begin(number).code(ReadResponse.FOUND);
-        ReadResponse.endFound(out, executeRead(request, out));
+        ReadResponse.endFound(out, executeRead(request, out, page));
+        if (page.refusedBytes() > 0) {
+            return begin(number).code(ReadResponse.TOO_LARGE).number(page.refusedBytes());
+        }
         // Check again: this read may have discovered corruption, and so be incomplete.
         reason = unavailableReason(request);
         return reason == null ? out : unavailable(number, reason);
@@ -240,7 +248,8 @@ final class RemoteReadService implements AutoCloseable {
         return null;
     }
 
-    private long executeRead(ReadRequest request, MessageWriter out) throws IOException {
+    private long executeRead(ReadRequest request, MessageWriter out, EventVisitor page)
+            throws IOException {
         return switch (request) {
             case ReadRequest.OldScanStream scan ->
                     asNumber(
@@ -251,7 +260,7 @@ final class RemoteReadService implements AutoCloseable {
                                     scan.last(),
                                     scan.count(),
                                     scan.part().end(),
-                                    page(out)));
+                                    page));
             case ReadRequest.OldScanPartition scan ->
                     asNumber(
                             store.scanPartition(
@@ -260,7 +269,7 @@ final class RemoteReadService implements AutoCloseable {
                                     scan.last(),
                                     scan.count(),
                                     scan.part().end(),
-                                    page(out)));
+                                    page));
             case ReadRequest.StreamEvents asked ->
                     store.scanStream(
                             asked.streamId(),
@@ -268,14 +277,14 @@ final class RemoteReadService implements AutoCloseable {
                             asked.range(),
                             asked.count(),
                             asked.part().end(),
-                            page(out));
+                            page);
             case ReadRequest.PartitionEvents asked ->
                     store.scanPartition(
                             asked.part().partitionId(),
                             asked.range(),
                             asked.count(),
                             asked.part().end(),
-                            page(out));
+                            page);
             case ReadRequest.LastVersion asked ->
                     store.streamVersion(asked.streamId(), asked.key(), asked.part().end());
             case ReadRequest.GenerationStart asked ->
@@ -293,7 +302,7 @@ final class RemoteReadService implements AutoCloseable {
                 ExpiredRangeCodec.write(store.expiredRange(part.partitionId(), first, end), out);
                 yield 0;
             }
-            case ReadRequest.FindEvent find -> asNumber(store.get(find.id(), page(out)));
+            case ReadRequest.FindEvent find -> asNumber(store.get(find.id(), page));
             case ReadRequest.FindStream find ->
                     asNumber(store.hasStream(find.streamId(), endsOf(find.parts())));
             case ReadRequest.ListStreams list -> listStreams(list, out);
@@ -354,13 +363,6 @@ final class RemoteReadService implements AutoCloseable {
 
     private static long asNumber(boolean value) {
         return value ? 1 : 0;
-    }
-
-    private static EventVisitor page(MessageWriter out) {
-        return (EventView event) -> {
-            EventPage.write(event, out);
-            return out.lengthBytes() < PAGE_BYTES;
-        };
     }
 
     /** Waits for running reads to finish, after which the store may be closed. */

@@ -37,7 +37,10 @@ public final class MessageWriter {
     }
 
     public byte[] toBytes() {
-        return Arrays.copyOf(buffer.array(), buffer.position());
+        // A full buffer can be shared, because any further write replaces it.
+        return buffer.hasRemaining()
+                ? Arrays.copyOf(buffer.array(), buffer.position())
+                : buffer.array();
     }
 
     /** Writes a one-byte type code. */

@@ -24,19 +24,23 @@ import io.sierra.storage.read.EventCounts;
 import io.sierra.storage.read.EventReader;
 import io.sierra.storage.read.PartitionUnreachableException;
 import io.sierra.storage.read.ScanRange;
+import io.sierra.storage.read.StoredBytes;
 import io.sierra.storage.read.StreamPage;
 import io.sierra.storage.read.StreamRange;
 import io.sierra.testing.IntegrationTest;
 import java.io.IOException;
+import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Random;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.FutureTask;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.LongStream;
 import org.assertj.core.api.ThrowableAssert.ThrowingCallable;
@@ -44,6 +48,8 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Tests remote reads by a node with an empty store from two nodes that have all events. */
 @IntegrationTest
@@ -51,6 +57,7 @@ final class RemotePartitionsTest {
     private static final int NODES = 3;
     private static final int EVENTS = 400;
     private static final int PAYLOAD_BYTES = 1_000;
+    private static final int LARGE_BYTES = 600_000;
     private static final StreamId STREAM = StreamId.of("s");
     private static final StoreOptions OPTIONS =
             StoreOptions.defaults().withPartitioning(4, 2).withSegmentSizeBytes(4 << 20);
@@ -64,6 +71,8 @@ final class RemotePartitionsTest {
     private final List<ReadRequest> sent = new CopyOnWriteArrayList<>();
     private int partitionId;
     private volatile boolean areOld;
+    private volatile boolean ignoreLimits;
+    private final AtomicInteger largeResponses = new AtomicInteger();
     private final List<EventId> ids = new ArrayList<>();
 
     @BeforeEach
@@ -106,7 +115,8 @@ final class RemotePartitionsTest {
                 store::failureOf,
                 store::eraseStatus,
                 (to, message) -> send(node, to, message),
-                Duration.ofMillis(200));
+                Duration.ofMillis(200),
+                new LargeResponseBudget(LARGE_BYTES * 3L / 2));
     }
 
     private boolean send(int from, int to, byte[] message) {
@@ -117,9 +127,18 @@ final class RemotePartitionsTest {
             questions.incrementAndGet();
             MessageReader in = new MessageReader(message);
             if (in.code() == MessageKinds.READ) {
-                var _ = in.int64();
-                sent.add(ReadRequest.read(in));
+                long number = in.int64();
+                ReadRequest request = ReadRequest.read(in);
+                sent.add(request);
+                if (ignoreLimits) {
+                    MessageWriter out = new MessageWriter(1).code(MessageKinds.READ).int64(number);
+                    request.write(out);
+                    nodes.get(to).onMessage(from, out.toBytes());
+                    return true;
+                }
             }
+        } else if (message.length > LARGE_BYTES) {
+            largeResponses.incrementAndGet();
         }
         nodes.get(to).onMessage(from, from > 0 && areOld ? unknownQuestion(message) : message);
         return true;
@@ -371,7 +390,10 @@ final class RemotePartitionsTest {
         asking.releases().onHello(1, new Release("0.0.7", 2));
         try (RemoteReadClient others =
                 new RemoteReadClient(
-                        asking.known(), asking.releases(), (node, _) -> !asked.add(node))) {
+                        asking.known(),
+                        asking.releases(),
+                        (node, _) -> !asked.add(node),
+                        LargeResponseBudget.ofHeap())) {
             assertThatThrownBy(() -> others.ask(question, Duration.ZERO))
                     .isInstanceOf(PartitionUnreachableException.class);
             assertThat(asked).containsOnly(2);
@@ -405,5 +427,81 @@ final class RemotePartitionsTest {
                         reader().streamVersion(STREAM, STREAM.defaultPartitionKey(), EVENTS + 1))
                 .isInstanceOf(PartitionUnreachableException.class)
                 .hasMessageContaining("has not caught up");
+    }
+
+    /** Appends two large events, of which the budget of the reading node holds one. */
+    private byte[] appendLargeEvents() throws IOException {
+        byte[] value = new byte[LARGE_BYTES];
+        new Random(1).nextBytes(value);
+        byte[] name = "E".getBytes(StandardCharsets.UTF_8);
+        for (int i = 0; i < 2; i++) {
+            NewEvent event =
+                    new NewEvent(
+                            STREAM,
+                            name,
+                            null,
+                            new ExpectedVersion.Any(),
+                            NewEvent.NOW,
+                            new byte[0],
+                            value);
+            AppendResult.Appended appended = (AppendResult.Appended) stores.getLast().append(event);
+            ids.add(appended.events().getFirst().id());
+        }
+        nodes.getFirst().onEnd(partitionId, EVENTS + 2);
+        return value;
+    }
+
+    /** Reads a large event on a new thread, as each client does, and retains its metadata. */
+    private StoredBytes keepLargeValue() throws Exception {
+        List<StoredBytes> kept = new ArrayList<>();
+        FutureTask<Boolean> read =
+                new FutureTask<>(() ->
+                        reader().withoutRetries()
+                                .get(ids.getLast(), event -> kept.add(event.keepMetadata())));
+        Thread.ofVirtual().start(read);
+        assertThat(read.get()).isTrue();
+        return kept.getFirst();
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void largeEvent_whileAnotherIsUnsent_isRefusedUntilThatIsReleased(boolean fromOlderRelease)
+            throws Exception {
+        ignoreLimits = fromOlderRelease;
+        byte[] value = appendLargeEvents();
+        try (StoredBytes _ = keepLargeValue()) {
+            assertThatThrownBy(this::keepLargeValue)
+                    .hasCauseInstanceOf(PartitionUnreachableException.class)
+                    .hasMessageContaining("may use 900000 bytes");
+            assertThat(reader().get(ids.getFirst(), _ -> true)).as("a small event").isTrue();
+        }
+        try (StoredBytes kept = keepLargeValue()) {
+            ByteBuffer copy = ByteBuffer.allocate(LARGE_BYTES - 1);
+            kept.copy(1, copy);
+            assertThat(copy.flip()).isEqualTo(ByteBuffer.wrap(value, 1, LARGE_BYTES - 1));
+        }
+        assertThat(largeResponses).hasValue(fromOlderRelease ? 5 : 2);
+    }
+
+    @Test
+    void scan_thatHoldsALargeEvent_mayLookAtTheNextOne() throws Exception {
+        var _ = appendLargeEvents();
+        List<StoredBytes> kept = new ArrayList<>();
+
+        var _ =
+                reader().scanPartition(
+                                partitionId,
+                                EVENTS,
+                                Long.MAX_VALUE,
+                                Long.MAX_VALUE,
+                                EVENTS + 2,
+                                event -> kept.add(event.keepPayload()));
+
+        assertThat(kept).hasSize(2);
+        assertThatThrownBy(() -> reader().withoutRetries().get(ids.getLast(), _ -> true))
+                .as("only one response may exceed the limit")
+                .isInstanceOf(PartitionUnreachableException.class);
+        kept.forEach(StoredBytes::close);
+        keepLargeValue().close();
     }
 }
