@@ -154,7 +154,8 @@ final class GroupPoll extends FeedReply {
         partitionIds.forEach(id -> ends[id] = cut[id]);
         boolean hasSuspects = partitionIds.stream().anyMatch(assignment::hasSuspects);
         PageLimit size = hasSuspects ? limit.withEvents(1) : limit;
-        return new FeedMerger(reader, filterOf(assignment), size, session)
+        // Retries for an unreachable partition would stall the member's other partitions.
+        return new FeedMerger(reader.withoutRetries(), filterOf(assignment), size, session)
                 .merge(assignment.start(ends.length), ends);
     }
 

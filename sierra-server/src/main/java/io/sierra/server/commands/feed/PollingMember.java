@@ -42,7 +42,7 @@ final class PollingMember extends TrackedMember implements NamedMember, PollerRe
     private final PollerRegistry registry;
     private final int partitionCount;
     private final long maxPageEvents;
-    private final ReadProblems readProblems = new ReadProblems();
+    private final ReadProblems readProblems = new ReadProblems(System::nanoTime);
 
     /** The token of the joining poll. Confined to the group's thread. */
     private @Nullable GroupToken inherited;

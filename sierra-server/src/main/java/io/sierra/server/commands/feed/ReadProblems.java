@@ -10,6 +10,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
+import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -22,6 +23,11 @@ final class ReadProblems {
     private record Problem(Failure failure, long atNanos) {}
 
     private final Map<Integer, Problem> problems = new ConcurrentHashMap<>();
+    private final LongSupplier nanoClock;
+
+    ReadProblems(LongSupplier nanoClock) {
+        this.nanoClock = nanoClock;
+    }
 
     /** Reads a page from one partition. */
     interface Probe {
@@ -37,7 +43,7 @@ final class ReadProblems {
     /** Like {@link #last}, but returns null once the partition is due for another read. */
     @Nullable Failure recent(int partitionId) {
         Problem problem = problems.get(partitionId);
-        return problem == null || System.nanoTime() - problem.atNanos() >= RETRY_NANOS
+        return problem == null || nanoClock.getAsLong() - problem.atNanos() >= RETRY_NANOS
                 ? null
                 : problem.failure();
     }
@@ -60,7 +66,9 @@ final class ReadProblems {
         if (found.isEmpty()) {
             throw cause;
         }
-        long now = System.nanoTime();
+        long now = nanoClock.getAsLong();
+        // All retries become due together. Otherwise, slow failures could take turns forever.
+        problems.replaceAll((_, known) -> new Problem(known.failure(), now));
         found.forEach((id, failure) -> problems.put(id, new Problem(failure, now)));
     }
 

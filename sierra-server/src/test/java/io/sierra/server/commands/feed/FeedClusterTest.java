@@ -3,6 +3,7 @@ package io.sierra.server.commands.feed;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.sierra.cluster.ClusterStatus;
 import io.sierra.protocol.internal.FeedToken;
 import io.sierra.server.commands.feed.FeedClient.Page;
 import io.sierra.server.testing.RealCluster;
@@ -10,7 +11,9 @@ import io.sierra.server.testing.RespReply;
 import io.sierra.testing.IntegrationTest;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.List;
+import java.util.Objects;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.Timeout.ThreadMode;
@@ -52,6 +55,55 @@ final class FeedClusterTest {
                     }
                 }
             }
+        }
+    }
+
+    @Test
+    @Timeout(value = 25, threadMode = ThreadMode.SEPARATE_THREAD)
+    void groupConsumer_continuesBesidePartitionsWithoutAReplica(@TempDir Path directory)
+            throws Exception {
+        try (RealCluster cluster = new RealCluster(directory, 3, 1)) {
+            cluster.startAll();
+            try (FeedClient client = new FeedClient(cluster.connect(0))) {
+                ClusterStatus status = awaitEvenSpread(cluster);
+                GroupConsumer.appendStreams(client, "order-", 40);
+                GroupConsumer consumer = new GroupConsumer("a");
+                consumer.poll(client, "COUNT", 1, "BLOCK", 10_000);
+                int groupPartition =
+                        (int)
+                                client.run("ESCAN", "$group-g", "-", "+")
+                                        .events()
+                                        .getFirst()
+                                        .get("partition_id")
+                                        .number();
+                int lost = status.partitions().get(groupPartition).leader() == 1 ? 2 : 1;
+                cluster.stop(lost);
+
+                Page page = consumer.poll(client, "BLOCK", 10_000);
+
+                assertThat(page.isCaughtUp()).isFalse();
+                assertThat(page.events())
+                        .isNotEmpty()
+                        .extracting(event ->
+                                status.partitions().get(event.get("partition_id").asInt()).leader())
+                        .doesNotContain(lost);
+            }
+        }
+    }
+
+    /** Waits until each of three nodes leads its share of the eight partitions. */
+    private static ClusterStatus awaitEvenSpread(RealCluster cluster) throws InterruptedException {
+        while (true) {
+            ClusterStatus status = Objects.requireNonNull(cluster.node(0).clusterStatus());
+            int[] led = new int[3];
+            status.partitions().stream()
+                    .filter(each -> each.leader() >= 0 && each.voters().size() == 1)
+                    .forEach(each -> led[each.leader()]++);
+            Arrays.sort(led);
+            if (Arrays.equals(led, new int[] {2, 3, 3})) {
+                return status;
+            }
+            Thread.sleep(5);
         }
     }
 
