@@ -28,15 +28,15 @@ record EventHeader(
 
     /** Returns the header of an event that the page does not deliver. */
     static EventHeader of(EventView event) {
-        return of(event, /* isSelected= */ false, /* extraBytes= */ 0);
+        return create(event, /* isSelected= */ false, /* extraBytes= */ 0);
     }
 
     /** Returns the header of an event that the page delivers if it has room. */
     static EventHeader ofSelected(EventView event, PageLimit limit) {
-        return of(event, /* isSelected= */ true, limit.escapeBytesOf(event));
+        return create(event, /* isSelected= */ true, limit.escapeBytesOf(event));
     }
 
-    private static EventHeader of(EventView event, boolean isSelected, long extraBytes) {
+    private static EventHeader create(EventView event, boolean isSelected, long extraBytes) {
         return new EventHeader(
                 event.partitionSequence(),
                 event.timestampNanos(),
