@@ -75,6 +75,21 @@ class StreamCheckpointStoreTest {
     }
 
     @Test
+    void bufferedCheckpoint_doesNotOverwriteLaterCheckpointOfAnotherInstance() throws Exception {
+        store.transact(changes -> {
+            changes.begin(7);
+            return true;
+        });
+        StreamCheckpointStore other =
+                new StreamCheckpointStore(client.checkpointStreams(), name, Long.MAX_VALUE);
+        assertThat(other.<Boolean>transact(changes -> changes.move(7, 0, 3))).isTrue();
+        move(0, 5);
+        store.flush();
+        other.flush();
+        assertThat(other.transact(CheckpointStore.Operations::positions)).containsEntry(7, 5L);
+    }
+
+    @Test
     void parkedReason_omitsExceptionMessages() throws Exception {
         List<String> reasons =
                 List.of(

@@ -280,7 +280,9 @@ public final class Processor<E> {
      * sierra_positions}, {@code sierra_selections} and {@code sierra_parked} if they are missing.
      */
     public Subscription intoSql(DataSource database, SqlHandler<E> handler) {
-        return intoSql(new SqlCheckpointStore(database, timeLimit, name).withTables(), handler);
+        return intoSql(
+                new SqlCheckpointStore(database, timeLimit, name).prepare(client.pollOf(database)),
+                handler);
     }
 
     /**
@@ -288,7 +290,10 @@ public final class Processor<E> {
      * which may abort a transaction after the {@link #timeLimit}.
      */
     public Subscription intoSql(Transactions transactions, SqlHandler<E> handler) {
-        return intoSql(new SqlCheckpointStore(transactions, timeLimit, name).withTables(), handler);
+        return intoSql(
+                new SqlCheckpointStore(transactions, timeLimit, name)
+                        .prepare(client.pollOf(transactions)),
+                handler);
     }
 
     private Subscription intoSql(SqlCheckpointStore store, SqlHandler<E> handler) {
@@ -356,7 +361,10 @@ public final class Processor<E> {
      * @param positions the database for checkpoints, with the same tables as for {@code intoSql}
      */
     public Subscription forEach(DataSource positions, EventHandler<E> handler) {
-        return forEach(new SqlCheckpointStore(positions, timeLimit, name).withTables(), handler);
+        return forEach(
+                new SqlCheckpointStore(positions, timeLimit, name)
+                        .prepare(client.pollOf(positions)),
+                handler);
     }
 
     /**
@@ -424,6 +432,7 @@ public final class Processor<E> {
                                 ? share
                                 : new LeasePartitionAssignor(
                                                 leases,
+                                                client.pollOf(leases),
                                                 timeLimit,
                                                 name,
                                                 dispatcher::partitions,

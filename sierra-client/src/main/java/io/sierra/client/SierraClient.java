@@ -11,6 +11,7 @@ import io.sierra.client.internal.projection.StreamCheckpointStore;
 import io.sierra.client.internal.request.AppendRequest;
 import io.sierra.client.internal.request.StreamEraser;
 import io.sierra.client.internal.request.StreamTrimmer;
+import io.sierra.client.internal.sql.SharedPoll;
 import io.sierra.client.internal.subscription.ClientContext;
 import io.sierra.client.internal.subscription.SubscriptionTask;
 import io.sierra.client.resp.RespConnection;
@@ -26,6 +27,7 @@ import java.util.Arrays;
 import java.util.Collections;
 import java.util.List;
 import java.util.Locale;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
@@ -74,6 +76,9 @@ public final class SierraClient implements AutoCloseable {
     private final ClientContext context;
     private final RetryingDispatcher dispatcher;
     private final Runnable onClose;
+
+    /** The poll that the processors share, for each {@code DataSource} or {@link Transactions}. */
+    private final Map<Object, SharedPoll> polls = new ConcurrentHashMap<>();
 
     private SierraClient(
             List<NodeAddress> nodes,
@@ -273,6 +278,10 @@ public final class SierraClient implements AutoCloseable {
      */
     public Optional<DivergedException> divergence() {
         return context.divergences().values().stream().findAny();
+    }
+
+    SharedPoll pollOf(Object database) {
+        return polls.computeIfAbsent(database, unused -> new SharedPoll());
     }
 
     ClientContext context() {

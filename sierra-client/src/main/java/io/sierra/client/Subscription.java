@@ -35,10 +35,11 @@ public abstract class Subscription implements AutoCloseable {
 
     /**
      * Waits until the last event of an append has been handled or filtered out. For a {@link
-     * Processor}, any instance may handle the event, and a parked event counts as handled.
+     * Processor}, any instance may handle the event. An event that has expired counts as handled.
      *
-     * @return false if the wait timed out or was interrupted, if the subscription ended first, or
-     *     if the store has {@linkplain DivergedException diverged} from the subscription
+     * @return false if the wait timed out or was interrupted, if the subscription ended first, if
+     *     the stream is {@linkplain ParkedEvents parked} at or before the event, or if the store
+     *     has {@linkplain DivergedException diverged} from the subscription
      */
     public abstract boolean awaitPast(Appended appended, Duration timeout);
 

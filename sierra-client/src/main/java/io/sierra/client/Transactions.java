@@ -7,6 +7,8 @@ import java.util.concurrent.Executor;
 /**
  * Lets a framework manage the database transactions of a {@link Processor}, so that JPA and other
  * libraries can take part in them. The processor decides when to start and retry a transaction.
+ *
+ * <p>Processors with equal {@code Transactions} poll their checkpoints in one shared transaction.
  */
 @FunctionalInterface
 public interface Transactions {

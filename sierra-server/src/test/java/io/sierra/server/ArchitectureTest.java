@@ -53,7 +53,7 @@ final class ArchitectureTest {
     private static final Map<String, Integer> MAX_LOCKS =
             Map.of(
                     "sierra-client",
-                    38,
+                    41,
                     "sierra-storage",
                     168,
                     "sierra-cluster",

@@ -3,6 +3,7 @@ package io.sierra.spring;
 import io.sierra.client.Transactions;
 import java.time.Duration;
 import javax.sql.DataSource;
+import org.jspecify.annotations.Nullable;
 import org.springframework.jdbc.datasource.DataSourceUtils;
 import org.springframework.transaction.PlatformTransactionManager;
 import org.springframework.transaction.TransactionDefinition;
@@ -54,6 +55,19 @@ public final class SpringTransactions implements Transactions {
         return !(manager instanceof ResourceTransactionManager
                 && manager instanceof AbstractPlatformTransactionManager local
                 && local.getDefaultTimeout() == TransactionDefinition.TIMEOUT_DEFAULT);
+    }
+
+    /** Processors with equal transactions poll their checkpoints in one transaction. */
+    @Override
+    public boolean equals(@Nullable Object other) {
+        return other instanceof SpringTransactions same
+                && database.equals(same.database)
+                && manager.equals(same.manager);
+    }
+
+    @Override
+    public int hashCode() {
+        return database.hashCode();
     }
 
     private static void afterEnd(Runnable task) {

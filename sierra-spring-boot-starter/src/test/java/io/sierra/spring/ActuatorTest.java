@@ -112,7 +112,8 @@ class ActuatorTest {
                 "order-客户",
                 ExpectedVersion.empty(),
                 List.of(new Placed("c", 1), new Placed("c", 2)));
-        assertThat(processors.awaitPast("picky", "order-客户", TIMEOUT)).isTrue();
+        assertThat(processors.awaitPast("picky", "order-客户", TIMEOUT)).isFalse();
+        await().atMost(TIMEOUT).until(() -> processors.parked("picky").list().size() == 2);
         assertThat(get("/actuator/sierra"))
                 .contains("\"parkedCount\":2", "\"stream\":\"order-客户\"", "too little");
         assertThat(send("POST", "/actuator/sierra/picky", "{\"stream\":\"other\"}").statusCode())

@@ -207,7 +207,7 @@ abstract class AbstractDatabaseFaultsTest {
                                 }
                             }
                         })) {
-            awaitPast(running, stored);
+            ProcessorTest.awaitHandledOrParked(running, stored);
         }
         int parked = customers.parked(database).list().size();
         assertThat(parked).isEqualTo(kind.equals("PostgreSQL") ? CUSTOMERS : 0);
@@ -452,7 +452,7 @@ abstract class AbstractDatabaseFaultsTest {
                             isHandling.countDown();
                             TimeUnit.MILLISECONDS.sleep(300);
                         })) {
-            awaitPast(running, placeOne());
+            assertThat(running.awaitPast(placeOne().getFirst(), TIMEOUT)).isFalse();
             parked.retry("a");
             ProcessorTest.await(() -> parked.list().getFirst().reason() != null);
             assertThat(parked.list().getFirst().reason())

@@ -298,7 +298,7 @@ class ClientErasureTest {
         append(2);
         Appended last = orders.append(stream, ExpectedVersion.any(), PAID);
         Subscription running = mails.forEach(send);
-        assertThat(running.awaitPast(last, TIMEOUT)).isTrue();
+        ProcessorTest.awaitHandledOrParked(running, List.of(last));
         running.close();
         running.join();
         assertThat(mails.parked().list()).hasSize(1);

@@ -336,6 +336,14 @@ class ClientManualTest {
 
             MeterRegistry registry = new SimpleMeterRegistry();
             new ProcessorMetrics(openOrders).bindTo(registry);
+            projection.rebuild(
+                    database,
+                    transaction -> {
+                        try (var delete = transaction.prepareStatement("DELETE FROM open_orders")) {
+                            delete.executeUpdate();
+                        }
+                    });
+            assertThat(openOrders.awaitPast(placed, Duration.ofSeconds(20))).isTrue();
             assertThat(registry.get("sierra.processor.parked").gauge().value()).isZero();
             reaction.close();
             reaction.join(); // before its folder is deleted

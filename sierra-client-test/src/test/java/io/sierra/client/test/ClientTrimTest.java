@@ -312,7 +312,7 @@ class ClientTrimTest {
                 };
         Appended last = append(2);
         Subscription running = mails.forEach(send);
-        assertThat(running.awaitPast(last, TIMEOUT)).isTrue();
+        ProcessorTest.awaitHandledOrParked(running, List.of(last));
         running.close();
         running.join();
         Recorded<RawEvent> state = raw.read(positions).backwards().iterator().next();

@@ -76,7 +76,7 @@ class FrameworkTransactionsTest {
                         (_, _) -> {
                             throw new ArithmeticException("no");
                         })) {
-            assertThat(running.awaitPast(paid, Duration.ofMinutes(1))).isTrue();
+            assertThat(running.awaitPast(paid, Duration.ofMinutes(1))).isFalse();
         }
         assertThat(processor.parked(database).list())
                 .singleElement()

@@ -229,7 +229,8 @@ class ProcessorTest {
                             }
                             count(transaction, events);
                         })) {
-            awaitPast(subscription, last);
+            awaitHandledOrParked(subscription, last);
+            assertThat(subscription.awaitPast(last.get(7), TIMEOUT)).isFalse();
             assertThat(totals()).containsEntry("order-7", 2).containsEntry("order-8", 4);
             ParkedEvents parked = totals.parked(database);
             assertThat(parked.list()).hasSize(3).allMatch(e -> e.stream().equals("order-7"));
@@ -287,7 +288,7 @@ class ProcessorTest {
                 append("good", 1);
                 return totals.parked(database).list().size() == STREAMS;
             });
-            awaitPast(subscription, stored);
+            awaitHandledOrParked(subscription, stored);
             assertThat(attempts).hasSize(STREAMS);
             assertThat(attempts.values()).allMatch(count -> count > 1); // each was retried
 
@@ -341,6 +342,15 @@ class ProcessorTest {
         subscription.close();
         subscription.join();
         assertThat(waiting.join(Duration.ofSeconds(5))).isTrue();
+    }
+
+    /** Waits until this instance has handled or parked the events. */
+    static void awaitHandledOrParked(Subscription subscription, List<Appended> appended) {
+        await(() ->
+                appended.stream()
+                        .allMatch(last ->
+                                subscription.positions().next().getOrDefault(last.partition(), 0L)
+                                        > last.lastSequence()));
     }
 
     static void await(Callable<Boolean> condition) {

@@ -170,7 +170,8 @@ class ReactionTest {
                     }
                     counts.add(event);
                 });
-        awaitPast(running, last);
+        ProcessorTest.awaitHandledOrParked(running, last);
+        assertThat(running.awaitPast(last.get(7), TIMEOUT)).isFalse();
         assertThat(parked().list()).hasSize(3).allMatch(e -> e.stream().equals("order-7"));
         assertThat(parked().list().getFirst().reason())
                 .isEqualTo(
@@ -215,7 +216,7 @@ class ReactionTest {
                     }
                     counts.add(event);
                 });
-        awaitPast(running, append(2));
+        ProcessorTest.awaitHandledOrParked(running, append(2));
         assertThat(counts.next).doesNotContainKey("order-7");
         parked().skipFirst("order-7");
         ProcessorTest.await(() -> parked().list().isEmpty());
@@ -233,7 +234,7 @@ class ReactionTest {
                     }
                     counts.add(event);
                 });
-        awaitPast(running, append(2));
+        ProcessorTest.awaitHandledOrParked(running, append(2));
         client.erase("order-7", 0, 0, CommandId.of("request"));
         parked().retry("order-7");
         ProcessorTest.await(() -> parked().list().isEmpty());

@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.micrometer.core.instrument.MeterRegistry;
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import io.sierra.client.Appended;
+import io.sierra.client.CommandId;
 import io.sierra.client.DivergedException;
 import io.sierra.client.ExpiredEventsException;
 import io.sierra.client.Processor;
@@ -27,6 +28,8 @@ import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.Semaphore;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Function;
 import java.util.stream.IntStream;
 import javax.sql.DataSource;
@@ -90,9 +93,13 @@ class ReplayTest {
     }
 
     private int rows() throws SQLException {
+        return number("SELECT COUNT(*) FROM seen");
+    }
+
+    private int number(String query) throws SQLException {
         try (Connection connection = database.getConnection();
                 Statement statement = connection.createStatement();
-                ResultSet row = statement.executeQuery("SELECT COUNT(*) FROM seen")) {
+                ResultSet row = statement.executeQuery(query)) {
             return row.next() ? row.getInt(1) : 0;
         }
     }
@@ -216,6 +223,85 @@ class ReplayTest {
         awaitPast(
                 selected.failOnExpiredEvents().intoSql(database, ReplayTest::insert),
                 List.of(append("order-1", PLACED)));
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void deletedCheckpoints_replayAllPartitions(boolean inTimeOrder) throws SQLException {
+        AtomicInteger events = new AtomicInteger();
+        Subscription running =
+                ordered(inTimeOrder)
+                        .intoSql(database, (_, batch) -> events.addAndGet(batch.size()));
+        awaitPast(running, place(8));
+        TestDatabases.run(database, "DELETE FROM sierra_positions");
+        awaitPast(running, place(1));
+        ProcessorTest.await(running::hasCaughtUp);
+        assertThat(events).hasValue(8 + 9);
+    }
+
+    @Test
+    void awaitPast_onOwnerAndStandby_isFalseForParkedEvent_andNeedsNoCheckpointForFilteredEvent()
+            throws SQLException {
+        Processor<OrderFixture.Event> shared =
+                processor.only(OrderFixture.Placed.class).inTimeOrder().shareBy(database);
+        AtomicBoolean isFixed = new AtomicBoolean();
+        Processor.SqlHandler<OrderFixture.Event> handler =
+                (transaction, events) -> {
+                    assertThat(isFixed).isTrue();
+                    insert(transaction, events);
+                };
+        List<Subscription> both =
+                List.of(shared.intoSql(database, handler), shared.intoSql(database, handler));
+        Appended parked = append("order-1", PLACED);
+        assertThat(both).noneMatch(running -> running.awaitPast(parked, TIMEOUT));
+        isFixed.set(true);
+        shared.parked(database).retry("order-1");
+        assertThat(both).allMatch(running -> running.awaitPast(parked, TIMEOUT));
+        assertThat(rows()).isOne();
+
+        Appended filtered = append("order-1", PAID);
+        assertThat(both).allMatch(running -> running.awaitPast(filtered, TIMEOUT));
+        ProcessorTest.await(() -> both.stream().allMatch(Subscription::hasCaughtUp));
+    }
+
+    @Test
+    void awaitPast_ofStreamSubscription_isTrueForDeletedEvent() {
+        Appended deleted = append("cart-1", PLACED);
+        client.trimAll("cart-1", CommandId.of("delete"));
+        awaitPast(orders.follow().stream("cart-1", 0).start(_ -> {}), List.of(deleted));
+    }
+
+    /**
+     * Counts transactions between lease renewals, so that the speed of the machine is irrelevant.
+     */
+    @Test
+    void idleProcessors_shareTransactions_andStoreNothingForFilteredEvents() throws Exception {
+        AtomicInteger transactions = new AtomicInteger();
+        DataSource counted = FaultyDatabase.before(database, transactions::incrementAndGet);
+        List<Subscription> all =
+                IntStream.range(0, 10)
+                        .mapToObj(i -> {
+                            Processor<OrderFixture.Event> idle =
+                                    orders.processor("idle" + i, 1)
+                                            .only(OrderFixture.Paid.class)
+                                            .shareBy(counted);
+                            return i % 2 == 0
+                                    ? idle.forEach(counted, _ -> {})
+                                    : idle.inTimeOrder().intoSql(counted, ReplayTest::insert);
+                        })
+                        .toList();
+        ProcessorTest.await(() -> all.stream().allMatch(Subscription::hasCaughtUp));
+        long beats = number("SELECT MIN(beats) FROM sierra_leases");
+        transactions.set(0);
+        List<Appended> filtered = place(16);
+        all.forEach(running -> awaitPast(running, filtered));
+        ProcessorTest.await(() -> number("SELECT MIN(beats) FROM sierra_leases") >= beats + 2);
+        assertThat(transactions).hasValueLessThan(3 * all.size());
+        assertThat(number("SELECT MAX(next_sequence) FROM sierra_positions")).isZero();
+
+        TestDatabases.run(
+                database, "INSERT INTO sierra_leases VALUES ('idle0-1~', 'older client', 0)");
+        ProcessorTest.await(() -> number("SELECT SUM(next_sequence) FROM sierra_positions") == 16);
     }
 
     @Test

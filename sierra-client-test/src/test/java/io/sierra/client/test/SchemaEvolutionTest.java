@@ -218,7 +218,7 @@ class SchemaEvolutionTest {
         Processor<OldEvent> old =
                 program(OldEvent.class).processor("mails", 1).retry(0, Duration.ZERO);
         Subscription before = old.forEach(folder, stored -> handled.add(stored.event()));
-        assertThat(before.awaitPast(last, TIMEOUT)).isTrue();
+        ProcessorTest.awaitHandledOrParked(before, List.of(last));
         before.close();
         before.join();
         assertThat(handled).isEmpty();

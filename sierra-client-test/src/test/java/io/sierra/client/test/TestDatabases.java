@@ -51,6 +51,12 @@ public final class TestDatabases {
                 run(database, "CREATE OR REPLACE DATABASE test");
                 yield database;
             }
+            case "PgBouncer" -> {
+                int port = ((PGSimpleDataSource) open("PostgreSQL")).getPortNumbers()[0];
+                PGSimpleDataSource database = new PGSimpleDataSource();
+                database.setURL(server("test-pgbouncer", Integer.toString(port)));
+                yield database;
+            }
             default -> throw new IllegalArgumentException(kind);
         };
     }
@@ -62,23 +68,25 @@ public final class TestDatabases {
         return database;
     }
 
-    private static synchronized String server(String script) throws IOException {
+    private static synchronized String server(String script, String... more) throws IOException {
         String url = SERVERS.get(script);
         if (url == null) {
-            url = start(script);
+            url = start(script, more);
             SERVERS.put(script, url);
         }
         assumeTrue(!url.isEmpty(), "SKIPPED: bin/" + script + " finds no database server");
         return url;
     }
 
-    private static String start(String script) throws IOException {
+    private static String start(String script, String... more) throws IOException {
         String folder = Files.createTempDirectory("sierra-" + script).toString();
         int port;
         try (ServerSocket free = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
             port = free.getLocalPort();
         }
-        Process process = run(script, "start", folder, Integer.toString(port));
+        Stream<String> arguments = Stream.of("start", folder, Integer.toString(port));
+        Process process =
+                run(script, Stream.concat(arguments, Stream.of(more)).toArray(String[]::new));
         String url = new String(process.getInputStream().readAllBytes(), UTF_8).strip();
         int code = process.onExit().join().exitValue();
         if (code != 0 && code != NOT_INSTALLED) {

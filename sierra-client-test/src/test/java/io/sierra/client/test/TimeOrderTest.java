@@ -206,7 +206,7 @@ class TimeOrderTest {
                                         }
                                     }
                                 })) {
-            awaitAll(running);
+            ProcessorTest.awaitHandledOrParked(running, appended);
             streams.removeIf("order-7"::equals);
             assertThat(seen()).isEqualTo(streams);
 

@@ -6,6 +6,7 @@ import io.sierra.client.resp.StoredEvent;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /** Stores the checkpoints, event selections and parked events of one processor. */
@@ -13,10 +14,44 @@ public interface CheckpointStore {
     /** Runs a transaction, whose changes are stored atomically unless it throws. */
     <T> T transact(Transaction<T> transaction) throws Exception;
 
+    /**
+     * Returns a recent summary of the stored state. The processor's thread calls this once a
+     * second.
+     */
+    default Summary poll() throws Exception {
+        return transact(Summary::of);
+    }
+
+    /** Returns true if storing a checkpoint is too costly for passing only filtered events. */
+    default boolean defersSkips() {
+        return false;
+    }
+
+    /**
+     * What a processor watches for changes.
+     *
+     * @param partitions the partitions that have checkpoints
+     * @param parked the number of parked events
+     */
+    record Summary(
+            SelectionRegistry selections,
+            Set<Integer> partitions,
+            int parked,
+            List<ParkedEvents.Entry> toRetry) {
+        static Summary of(Operations changes) throws Exception {
+            int parked = changes.countParked();
+            return new Summary(
+                    changes.selections(),
+                    changes.positions().keySet(),
+                    parked,
+                    parked == 0 ? List.of() : changes.toRetry());
+        }
+    }
+
     /** Records that an event was handled, which makes the next checkpoint worth storing. */
     default void onHandled(StoredEvent event) {}
 
-    /** Stores any buffered checkpoints. */
+    /** Stores any buffered checkpoints, and stops polling. */
     default void flush() throws Exception {}
 
     @FunctionalInterface

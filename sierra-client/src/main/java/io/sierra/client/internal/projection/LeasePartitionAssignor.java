@@ -1,5 +1,6 @@
 package io.sierra.client.internal.projection;
 
+import io.sierra.client.internal.sql.SharedPoll;
 import io.sierra.client.internal.sql.SqlDatabase;
 import java.sql.Connection;
 import java.sql.SQLException;
@@ -13,6 +14,7 @@ import java.util.TreeSet;
 import java.util.UUID;
 import java.util.concurrent.TimeUnit;
 import java.util.function.IntSupplier;
+import java.util.stream.Stream;
 import javax.sql.DataSource;
 
 /**
@@ -35,7 +37,10 @@ public final class LeasePartitionAssignor implements PartitionAssignor {
     private static final long LEASE_NANOS = TimeUnit.SECONDS.toNanos(5);
 
     /** How long other instances get to notice a rebalance and release their partitions. */
-    private static final long HANDOVER_NANOS = TimeUnit.SECONDS.toNanos(2);
+    private static final long HANDOVER_NANOS = TimeUnit.MILLISECONDS.toNanos(1_900);
+
+    /** Ends the id of an instance that does not need stored checkpoints after filtered events. */
+    private static final String CURRENT_CLIENT = "+";
 
     private final SqlDatabase database;
     private final LeaseGroup regular;
@@ -45,25 +50,30 @@ public final class LeasePartitionAssignor implements PartitionAssignor {
     private final String instance;
 
     private LeaseGroup joined;
+    private boolean mayHaveOlderClient;
     private List<String> instances;
     private long changedNanos = System.nanoTime() - HANDOVER_NANOS;
     private Set<Integer> own = Set.of();
 
     private record Heartbeat(long count, long nanos) {}
 
+    /** The live instances of both groups. */
+    private record Instances(List<String> regular, List<String> standby) {}
+
     public LeasePartitionAssignor(
             DataSource database,
+            SharedPoll poll,
             Duration timeLimit,
             String processor,
             IntSupplier partitions,
             boolean isUndivided) {
         this.isUndivided = isUndivided;
-        String id = UUID.randomUUID().toString();
+        String id = UUID.randomUUID().toString().substring(1) + CURRENT_CLIENT;
         this.instance = isUndivided ? "!" + id.substring(1) : id;
         this.instances = List.of(instance);
         this.database = new SqlDatabase(database, timeLimit, SqlDatabase.Table.SIERRA_LEASES);
-        this.regular = new LeaseGroup(processor);
-        this.standby = new LeaseGroup(processor + "~");
+        this.regular = new LeaseGroup(processor, poll);
+        this.standby = new LeaseGroup(processor + "~", poll);
         this.joined = regular;
         this.partitions = partitions;
     }
@@ -75,19 +85,19 @@ public final class LeasePartitionAssignor implements PartitionAssignor {
 
     @Override
     public Set<Integer> renew(boolean isSuperseded) throws Exception {
-        long now = System.nanoTime();
         LeaseGroup group = isSuperseded ? standby : regular;
-        List<String> running =
-                database.transact(connection -> {
-                    if (group != joined) {
-                        joined.delete(connection, instance);
-                    }
-                    group.beat(connection);
-                    List<String> members = group.running(connection, now);
-                    boolean standsBy = isSuperseded && !regular.running(connection, now).isEmpty();
-                    return standsBy ? List.of() : members;
-                });
-        joined = group;
+        if (group != joined) {
+            end();
+            joined = group;
+        }
+        Instances live = group.renewal.poll();
+        long now = System.nanoTime();
+        mayHaveOlderClient =
+                Stream.concat(live.regular().stream(), live.standby().stream())
+                        .anyMatch(other -> !other.endsWith(CURRENT_CLIENT));
+        boolean standsBy = isSuperseded && !live.regular().isEmpty();
+        List<String> members = isSuperseded ? live.standby() : live.regular();
+        List<String> running = standsBy ? List.of() : members;
         if (!running.equals(instances)) {
             instances = running;
             changedNanos = now;
@@ -105,8 +115,20 @@ public final class LeasePartitionAssignor implements PartitionAssignor {
         return part;
     }
 
+    private Instances renew(LeaseGroup group, Connection connection) throws SQLException {
+        long now = System.nanoTime();
+        group.beat(connection);
+        return new Instances(regular.running(connection, now), standby.running(connection, now));
+    }
+
+    @Override
+    public boolean mayHaveOlderClient() {
+        return mayHaveOlderClient;
+    }
+
     @Override
     public void end() throws Exception {
+        joined.renewal.leave();
         database.transact(connection -> {
             joined.delete(connection, instance);
             return true;
@@ -120,8 +142,11 @@ public final class LeasePartitionAssignor implements PartitionAssignor {
         /** The last counter value of each instance, and when it was first seen. */
         private final Map<String, Heartbeat> beats = new HashMap<>();
 
-        private LeaseGroup(String processor) {
+        private final SharedPoll.Member<Instances> renewal;
+
+        private LeaseGroup(String processor, SharedPoll poll) {
             this.processor = processor;
+            this.renewal = poll.member(database, connection -> renew(this, connection));
         }
 
         private void beat(Connection connection) throws SQLException {

@@ -32,7 +32,7 @@ final class PartitionQueue {
     /**
      * The number of filtered events that justifies a checkpoint, because a restart rereads them.
      */
-    private static final long MAX_UNSTORED_SKIPS = 100_000;
+    private static final long MAX_UNSTORED_SKIPS = 10_000;
 
     final int partition;
 

@@ -182,7 +182,7 @@ public final class ProcessorRunner extends SubscriptionTask {
         try {
             do {
                 tick();
-            } while (!closing.await(TICK_MILLIS, TimeUnit.MILLISECONDS));
+            } while (!closing.await(nanosToNextTick(), TimeUnit.NANOSECONDS));
         } catch (RuntimeException | Error e) {
             LOG.log(Level.ERROR, name() + " has stopped because of an error", e);
             failure = CauseChain.unchecked(e);
@@ -203,19 +203,33 @@ public final class ProcessorRunner extends SubscriptionTask {
         }
     }
 
+    /** All processors tick at the same time, so that they can share a database transaction. */
+    private static long nanosToNextTick() {
+        long period = TimeUnit.MILLISECONDS.toNanos(TICK_MILLIS);
+        return period - Math.floorMod(System.nanoTime(), period);
+    }
+
     private void tick() {
         SubscriptionRunner current = view.runner();
         if (current != null && current.hasEnded()) {
             current.join(); // rethrows the subscription's failure
         }
         try {
-            if (!renewSelections()) {
+            if (!isAllowed() && !renewSelections()) {
                 return;
+            }
+            CheckpointStore.Summary stored = worker.poll();
+            if (!stored.selections().equals(view.selections()) && !renewSelections()) {
+                return;
+            }
+            if (!stored.partitions().containsAll(partitions.keySet())) {
+                startOverIfDeleted();
             }
             if (renewPartitions()) {
                 subscribe();
             }
-            worker.onTick(partitions, parked -> view = view.withParked(parked));
+            view = view.withParked(stored.parked());
+            worker.onTick(partitions, stored.toRetry(), share.mayHaveOlderClient());
             failedTicks = 0;
             view = view.withBlockedReason("");
             renewCaughtUp();
@@ -242,9 +256,7 @@ public final class ProcessorRunner extends SubscriptionTask {
             SelectionRegistry present;
             try {
                 present = registration.renew();
-                if (view.selections().equals(SelectionRegistry.NONE)) {
-                    registration.createStart();
-                }
+                registration.createStart();
             } finally {
                 firstAttempt.countDown();
             }
@@ -278,6 +290,19 @@ public final class ProcessorRunner extends SubscriptionTask {
                     name());
         }
         view = view.withSelections(present);
+    }
+
+    /** Reopens all partitions, as a restart would, if checkpoints have been deleted. */
+    private void startOverIfDeleted() throws Exception {
+        if (!worker.positions().keySet().containsAll(partitions.keySet())) {
+            registration.createStart();
+            LOG.log(
+                    Level.WARNING,
+                    "{0} is starting over, because its checkpoints were deleted",
+                    name());
+            startOver();
+            release(Set.copyOf(partitions.keySet()), HANDOVER_MILLIS, /* saves= */ true);
+        }
     }
 
     /** Forgets the progress, because all events are replayed. */
@@ -540,23 +565,30 @@ public final class ProcessorRunner extends SubscriptionTask {
     @Override
     public boolean awaitPast(Appended appended, Duration timeout) {
         long start = System.nanoTime();
-        Checkpoint done = handledIn(appended.partition());
-        while (done.position() <= appended.lastSequence()) {
-            boolean isOver = System.nanoTime() - start > timeout.toNanos();
-            if (isOver || closing.getCount() == 0 || !awaitProgress(appended)) {
+        EventWait wait = new EventWait(worker, appended);
+        while (true) {
+            EventWait.Result result =
+                    isAllowed()
+                            ? wait.check(partitions.get(appended.partition()), view.selections())
+                            : EventWait.Result.WAITING;
+            long leftNanos = timeout.toNanos() - (System.nanoTime() - start);
+            if (result != EventWait.Result.WAITING) {
+                return result == EventWait.Result.HANDLED
+                        && verifier.isInStore(appended.partition(), wait.checkpoint(), leftNanos);
+            }
+            if (leftNanos < 0 || closing.getCount() == 0 || !awaitProgress(appended)) {
                 return false;
             }
-            done = handledIn(appended.partition());
         }
-        return verifier.isInStore(
-                appended.partition(), done, timeout.toNanos() - (System.nanoTime() - start));
     }
 
     /** Waits for progress or for one polling interval. Returns false if interrupted. */
     private boolean awaitProgress(Appended appended) {
         PartitionQueue queue = partitions.get(appended.partition());
         try {
-            if (queue != null && isAllowed()) {
+            if (queue != null
+                    && isAllowed()
+                    && queue.handledPosition() <= appended.lastSequence()) {
                 queue.awaitPast(
                         appended.lastSequence(), TimeUnit.MILLISECONDS.toNanos(POLL_MILLIS));
             } else {
@@ -569,22 +601,10 @@ public final class ProcessorRunner extends SubscriptionTask {
         }
     }
 
+    /** Returns false while any event may turn out to be a missed event, or to need a replay. */
     private boolean isAllowed() {
         PublishedState seen = view;
         return seen.selections().allows(registration.own) && seen.resets() == resets.get();
-    }
-
-    /** Returns a checkpoint before which some instance has handled all events. */
-    private Checkpoint handledIn(int partition) {
-        if (!isAllowed()) {
-            return Checkpoint.START; // any event may turn out to be a missed event
-        }
-        PartitionQueue queue = partitions.get(partition);
-        try {
-            return queue == null ? worker.checkpoint(partition) : queue.handledCheckpoint();
-        } catch (Exception e) {
-            return Checkpoint.START;
-        }
     }
 
     public String name() {

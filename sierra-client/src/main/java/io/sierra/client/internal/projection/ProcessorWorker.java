@@ -23,12 +23,16 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.atomic.AtomicReference;
-import java.util.function.IntConsumer;
+import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /** Handles a processor's events, stores its checkpoints, and retries or parks failed events. */
 public abstract class ProcessorWorker<E> {
     private static final System.Logger LOG = System.getLogger("io.sierra.client");
+
+    /** The streams that a scan returns, although a subscription or a feed may omit them. */
+    private static final Pattern INTERNAL_STREAMS =
+            Pattern.compile("\\$(users|retention|(group|processor|pending)-.*)");
 
     final KeyedExecutor executor;
     private final CheckpointStore store;
@@ -205,13 +209,16 @@ public abstract class ProcessorWorker<E> {
 
     /** Reloads a checkpoint that another instance or an operator has changed. */
     void reopen(PartitionQueue queue) throws Exception {
-        Checkpoint position =
+        Optional<Checkpoint> position =
                 store.transact(changes -> {
                     Checkpoint stored = readCheckpoint(changes, queue.partition);
                     readParked(changes, Map.of(queue.partition, queue));
-                    return stored;
+                    boolean isDeleted =
+                            stored.position() == 0
+                                    && !changes.positions().containsKey(queue.partition);
+                    return isDeleted ? Optional.<Checkpoint>empty() : Optional.of(stored);
                 });
-        queue.moveTo(position);
+        position.ifPresentOrElse(queue::moveTo, queue::close); // the next tick starts over
     }
 
     /**
@@ -377,20 +384,22 @@ public abstract class ProcessorWorker<E> {
     /**
      * Stores checkpoints and retries parked events. Called about once a second.
      *
-     * @param onParked receives the number of parked events across all instances
+     * @param toRetry the parked events that are marked for retry
+     * @param storesSkips true to store a checkpoint even if it passes only filtered events
      */
-    void onTick(Map<Integer, PartitionQueue> partitions, IntConsumer onParked) throws Exception {
+    void onTick(
+            Map<Integer, PartitionQueue> partitions,
+            List<ParkedEvents.Entry> toRetry,
+            boolean storesSkips) {
+        boolean defersSkips = store.defersSkips() && !storesSkips;
         for (PartitionQueue queue : partitions.values()) {
-            if (!queue.handledCheckpoint().equals(queue.storedCheckpoint())
-                    || queue.unsupported() != null) {
+            boolean isDue =
+                    !queue.handledCheckpoint().equals(queue.storedCheckpoint())
+                            && !(defersSkips && queue.hasOnlySkipped());
+            if (isDue || queue.unsupported() != null) {
                 executor.addIfIdle(queue.partition, () -> saveIfOpen(queue));
             }
         }
-        List<ParkedEvents.Entry> toRetry =
-                store.transact(changes -> {
-                    onParked.accept(changes.countParked());
-                    return changes.toRetry();
-                });
         if (toRetry.stream().noneMatch(entry -> partitions.containsKey(entry.partition()))) {
             retryBlockedReason.set("");
         }
@@ -402,6 +411,15 @@ public abstract class ProcessorWorker<E> {
                         () -> retry(queue, entry.stream()));
             }
         }
+    }
+
+    CheckpointStore.Summary poll() throws Exception {
+        return store.poll();
+    }
+
+    /** Returns the first parked event of a stream. */
+    Optional<ParkedEvents.Entry> firstParked(int partition, String stream) throws Exception {
+        return store.transact(changes -> changes.firstOf(partition, stream));
     }
 
     /** Flushes buffered checkpoints at shutdown. */
@@ -523,7 +541,14 @@ public abstract class ProcessorWorker<E> {
                         start,
                         end,
                         selections.names(),
-                        event -> !selections.select(event));
+                        event -> !isDelivered(event, selections));
+    }
+
+    private static boolean isDelivered(StoredEvent event, SelectionRegistry selections) {
+        return selections.select(event)
+                && !event.isErased()
+                && (selections.prefix().startsWith("$")
+                        || !INTERNAL_STREAMS.matcher(event.stream()).matches());
     }
 
     long position(int partition) throws Exception {

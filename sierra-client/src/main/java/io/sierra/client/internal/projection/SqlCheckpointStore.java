@@ -5,6 +5,7 @@ import io.sierra.client.Recorded;
 import io.sierra.client.Transactions;
 import io.sierra.client.internal.history.Checkpoint;
 import io.sierra.client.internal.sql.AdaptiveTimeout;
+import io.sierra.client.internal.sql.SharedPoll;
 import io.sierra.client.internal.sql.SqlDatabase;
 import io.sierra.client.internal.sql.SqlDatabase.Table;
 import io.sierra.client.internal.sql.SqlDialect;
@@ -34,23 +35,49 @@ public final class SqlCheckpointStore implements CheckpointStore {
 
     private final SqlDatabase database;
     private final String processor;
+    private final SharedPoll.Member<Summary> summaries;
 
     public SqlCheckpointStore(DataSource database, Duration timeLimit, String processor) {
-        this(new SqlDatabase(database, timeLimit, TABLES), processor);
+        this(new SqlDatabase(database, timeLimit, TABLES), processor, new SharedPoll());
     }
 
     public SqlCheckpointStore(Transactions transactions, Duration timeLimit, String processor) {
-        this(new SqlDatabase(transactions, timeLimit, TABLES), processor);
+        this(new SqlDatabase(transactions, timeLimit, TABLES), processor, new SharedPoll());
     }
 
-    private SqlCheckpointStore(SqlDatabase database, String processor) {
+    private SqlCheckpointStore(SqlDatabase database, String processor, SharedPoll poll) {
         this.database = database;
         this.processor = processor;
+        this.summaries =
+                poll.member(
+                        database,
+                        connection ->
+                                Summary.of(
+                                        new SqlOperations(
+                                                connection,
+                                                database.dialect(connection),
+                                                processor)));
     }
 
-    public SqlCheckpointStore withTables() {
+    /** Creates missing tables, and returns a store that takes part in the shared poll. */
+    public SqlCheckpointStore prepare(SharedPoll poll) {
         database.prepare();
-        return this;
+        return new SqlCheckpointStore(database, processor, poll);
+    }
+
+    @Override
+    public Summary poll() throws Exception {
+        return summaries.poll();
+    }
+
+    @Override
+    public boolean defersSkips() {
+        return true;
+    }
+
+    @Override
+    public void flush() {
+        summaries.leave();
     }
 
     /** A transaction with access to both the JDBC connection and the processor's tables. */
@@ -300,7 +327,7 @@ public final class SqlCheckpointStore implements CheckpointStore {
             return SqlDatabase.update(
                             connection,
                             "UPDATE sierra_positions SET next_sequence = 0 WHERE processor = ? AND"
-                                + " next_sequence <> 0",
+                                    + " next_sequence <> 0",
                             processor)
                     > 0;
         }

@@ -172,9 +172,19 @@ public final class StreamCheckpointStore implements CheckpointStore {
             }
             version = last.get(0).version();
             storedPositions = new CheckpointProperties(properties).positions();
+            storedPositions.forEach(this::dropIfOvertaken);
         }
         properties.putAll(unsaved);
         readNanos = System.nanoTime();
+    }
+
+    /** Discards a buffered checkpoint that another instance has passed. */
+    private void dropIfOvertaken(int partition, long stored) {
+        String buffered = unsaved.get(CheckpointProperties.POSITION + partition);
+        if (buffered != null && Long.parseLong(buffered) < stored) {
+            unsaved.remove(CheckpointProperties.POSITION + partition);
+            unsaved.remove(CheckpointProperties.ANCHOR + partition);
+        }
     }
 
     private void save(Properties next) throws Exception {

@@ -1,6 +1,8 @@
 package io.sierra.client.internal.subscription;
 
+import io.sierra.client.Appended;
 import io.sierra.client.Positions;
+import io.sierra.client.internal.Published;
 import io.sierra.client.internal.history.AnchoredPositions;
 import io.sierra.client.internal.history.Checkpoint;
 import io.sierra.client.internal.request.AppendRequest;
@@ -15,7 +17,7 @@ import java.util.function.Consumer;
 
 /**
  * Delivers a subscription's events and tracks its checkpoints across connections. The
- * subscription's thread owns it; other threads may read the checkpoints of partitions.
+ * subscription's thread owns it; other threads may read the checkpoints.
  */
 final class SubscriptionCursor {
     final SubscriptionFilter scope;
@@ -30,7 +32,7 @@ final class SubscriptionCursor {
     private final Map<Integer, Checkpoint> partitions = new ConcurrentHashMap<>();
 
     /** The checkpoint by version, if the subscription is to a single stream. */
-    private Checkpoint stream;
+    @Published private volatile Checkpoint stream;
 
     SubscriptionCursor(SubscriptionFilter scope, Positions start, Consumer<StoredEvent> handler) {
         this.scope = scope;
@@ -54,6 +56,13 @@ final class SubscriptionCursor {
 
     Checkpoint at(ScanTarget log) {
         return log.isStream() ? stream : at(log.partition());
+    }
+
+    /** Returns true if the append is delivered or skipped. A stream's gaps have no sequences. */
+    boolean isPast(Appended appended) {
+        return at(appended.partition()).position() > appended.lastSequence()
+                || (appended.stream().equals(scope.stream())
+                        && stream.position() > appended.lastVersion());
     }
 
     Positions positions() {
@@ -88,6 +97,7 @@ final class SubscriptionCursor {
         Checkpoint later = at(log).max(checkpoint);
         if (log.isStream()) {
             stream = later;
+            waits.onMoved();
         } else if (!later.equals(at(log))) {
             advance(log.partition(), later);
         }

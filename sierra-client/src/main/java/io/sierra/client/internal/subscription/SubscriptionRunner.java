@@ -148,19 +148,15 @@ public final class SubscriptionRunner extends SubscriptionTask {
     public boolean awaitPast(Appended appended, Duration timeout) {
         long start = System.nanoTime();
         try {
-            cursor.waits.await(() -> isPast(appended) || end.isDone(), timeout.toNanos());
+            cursor.waits.await(() -> cursor.isPast(appended) || end.isDone(), timeout.toNanos());
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
         }
-        return isPast(appended)
+        return cursor.isPast(appended)
                 && verifier.isInStore(
                         appended.partition(),
                         cursor.at(appended.partition()),
                         timeout.toNanos() - (System.nanoTime() - start));
-    }
-
-    private boolean isPast(Appended appended) {
-        return cursor.at(appended.partition()).position() > appended.lastSequence();
     }
 
     @Override

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.sierra.client.ClientFixtures;
 import io.sierra.client.RawEvent;
+import io.sierra.client.Transaction;
 import io.sierra.client.internal.connection.NodeAddress;
 import io.sierra.client.internal.connection.NodeConnector;
 import io.sierra.client.internal.connection.RetryingDispatcher;
@@ -57,7 +58,7 @@ class ProcessorWorkerTest {
                     worker.open(Set.of(PARTITION), lines.selections(), new MemoryBudget());
             PartitionQueue queue = Objects.requireNonNull(queues.get(PARTITION));
             queue.skipTo(10);
-            worker.onTick(queues, parked -> {});
+            worker.onTick(queues, List.of(), /* storesSkips= */ true);
             taskIsStoring.get(1, TimeUnit.MINUTES);
             queue.skipTo(20);
             queue.close();

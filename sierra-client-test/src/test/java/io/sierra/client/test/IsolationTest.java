@@ -1,0 +1,119 @@
+package io.sierra.client.test;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
+
+import io.sierra.client.Appended;
+import io.sierra.client.Processor;
+import io.sierra.client.SierraClient;
+import io.sierra.client.Subscription;
+import io.sierra.client.TypedEvents;
+import io.sierra.protocol.version.ExpectedVersion;
+import io.sierra.testing.SystemTest;
+import java.io.IOException;
+import java.sql.Connection;
+import java.sql.ResultSet;
+import java.sql.SQLException;
+import java.sql.Statement;
+import java.time.Duration;
+import java.util.List;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.stream.IntStream;
+import javax.sql.DataSource;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
+
+/**
+ * Tests parallel transactions behind a connection pooler, and under MariaDB's snapshot isolation.
+ */
+@SystemTest
+class IsolationTest {
+    private static final int STREAMS = 200;
+
+    private final SierraClient client = TestStore.open(/* nodes= */ null);
+    private final TypedEvents<OrderFixture.Event> orders = client.store(OrderFixture.TYPES);
+    private final Processor<OrderFixture.Event> total =
+            orders.processor("total", 1).parallel(4).retry(0, Duration.ZERO);
+
+    @AfterEach
+    void close() {
+        client.close();
+    }
+
+    private static String query(Connection connection, String sql) throws SQLException {
+        try (Statement statement = connection.createStatement();
+                ResultSet row = statement.executeQuery(sql)) {
+            return row.next() ? row.getString(1) : "";
+        }
+    }
+
+    private static void setTotal(Connection transaction, String value) throws SQLException {
+        try (Statement statement = transaction.createStatement()) {
+            statement.execute("UPDATE total SET events = " + value);
+        }
+    }
+
+    private void assertCounts(
+            Processor<OrderFixture.Event> processor,
+            DataSource database,
+            Processor.SqlHandler<OrderFixture.Event> handler)
+            throws SQLException {
+        TestDatabases.run(database, "CREATE TABLE total (events INT)");
+        TestDatabases.run(database, "INSERT INTO total VALUES (0)");
+        List<Appended> stored =
+                IntStream.range(0, STREAMS)
+                        .mapToObj(i ->
+                                orders.append(
+                                        "order-" + i,
+                                        ExpectedVersion.any(),
+                                        new OrderFixture.Paid("cash")))
+                        .toList();
+        Subscription running = processor.intoSql(database, handler);
+        assertThat(stored).allMatch(one -> running.awaitPast(one, Duration.ofMinutes(1)));
+        running.close();
+        running.join();
+        try (Connection connection = database.getConnection()) {
+            assertThat(query(connection, "SELECT events FROM total"))
+                    .isEqualTo(Integer.toString(STREAMS));
+        }
+    }
+
+    @Test
+    void pgBouncer_runsEachTransactionAtItsLevel() throws IOException, SQLException {
+        Set<String> levels = ConcurrentHashMap.newKeySet();
+        assertCounts(
+                total.isolation(Connection.TRANSACTION_SERIALIZABLE),
+                TestDatabases.open("PgBouncer"),
+                (transaction, events) -> {
+                    levels.add(query(transaction, "SHOW transaction_isolation"));
+                    setTotal(
+                            transaction,
+                            query(transaction, "SELECT events FROM total") + " + " + events.size());
+                });
+        assertThat(levels).containsExactly("serializable");
+    }
+
+    @Test
+    void mariaDbSnapshotIsolation_conflictsAreRetried() throws IOException, SQLException {
+        DataSource database = TestDatabases.open("MariaDB");
+        String before;
+        try (Connection connection = database.getConnection()) {
+            before =
+                    query(
+                            connection,
+                            "SELECT variable_value FROM information_schema.global_variables WHERE"
+                                + " variable_name = 'innodb_snapshot_isolation'");
+        }
+        assumeTrue(!before.isEmpty(), "SKIPPED: this MariaDB has no snapshot isolation");
+        TestDatabases.run(database, "SET GLOBAL innodb_snapshot_isolation = ON");
+        try {
+            assertCounts(
+                    total,
+                    database,
+                    (transaction, events) -> setTotal(transaction, "events + " + events.size()));
+        } finally {
+            TestDatabases.run(database, "SET GLOBAL innodb_snapshot_isolation = " + before);
+        }
+    }
+}
