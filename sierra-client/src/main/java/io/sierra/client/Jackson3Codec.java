@@ -4,13 +4,18 @@ import com.fasterxml.jackson.annotation.JsonFormat;
 import io.sierra.client.internal.codec.RenamedFieldDetector;
 import java.sql.Timestamp;
 import java.time.Month;
+import java.time.OffsetDateTime;
+import java.time.ZonedDateTime;
 import java.util.Calendar;
 import java.util.Date;
 import java.util.HashMap;
+import java.util.HashSet;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Set;
 import java.util.stream.Collectors;
 import java.util.stream.StreamSupport;
 import tools.jackson.core.JacksonException;
@@ -22,6 +27,7 @@ import tools.jackson.databind.ObjectMapper;
 import tools.jackson.databind.ObjectReader;
 import tools.jackson.databind.ObjectWriter;
 import tools.jackson.databind.cfg.DateTimeFeature;
+import tools.jackson.databind.cfg.MapperBuilder;
 import tools.jackson.databind.exc.MismatchedInputException;
 import tools.jackson.databind.exc.UnrecognizedPropertyException;
 import tools.jackson.databind.json.JsonMapper;
@@ -49,14 +55,43 @@ public final class Jackson3Codec implements Codec {
      * addition, a primitive field that is missing in an older event is always read as 0.
      */
     public Jackson3Codec(ObjectMapper mapper) {
-        writer = mapper.writer();
+        ObjectMapper adapted = preservingValues(mapper);
+        writer = adapted.writer();
         reader =
-                mapper.reader()
+                adapted.reader()
                         .with(DeserializationFeature.USE_BIG_DECIMAL_FOR_FLOATS)
                         .without(DeserializationFeature.FAIL_ON_NULL_FOR_PRIMITIVES);
         lenientReader = reader.without(DeserializationFeature.FAIL_ON_UNKNOWN_PROPERTIES);
         completeReader =
                 lenientReader.with(DeserializationFeature.FAIL_ON_MISSING_CREATOR_PROPERTIES);
+    }
+
+    /** Returns a copy that keeps the zones of times and the order of sets. */
+    private static ObjectMapper preservingValues(ObjectMapper mapper) {
+        MapperBuilder<?, ?> builder;
+        try {
+            builder = mapper.rebuild();
+        } catch (UnsupportedOperationException e) {
+            return mapper; // a subclass that cannot be copied; an append checks for lost zones
+        }
+        builder.enable(DateTimeFeature.WRITE_DATES_WITH_ZONE_ID)
+                .disable(
+                        DateTimeFeature.WRITE_DATES_WITH_CONTEXT_TIME_ZONE,
+                        DateTimeFeature.ADJUST_DATES_TO_CONTEXT_TIME_ZONE);
+        JsonFormat.Value text = JsonFormat.Value.forShape(JsonFormat.Shape.STRING);
+        for (Class<?> type : List.of(ZonedDateTime.class, OffsetDateTime.class)) {
+            builder.withConfigOverride(
+                    type,
+                    override ->
+                            override.setFormat(JsonFormat.Value.merge(text, override.getFormat())));
+        }
+        if (mapper.readerFor(Set.class).readValue(mapper.createArrayNode()).getClass()
+                == HashSet.class) {
+            builder.addModule(
+                    new SimpleModule("ordered sets")
+                            .addAbstractTypeMapping(Set.class, LinkedHashSet.class));
+        }
+        return builder.build();
     }
 
     /**

@@ -1,5 +1,6 @@
 package io.sierra.client;
 
+import com.fasterxml.jackson.annotation.JsonFormat;
 import com.fasterxml.jackson.core.JsonProcessingException;
 import com.fasterxml.jackson.databind.DeserializationFeature;
 import com.fasterxml.jackson.databind.JsonMappingException;
@@ -8,15 +9,24 @@ import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import com.fasterxml.jackson.databind.ObjectReader;
 import com.fasterxml.jackson.databind.ObjectWriter;
+import com.fasterxml.jackson.databind.SerializationFeature;
+import com.fasterxml.jackson.databind.cfg.MutableConfigOverride;
 import com.fasterxml.jackson.databind.exc.MismatchedInputException;
 import com.fasterxml.jackson.databind.exc.UnrecognizedPropertyException;
+import com.fasterxml.jackson.databind.module.SimpleModule;
 import io.sierra.client.internal.codec.RenamedFieldDetector;
 import java.io.IOException;
 import java.io.UncheckedIOException;
+import java.time.OffsetDateTime;
+import java.time.ZonedDateTime;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.Iterator;
+import java.util.LinkedHashSet;
+import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Set;
 import java.util.stream.Collectors;
 import java.util.stream.StreamSupport;
 
@@ -35,17 +45,46 @@ public final class JacksonCodec implements Codec {
     private final ObjectReader completeReader;
 
     /**
-     * Creates a codec that uses {@code mapper} with two overrides: decimals in maps keep their
-     * exact value, and unknown fields are ignored. If a payload has both an unknown and a missing
-     * field, a field was probably renamed, so a mapper that fails on unknown fields still rejects
-     * it.
+     * Creates a codec that uses {@code mapper} with these overrides: times keep their zone and
+     * offset, sets keep their order, decimals in maps keep their exact value, and unknown fields
+     * are ignored. If a payload has both an unknown and a missing field, a field was probably
+     * renamed, so a mapper that fails on unknown fields still rejects it.
      */
     public JacksonCodec(ObjectMapper mapper) {
-        writer = mapper.writer();
-        reader = mapper.reader().with(DeserializationFeature.USE_BIG_DECIMAL_FOR_FLOATS);
+        ObjectMapper adapted = preservingValues(mapper);
+        writer =
+                adapted.writer()
+                        .with(SerializationFeature.WRITE_DATES_WITH_ZONE_ID)
+                        .without(SerializationFeature.WRITE_DATES_WITH_CONTEXT_TIME_ZONE);
+        reader =
+                adapted.reader()
+                        .with(DeserializationFeature.USE_BIG_DECIMAL_FOR_FLOATS)
+                        .without(DeserializationFeature.ADJUST_DATES_TO_CONTEXT_TIME_ZONE);
         lenientReader = reader.without(DeserializationFeature.FAIL_ON_UNKNOWN_PROPERTIES);
         completeReader =
                 lenientReader.with(DeserializationFeature.FAIL_ON_MISSING_CREATOR_PROPERTIES);
+    }
+
+    /** Returns a copy that writes times with a zone as text, and keeps the order of sets. */
+    private static ObjectMapper preservingValues(ObjectMapper mapper) {
+        ObjectMapper copy;
+        try {
+            copy = mapper.copy();
+        } catch (IllegalStateException e) {
+            return mapper; // a subclass that cannot be copied; an append checks for lost zones
+        }
+        JsonFormat.Value text = JsonFormat.Value.forShape(JsonFormat.Shape.STRING);
+        for (Class<?> type : List.of(ZonedDateTime.class, OffsetDateTime.class)) {
+            MutableConfigOverride override = copy.configOverride(type);
+            override.setFormat(JsonFormat.Value.merge(text, override.getFormat()));
+        }
+        if (mapper.copy().convertValue(mapper.createArrayNode(), Set.class).getClass()
+                == HashSet.class) {
+            copy.registerModule(
+                    new SimpleModule("ordered sets")
+                            .addAbstractTypeMapping(Set.class, LinkedHashSet.class));
+        }
+        return copy;
     }
 
     @Override

@@ -3,7 +3,11 @@ package io.sierra.client;
 import io.sierra.client.internal.Utf8;
 import io.sierra.client.internal.codec.LostFieldDetector;
 import io.sierra.client.internal.codec.MetadataJsonCodec;
+import io.sierra.client.internal.codec.ValueComparator;
 import io.sierra.client.resp.StoredEvent;
+import java.lang.System.Logger.Level;
+import java.time.OffsetDateTime;
+import java.time.ZonedDateTime;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.HashMap;
@@ -19,6 +23,8 @@ import org.jspecify.annotations.Nullable;
 
 /** Maps the classes of a sealed interface to event names, and upcasts old payloads. */
 final class SealedEventTypes<E> extends EventTypes<E> {
+    private static final System.Logger LOG = System.getLogger("io.sierra.client");
+
     /** Matches a version number. Other applications may store any text under the same key. */
     private static final Pattern NUMBER = Pattern.compile("\\d{1,9}");
 
@@ -33,6 +39,9 @@ final class SealedEventTypes<E> extends EventTypes<E> {
 
     /** Classes for which an event has survived a serialization round trip without losing fields. */
     private final Set<Class<?>> verifiedClasses = ConcurrentHashMap.newKeySet();
+
+    /** Classes for which a value that changes in a round trip has been logged. */
+    private final Set<Class<?>> reportedClasses = ConcurrentHashMap.newKeySet();
 
     private record SchemaVersion(Class<?> type, int version) {}
 
@@ -170,6 +179,9 @@ final class SealedEventTypes<E> extends EventTypes<E> {
                 requireNoLostField(payload, codec.encode(read));
                 verifiedClasses.add(type);
             }
+            if (!type.isRecord() || !event.equals(read)) {
+                checkValues(event, read);
+            }
             return payload;
         } catch (RuntimeException e) {
             throw new IllegalArgumentException(
@@ -177,6 +189,29 @@ final class SealedEventTypes<E> extends EventTypes<E> {
                             .formatted(nameOf(event), e.getMessage()),
                     e);
         }
+    }
+
+    /** Rejects a lost time zone. Only logs other changes, which a mapper may make on purpose. */
+    private void checkValues(Object event, Object read) {
+        String zoned = ValueComparator.difference(event, read, SealedEventTypes::losesZone);
+        if (zoned != null) {
+            throw new IllegalArgumentException("serialization loses the time zone of " + zoned);
+        }
+        if (!reportedClasses.contains(event.getClass())) {
+            String changed = ValueComparator.difference(event, read);
+            if (changed != null && reportedClasses.add(event.getClass())) {
+                LOG.log(Level.WARNING, "{0} does not read back as it was written", changed);
+            }
+        }
+    }
+
+    private static boolean losesZone(@Nullable Object value, @Nullable Object read) {
+        if (value instanceof ZonedDateTime time && read instanceof ZonedDateTime copy) {
+            return !time.getZone().normalized().equals(copy.getZone().normalized());
+        }
+        return value instanceof OffsetDateTime time
+                && read instanceof OffsetDateTime copy
+                && !time.getOffset().equals(copy.getOffset());
     }
 
     private void requireNoLostField(byte[] payload, byte[] afterReading) {

@@ -4,6 +4,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatIllegalArgumentException;
 
+import com.fasterxml.jackson.annotation.JsonFormat;
 import com.fasterxml.jackson.annotation.JsonProperty;
 import com.fasterxml.jackson.annotation.JsonTypeInfo;
 import com.fasterxml.jackson.databind.ObjectMapper;
@@ -28,17 +29,21 @@ import java.time.LocalDate;
 import java.time.LocalDateTime;
 import java.time.Month;
 import java.time.OffsetDateTime;
+import java.time.ZonedDateTime;
 import java.util.Currency;
 import java.util.Date;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.Set;
 import java.util.UUID;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
+import tools.jackson.databind.json.JsonMapper;
 
 /** Checks that an application can switch between Jackson 2 and 3 without affecting its events. */
 class JacksonCompatibilityTest {
@@ -176,6 +181,38 @@ class JacksonCompatibilityTest {
         assertThatIllegalArgumentException()
                 .isThrownBy(() -> read(codec, "{'item':'a','count':'x'}"))
                 .withMessageStartingWith("count: ");
+    }
+
+    @EventName("Booked")
+    record Booked(ZonedDateTime arrival, OffsetDateTime paid, Set<Integer> rooms) {}
+
+    @EventName("Formatted")
+    record Formatted(@JsonFormat(pattern = "yyyy-MM-dd'T'HH:mmXXX") ZonedDateTime arrival) {}
+
+    @Test
+    void zonesAndSetOrder_surviveEveryMapper_orTheEventIsRejected() {
+        ZonedDateTime arrival = ZonedDateTime.parse("2027-03-27T11:00+01:00[Europe/Berlin]");
+        Booked booked =
+                new Booked(
+                        arrival, arrival.toOffsetDateTime(), new LinkedHashSet<>(List.of(3, 1, 2)));
+        List<Codec> codecs =
+                List.of(
+                        JACKSON_3,
+                        new Jackson3Codec(new JsonMapper()),
+                        new JacksonCodec(new ObjectMapper().registerModule(new JavaTimeModule())));
+        for (Codec codec : codecs) {
+            Booked read = EventTypes.of(Booked.class, codec).storedAndRead(booked);
+            assertThat(read).isEqualTo(booked);
+            assertThat(read.rooms()).containsExactly(3, 1, 2);
+            byte[] old = "{\"arrival\":\"2027-03-27T11:00:00+01:00\"}".getBytes(UTF_8);
+            assertThat(codec.decode(old, Booked.class).arrival().toInstant())
+                    .isEqualTo(arrival.toInstant());
+        }
+        assertThatIllegalArgumentException()
+                .isThrownBy(() ->
+                        EventTypes.of(Formatted.class, JACKSON_3)
+                                .storedAndRead(new Formatted(arrival)))
+                .withMessageEndingWith("loses the time zone of Formatted.arrival");
     }
 
     private static Line read(Codec codec, String json) {

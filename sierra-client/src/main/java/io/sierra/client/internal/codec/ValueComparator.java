@@ -1,0 +1,163 @@
+package io.sierra.client.internal.codec;
+
+import java.lang.reflect.Field;
+import java.lang.reflect.Modifier;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.Comparator;
+import java.util.IdentityHashMap;
+import java.util.Iterator;
+import java.util.LinkedHashMap;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.SortedMap;
+import java.util.SortedSet;
+import java.util.function.BiPredicate;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Compares an object with its deserialized copy, field by field. The equals methods of application
+ * classes are not used, because they may be missing or compare only an id.
+ */
+public final class ValueComparator {
+    private final BiPredicate<@Nullable Object, @Nullable Object> isRelevant;
+    private final IdentityHashMap<Object, Object> compared = new IdentityHashMap<>();
+
+    private ValueComparator(BiPredicate<@Nullable Object, @Nullable Object> isRelevant) {
+        this.isRelevant = isRelevant;
+    }
+
+    /** Returns the path of a field that differs, such as {@code Room.taken}, or null. */
+    public static @Nullable String difference(Object original, @Nullable Object copy) {
+        return difference(original, copy, (value, copied) -> true);
+    }
+
+    /** Like {@link #difference(Object, Object)}, but only for pairs of values that are relevant. */
+    public static @Nullable String difference(
+            Object original,
+            @Nullable Object copy,
+            BiPredicate<@Nullable Object, @Nullable Object> isRelevant) {
+        String path = new ValueComparator(isRelevant).compare(original, copy);
+        return path == null ? null : original.getClass().getSimpleName() + path;
+    }
+
+    /** Returns the path within a value: empty if the value itself differs, null if nothing does. */
+    @SuppressWarnings("ReferenceEquality") // detects cycles
+    private @Nullable String compare(@Nullable Object value, @Nullable Object copy) {
+        if (value == null || copy == null) {
+            return value == null && copy == null ? null : differs(value, copy);
+        }
+        boolean isSameClass = value.getClass() == copy.getClass();
+        Collection<?> elements = ObjectParts.elementsOf(value);
+        if (elements == null && ObjectParts.layoutOf(value).isOpaque()) {
+            return value.equals(copy) || (isSameClass && hasSameText(value, copy))
+                    ? null
+                    : differs(value, copy);
+        }
+        Object earlierCopy = value instanceof Map.Entry ? null : compared.put(value, copy);
+        if (earlierCopy == copy) {
+            return null;
+        } else if (earlierCopy != null && elements == null && isAssignable(value)) {
+            return differs(value, copy); // a change would no longer show through both references
+        } else if (elements == null) {
+            return isSameClass
+                    ? compareFields(value, copy, /* withTransient= */ true)
+                    : differs(value, copy);
+        }
+        String path = compareElements(value, elements, copy);
+        return path == null && isSameClass
+                ? compareFields(value, copy, /* withTransient= */ false)
+                : path;
+    }
+
+    private @Nullable String differs(@Nullable Object value, @Nullable Object copy) {
+        return isRelevant.test(value, copy) ? "" : null;
+    }
+
+    private static boolean isAssignable(Object value) {
+        return ObjectParts.layoutOf(value).fields().stream()
+                .anyMatch(field -> !Modifier.isFinal(field.getModifiers()));
+    }
+
+    private static boolean hasSameText(Object value, Object copy) {
+        String text = ObjectParts.textOf(value);
+        return text != null && text.equals(ObjectParts.textOf(copy));
+    }
+
+    private @Nullable String compareFields(Object value, Object copy, boolean withTransient) {
+        for (Field field : ObjectParts.layoutOf(value).fields()) {
+            if (withTransient || !ObjectParts.isTransient(field)) {
+                String path =
+                        compare(ObjectParts.read(field, value), ObjectParts.read(field, copy));
+                if (path != null) {
+                    return "." + field.getName() + path;
+                }
+            }
+        }
+        return null;
+    }
+
+    private @Nullable String compareElements(Object value, Collection<?> elements, Object copy) {
+        Collection<?> copies = ObjectParts.elementsOf(copy);
+        if (copies == null
+                || copies.size() != elements.size()
+                || (value instanceof Set) != (copy instanceof Set)
+                || (value instanceof Map) != (copy instanceof Map)) {
+            return differs(value, copy);
+        }
+        if (value instanceof Set || value instanceof Map) {
+            List<?> sorted = byDigest(elements);
+            String path = comparePairs(sorted, byDigest(copies));
+            boolean keepsOrder =
+                    orderOf(value) == null
+                            || (orderOf(value) == orderOf(copy)
+                                    && digests(elements).equals(digests(copies)));
+            return path != null || keepsOrder ? path : differs(value, copy);
+        }
+        return comparePairs(elements, copies);
+    }
+
+    private @Nullable String comparePairs(Collection<?> elements, Collection<?> copies) {
+        Iterator<?> copy = copies.iterator();
+        for (Object element : elements) {
+            String path = compare(element, copy.next());
+            if (path != null) {
+                return path;
+            }
+        }
+        return null;
+    }
+
+    /** Returns a class that stands for the order of a set or map, or null if it has no order. */
+    private static @Nullable Class<?> orderOf(Object container) {
+        Comparator<?> comparator;
+        if (container instanceof SortedSet<?> set) {
+            comparator = set.comparator();
+        } else if (container instanceof SortedMap<?, ?> map) {
+            comparator = map.comparator();
+        } else {
+            return container instanceof LinkedHashSet || container instanceof LinkedHashMap
+                    ? List.class
+                    : null;
+        }
+        return comparator == null ? Comparable.class : comparator.getClass();
+    }
+
+    private static List<Long> digests(Collection<?> elements) {
+        return elements.stream().map(ValueDigest::of).toList();
+    }
+
+    /** Orders the elements of a set or map so that equal elements have the same index. */
+    private static List<?> byDigest(Collection<?> elements) {
+        record Keyed(long digest, @Nullable Object element) {}
+        List<Keyed> keyed = new ArrayList<>();
+        for (Object element : elements) {
+            Object key = element instanceof Map.Entry<?, ?> entry ? entry.getKey() : element;
+            keyed.add(new Keyed(ValueDigest.of(key), element));
+        }
+        keyed.sort(Comparator.comparingLong(Keyed::digest));
+        return keyed.stream().map(Keyed::element).toList();
+    }
+}
