@@ -1,17 +1,18 @@
 package io.sierra.client;
 
 import io.sierra.client.CommandHandler.Outcome;
+import io.sierra.client.internal.aggregate.MutationCheck;
 import io.sierra.client.internal.aggregate.StreamReplayer;
 import io.sierra.client.internal.aggregate.VersionedState;
 import io.sierra.client.internal.connection.RetryingDispatcher;
 import io.sierra.client.internal.request.AppendRequest;
-import io.sierra.client.internal.request.EventIds;
 import io.sierra.client.internal.request.EventLookup;
 import io.sierra.protocol.id.PartitionKey;
 import io.sierra.protocol.version.ExpectedVersion;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.LinkedHashMap;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.function.BiFunction;
@@ -27,12 +28,14 @@ public final class Boundary<E> {
 
     private final TypedEvents<E> events;
     private final RetryingDispatcher dispatcher;
+    private final EventLookup lookup;
     private final String tag;
     private final PartitionKey key;
 
     Boundary(TypedEvents<E> events, RetryingDispatcher dispatcher, String tag) {
         this.events = events;
         this.dispatcher = dispatcher;
+        this.lookup = new EventLookup(dispatcher);
         this.tag = tag;
         this.key = AppendRequest.keyOf("{" + tag + "}");
     }
@@ -49,11 +52,13 @@ public final class Boundary<E> {
      * streams meanwhile, up to 10 attempts in total.
      *
      * @param writeTo the stream to append to, which need not be among {@code streams}
-     * @param id makes the call idempotent; null if the caller never retries the command
+     * @param id makes the call idempotent; null if the caller never retries the command. A retry
+     *     returns the state, events and version of the first call
+     * @throws IdConflictException if the id was already used for a different command
      * @throws IllegalArgumentException if a stream does not have the tag of this boundary
      * @throws ConflictException if every attempt conflicted with another writer
      * @throws ExpiredEventsException if events of one of the streams have expired
-     * @throws RuntimeException whatever the decider throws to reject the command
+     * @throws RuntimeException whatever the decider throws; nothing is stored
      */
     public <C, S> Outcome<S, E> decide(
             Decider<C, S, E> decider,
@@ -64,43 +69,95 @@ public final class Boundary<E> {
             Metadata metadata) {
         streams.forEach(this::requireTag);
         requireTag(writeTo);
-        EventLookup lookup = new EventLookup(dispatcher);
+        CommandCall<C> call = new CommandCall<>(writeTo, command, id, metadata);
+        MutationCheck<S> mutations = new MutationCheck<>(decider.initial());
         Map<String, Long> wanted = Map.of(); // versions that the next read must reach
         for (int attempt = 1; ; attempt++) {
-            CombinedState<S> view = load(decider, streams, wanted);
-            List<E> produced = List.of();
-            RuntimeException rejection = null;
-            try {
-                produced = decider.decide(view.state(), command);
-            } catch (RuntimeException e) {
-                rejection = e;
+            Outcome<S, E> earlier = findEarlierOutcome(decider, streams, call);
+            if (earlier != null) {
+                return earlier;
             }
-            if (!produced.isEmpty()) {
+            CombinedState<S> view = load(decider, streams, wanted, Long.MAX_VALUE);
+            VersionedState<S> known = new VersionedState<>(view.state(), -1);
+            Decision<S, E> decision =
+                    Decision.of(
+                            decider,
+                            events.types(),
+                            known,
+                            command,
+                            () -> mutations.requireIntactAfterDecide(known));
+            mutations.requireInitialIntact();
+            if (!decision.events().isEmpty()) {
                 try {
-                    return store(decider, view, produced, writeTo, id, metadata);
+                    return append(decider, streams, call, view, decision);
                 } catch (ConflictException e) {
-                    if (attempt == ATTEMPTS) {
+                    if (attempt >= ATTEMPTS) {
                         throw e;
                     }
                 }
             }
-            wanted = latest(lookup, streams);
-            if (produced.isEmpty() && wanted.equals(view.versions())) {
-                boolean isRepeated =
-                        id != null
-                                && lookup.find(EventIds.derive(id.id(), writeTo, key.hash(), 0))
-                                        .isPresent();
-                if (rejection != null && !isRepeated) {
-                    throw rejection;
+            wanted = latest(streams);
+            if (decision.events().isEmpty() && wanted.equals(view.versions())) {
+                long version = lookup.lastVersion(writeTo);
+                earlier = findEarlierOutcome(decider, streams, call);
+                if (earlier != null) {
+                    return earlier;
+                }
+                if (decision.rejection() != null) {
+                    throw decision.rejection();
                 }
                 return new Outcome<>(
-                        view.state(), List.of(), lookup.lastVersion(writeTo), isRepeated);
+                        view.state(),
+                        OutcomeEvents.none(events, writeTo, version),
+                        version,
+                        /* repeated= */ false);
             }
         }
     }
 
-    /** A state, and the last version of each stream that it was built from (-1 if empty). */
-    private record CombinedState<S>(S state, Map<String, Long> versions) {}
+    /**
+     * Rebuilds the answer to an earlier call with the same id, or returns null if there is none.
+     */
+    private <C, S> @Nullable Outcome<S, E> findEarlierOutcome(
+            Decider<C, S, E> decider, List<String> streams, CommandCall<C> call) {
+        CommandCall.Earlier<E> earlier = call.findEarlier(events, lookup);
+        if (earlier == null) {
+            return null;
+        }
+        Map<String, Long> wanted = latest(streams);
+        MutationCheck<S> mutations = new MutationCheck<>(decider.initial());
+        if (!call.mayRepeat(earlier)) {
+            S before = load(decider, streams, wanted, earlier.firstSequence()).state();
+            call.requireRepeats(
+                    earlier,
+                    Decision.of(
+                                    decider,
+                                    events.types(),
+                                    new VersionedState<>(before, -1),
+                                    call.command,
+                                    () -> {})
+                            .events());
+        }
+        S state = load(decider, streams, wanted, earlier.firstSequence()).state();
+        for (E event : earlier.events()) {
+            state = decider.evolve(state, event);
+        }
+        mutations.requireInitialIntact();
+        Appended appended = earlier.appended();
+        return new Outcome<>(
+                state,
+                OutcomeEvents.of(earlier.events(), appended),
+                appended.lastVersion(),
+                /* repeated= */ true);
+    }
+
+    /**
+     * A state, and what it was built from.
+     *
+     * @param versions the last version of each stream; -1 if empty
+     * @param lastSequence the sequence of the last event; -1 if there is none
+     */
+    private record CombinedState<S>(S state, Map<String, Long> versions, long lastSequence) {}
 
     private void requireTag(String stream) {
         if (!AppendRequest.keyOf(stream).equals(key)) {
@@ -110,19 +167,25 @@ public final class Boundary<E> {
         }
     }
 
+    /** Builds the state from the events before {@code endSequence}. */
     private <S> CombinedState<S> load(
-            Decider<?, S, E> decider, List<String> streams, Map<String, Long> wanted) {
+            Decider<?, S, E> decider,
+            List<String> streams,
+            Map<String, Long> wanted,
+            long endSequence) {
         Map<String, Long> versions = new LinkedHashMap<>();
         List<Recorded<E>> all = new ArrayList<>();
-        for (String stream : streams) {
+        for (String stream : new LinkedHashSet<>(streams)) {
             versions.put(stream, read(stream, wanted.getOrDefault(stream, -1L), all));
         }
+        all.removeIf(event -> event.sequence() >= endSequence);
         all.sort(Comparator.comparingLong(Recorded::sequence));
         S state = decider.initial();
         for (Recorded<E> event : all) {
             state = decider.evolve(state, event.event());
         }
-        return new CombinedState<>(state, versions);
+        return new CombinedState<>(
+                state, versions, all.isEmpty() ? -1 : all.get(all.size() - 1).sequence());
     }
 
     /**
@@ -151,39 +214,70 @@ public final class Boundary<E> {
         return read.version();
     }
 
-    private static Map<String, Long> latest(EventLookup lookup, List<String> streams) {
+    private Map<String, Long> latest(List<String> streams) {
         Map<String, Long> versions = new LinkedHashMap<>();
         streams.forEach(stream -> versions.put(stream, lookup.lastVersion(stream)));
         return versions;
     }
 
-    private <S> Outcome<S, E> store(
-            Decider<?, S, E> decider,
+    /** Stores the events. Another call with the same id may have done so since the lookup. */
+    private <C, S> Outcome<S, E> append(
+            Decider<C, S, E> decider,
+            List<String> streams,
+            CommandCall<C> call,
             CombinedState<S> view,
-            List<E> produced,
-            String writeTo,
-            @Nullable CommandId id,
-            Metadata metadata) {
-        Transaction<E> transaction = events.transaction(id);
+            Decision<S, E> decision) {
+        List<E> produced = decision.events();
+        Appended appended;
+        try {
+            appended = store(call, view, produced);
+        } catch (IdConflictException e) {
+            Outcome<S, E> earlier = findEarlierOutcome(decider, streams, call);
+            if (earlier == null) {
+                throw e;
+            }
+            return earlier;
+        }
+        long version = appended.lastVersion();
+        Long before = view.versions().get(call.stream);
+        if (call.id == null
+                || (appended.lastSequence() > view.lastSequence()
+                        && (before == null || version == before + produced.size()))) {
+            return new Outcome<>(
+                    decision.next().state(),
+                    OutcomeEvents.of(produced, appended),
+                    version,
+                    /* repeated= */ false);
+        }
+        var unused = dispatcher.await(lookup.whenVisible(appended));
+        Outcome<S, E> earlier = findEarlierOutcome(decider, streams, call);
+        if (earlier != null) {
+            return earlier;
+        }
+        S state =
+                load(decider, streams, view.versions(), Long.MAX_VALUE)
+                        .state(); // the events have expired
+        return new Outcome<>(
+                state,
+                OutcomeEvents.none(events, call.stream, version),
+                version,
+                /* repeated= */ true);
+    }
+
+    private Appended store(CommandCall<?> call, CombinedState<?> view, List<E> produced) {
+        Transaction<E> transaction = events.transaction(call.id);
         ExpectedVersion expected = ExpectedVersion.any();
         for (Map.Entry<String, Long> read : view.versions().entrySet()) {
             ExpectedVersion same =
                     read.getValue() < 0
                             ? ExpectedVersion.empty()
                             : ExpectedVersion.at(read.getValue());
-            if (read.getKey().equals(writeTo)) {
+            if (read.getKey().equals(call.stream)) {
                 expected = same;
             } else {
                 transaction.check(read.getKey(), same);
             }
         }
-        Appended appended = transaction.append(writeTo, expected, produced, metadata).commit();
-        S state = view.state();
-        for (E event : produced) {
-            state = decider.evolve(state, event);
-        }
-        Long before = view.versions().get(writeTo);
-        boolean isRepeated = before != null && appended.lastVersion() != before + produced.size();
-        return new Outcome<>(state, produced, appended.lastVersion(), isRepeated);
+        return transaction.append(call.stream, expected, produced, call.metadata).commit();
     }
 }

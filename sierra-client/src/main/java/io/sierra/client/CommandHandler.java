@@ -1,6 +1,8 @@
 package io.sierra.client;
 
 import io.sierra.client.internal.Published;
+import io.sierra.client.internal.aggregate.MutationCheck;
+import io.sierra.client.internal.aggregate.SnapshotFormat;
 import io.sierra.client.internal.aggregate.SnapshotStore;
 import io.sierra.client.internal.aggregate.StreamReplayer;
 import io.sierra.client.internal.aggregate.VersionedState;
@@ -8,19 +10,22 @@ import io.sierra.client.internal.connection.RetryingDispatcher;
 import io.sierra.client.internal.history.Checkpoint;
 import io.sierra.client.internal.history.HistoryCheck;
 import io.sierra.client.internal.request.AppendRequest;
-import io.sierra.client.internal.request.EventIds;
 import io.sierra.client.internal.request.EventLookup;
 import io.sierra.client.internal.request.ScanTarget;
+import io.sierra.client.internal.request.StreamTrimmer;
 import io.sierra.client.internal.subscription.ClientContext;
-import io.sierra.client.resp.StoredEvent;
 import io.sierra.protocol.version.ExpectedVersion;
-import java.util.ArrayList;
+import java.lang.System.Logger.Level;
 import java.util.Collections;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
+import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -30,9 +35,11 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>The 1,000 most recently used states are cached, so most commands take one round trip: the
  * expected version of the append detects a stale state. After a reconnect, a cached state is
- * checked against the store before its next use.
+ * checked against the store before its next use. Once a state is modified in place, the handler
+ * stops caching and loads a new state for each call.
  */
 public final class CommandHandler<C, S, E> {
+    private static final System.Logger LOG = System.getLogger("io.sierra.client");
     private static final int DEFAULT_ATTEMPTS = 5;
     private static final int CACHED_STATES = 1000;
 
@@ -47,6 +54,13 @@ public final class CommandHandler<C, S, E> {
     private final int attempts;
     private final @Nullable SnapshotStore<S> snapshots;
     private final Map<String, CachedState<S>> states;
+    private final MutationCheck<S> mutations;
+
+    /** A handler that shares no state between calls; null if this is that handler. */
+    private final @Nullable CommandHandler<C, S, E> uncached;
+
+    /** True once a state has been modified in place. All calls then use {@link #uncached}. */
+    @Published private volatile boolean isStateMutable;
 
     /** Until this time, appends omit {@code IF_EXISTS}, because an older server rejected it. */
     @Published private volatile long omitIfExistsUntilNanos = System.nanoTime();
@@ -60,13 +74,28 @@ public final class CommandHandler<C, S, E> {
      * @param repeated true if an earlier call with the same {@link CommandId} had already executed
      *     the command; false if this call executed it, even if the client had to resend the append
      */
-    public record Outcome<S, E>(S state, List<E> events, long version, boolean repeated) {}
+    public record Outcome<S, E>(S state, List<E> events, long version, boolean repeated)
+            implements Positioned {
+        /**
+         * Returns the position of the command's events or, if it stored nothing, of the stream's
+         * last event at that time. The latter takes a read.
+         */
+        @Override
+        public Optional<Appended> position() {
+            return OutcomeEvents.positionOf(events);
+        }
+    }
 
     /** A state, and the connection epoch in which the store was known to have its events. */
     private record CachedState<S>(VersionedState<S> known, long epoch) {}
 
+    /** Aborts a call that has used a shared state while that state was modified. */
+    private static final class StateModifiedException extends RuntimeException {
+        private static final long serialVersionUID = 1L;
+    }
+
     CommandHandler(TypedEvents<E> events, ClientContext context, Decider<C, S, E> decider) {
-        this(events, context, decider, DEFAULT_ATTEMPTS, /* snapshots= */ null);
+        this(events, context, decider, DEFAULT_ATTEMPTS, /* snapshots= */ null, /* caches= */ true);
     }
 
     private CommandHandler(
@@ -74,7 +103,8 @@ public final class CommandHandler<C, S, E> {
             ClientContext context,
             Decider<C, S, E> decider,
             int attempts,
-            @Nullable SnapshotStore<S> snapshots) {
+            @Nullable SnapshotStore<S> snapshots,
+            boolean caches) {
         this.events = events;
         this.context = context;
         this.dispatcher = context.dispatcher();
@@ -87,6 +117,12 @@ public final class CommandHandler<C, S, E> {
         this.attempts = attempts;
         this.snapshots = snapshots;
         this.states = Collections.synchronizedMap(new StateCache<>());
+        this.mutations = new MutationCheck<>(decider.initial());
+        this.uncached =
+                caches
+                        ? new CommandHandler<>(
+                                events, context, decider, attempts, snapshots, /* caches= */ false)
+                        : null;
     }
 
     private static final class StateCache<S> extends LinkedHashMap<String, CachedState<S>> {
@@ -108,7 +144,8 @@ public final class CommandHandler<C, S, E> {
             throw new IllegalArgumentException(
                     "attempts must be at least 1, but got " + newAttempts);
         }
-        return new CommandHandler<>(events, context, decider, newAttempts, snapshots);
+        return new CommandHandler<>(
+                events, context, decider, newAttempts, snapshots, /* caches= */ true);
     }
 
     /**
@@ -117,24 +154,72 @@ public final class CommandHandler<C, S, E> {
      * a stream whose id has the maximum length of 255 bytes gets none.
      *
      * <p>Existing snapshots are ignored once the fields of the state class change or an event class
-     * gets a new version.
+     * gets a new version. A state that does not read back unchanged is logged and not stored.
      *
      * @param version increase this to ignore existing snapshots when the meaning of a field changes
      */
     public CommandHandler<C, S, E> snapshots(int everyEvents, Class<S> state, int version) {
-        return new CommandHandler<>(
-                events,
-                context,
-                decider,
-                attempts,
+        EventTypes<E> types = events.types();
+        return with(
                 new SnapshotStore<>(
                         dispatcher,
                         range -> new EventQuery<>(dispatcher, EventTypes.raw(), range),
-                        events.types().codec(),
-                        events.types().versions(),
                         everyEvents,
-                        state,
-                        version));
+                        new SnapshotFormat<>(types.codec(), types.versions(), state, version)));
+    }
+
+    /**
+     * Returns a handler that converts snapshots of {@code version} to the next version. An upcast
+     * is used only for a stream whose events have been trimmed; other streams are replayed.
+     *
+     * @param change modifies the snapshot's fields in place. A state that is not a JSON object is
+     *     passed as the field {@code value}
+     * @throws IllegalStateException if the handler has no {@link #snapshots}
+     */
+    public CommandHandler<C, S, E> upcastSnapshots(
+            int version, Consumer<Map<String, Object>> change) {
+        return with(requireSnapshots().withUpcaster(version, change));
+    }
+
+    private CommandHandler<C, S, E> with(SnapshotStore<S> store) {
+        return new CommandHandler<>(events, context, decider, attempts, store, /* caches= */ true);
+    }
+
+    private SnapshotStore<S> requireSnapshots() {
+        if (snapshots == null) {
+            throw new IllegalStateException(
+                    "this handler has no snapshots: call snapshots() first");
+        }
+        return snapshots;
+    }
+
+    /**
+     * Permanently removes the events before the last event of this handler's newest snapshot, after
+     * comparing that snapshot with a replay. Keeps the events that another kind of state needs
+     * after its own newest snapshot. Removes nothing if this handler has no snapshot of the stream.
+     *
+     * @throws IllegalStateException if the snapshot differs from the replayed state, or the handler
+     *     has no {@link #snapshots}
+     * @throws RefusedException if the user lacks permission
+     */
+    public Trimmed trimToSnapshots(String stream) {
+        long version =
+                requireSnapshots()
+                        .verifiedVersion(
+                                stream,
+                                last ->
+                                        rebuild(
+                                                        stream,
+                                                        new VersionedState<>(decider.initial(), -1),
+                                                        last,
+                                                        last)
+                                                .state());
+        if (version <= 0) {
+            return new Trimmed(stream, 0, -1, -1);
+        }
+        return dispatcher.await(
+                new StreamTrimmer(dispatcher, stream, AppendRequest.keyOf(stream))
+                        .start(StreamTrimmer.newId(), "BEFORE", version));
     }
 
     /** Executes a command without a {@link CommandId} and without metadata. */
@@ -149,25 +234,58 @@ public final class CommandHandler<C, S, E> {
      * @throws ConflictException if every attempt conflicted with another writer
      * @throws ExpiredEventsException if events have expired that no snapshot covers
      * @throws DivergedException if the store no longer has the events of the stream's cached state
-     * @throws RuntimeException whatever the decider throws to reject the command
+     * @throws IdConflictException if the id was already used for a different command
+     * @throws RuntimeException whatever {@code decide} or {@code evolve} throws; nothing is stored
      */
     public Outcome<S, E> handle(
             String stream, C command, @Nullable CommandId id, Metadata metadata) {
+        CommandCall<C> call = new CommandCall<>(stream, command, id, metadata);
+        return withSafeState(handler -> handler.execute(call));
+    }
+
+    /** Runs a call with cached states, or without them if states are modified in place. */
+    private <T> T withSafeState(Function<CommandHandler<C, S, E>, T> call) {
+        if (!isStateMutable) {
+            try {
+                return call.apply(this);
+            } catch (StateModifiedException e) {
+                isStateMutable = true;
+                states.clear();
+                LOG.log(
+                        Level.INFO,
+                        "a state of {0} was modified in place, so its command handler no longer"
+                                + " caches states",
+                        decider.getClass().getName());
+            }
+        }
+        return call.apply(Objects.requireNonNull(uncached));
+    }
+
+    /** Called after the decider has run, and before its result is stored, cached or returned. */
+    private void checkForMutation(VersionedState<S> input) {
+        mutations.requireInitialIntact();
+        if (uncached != null && (isStateMutable || !input.isIntact())) {
+            throw new StateModifiedException();
+        }
+    }
+
+    private Outcome<S, E> execute(CommandCall<C> call) {
+        String stream = call.stream;
         VersionedState<S> known = cachedOrLoaded(stream);
         int attempt = 1;
         boolean wasDeleted = false;
         while (true) {
-            Decision<E> decision = decide(known, command);
+            Decision<S, E> decision = decide(known, call.command);
             if (decision.events().isEmpty()) {
                 VersionedState<S> newest = current(stream, known);
                 if (newest.version() == known.version() && newest.isEmpty() == known.isEmpty()) {
-                    return withoutEvents(stream, id, known, decision);
+                    return withoutEvents(call, newest, decision);
                 }
                 known = newest;
                 continue;
             }
             try {
-                return append(stream, known, decision.events(), id, metadata);
+                return append(call, known, decision);
             } catch (ConflictException e) {
                 if (!wasDeleted && e.isStreamMissing()) {
                     wasDeleted = true; // the stream was deleted; this does not count as an attempt
@@ -179,66 +297,67 @@ public final class CommandHandler<C, S, E> {
         }
     }
 
-    /** The decider's result: events, or the exception that rejects the command. */
-    private record Decision<E>(List<E> events, @Nullable RuntimeException rejection) {}
-
-    private Decision<E> decide(VersionedState<S> known, C command) {
-        try {
-            return new Decision<>(decider.decide(known.state(), command), null);
-        } catch (RuntimeException e) {
-            return new Decision<>(List.of(), e);
-        }
+    private Decision<S, E> decide(VersionedState<S> known, C command) {
+        Runnable afterDecide =
+                uncached == null ? () -> mutations.requireIntactAfterDecide(known) : () -> {};
+        Decision<S, E> decision = Decision.of(decider, events.types(), known, command, afterDecide);
+        checkForMutation(known);
+        return decision;
     }
 
     private Outcome<S, E> withoutEvents(
-            String stream, @Nullable CommandId id, VersionedState<S> known, Decision<E> decision) {
-        Outcome<S, E> before = id == null ? null : findEarlierOutcome(stream, id, known);
+            CommandCall<C> call, VersionedState<S> known, Decision<S, E> decision) {
+        Outcome<S, E> before = findEarlierOutcome(call, known, decision);
         if (before != null) {
             return before;
         }
         if (decision.rejection() != null) {
             throw decision.rejection();
         }
-        return new Outcome<>(known.state(), List.of(), known.version(), /* repeated= */ false);
+        return outcomeWithoutEvents(call.stream, known, /* repeated= */ false);
+    }
+
+    private Outcome<S, E> outcomeWithoutEvents(
+            String stream, VersionedState<S> known, boolean repeated) {
+        return new Outcome<>(
+                known.state(),
+                OutcomeEvents.none(events, stream, known.version()),
+                known.version(),
+                repeated);
     }
 
     private Outcome<S, E> append(
-            String stream,
-            VersionedState<S> known,
-            List<E> decided,
-            @Nullable CommandId id,
-            Metadata metadata) {
+            CommandCall<C> call, VersionedState<S> known, Decision<S, E> decision) {
+        String stream = call.stream;
+        List<E> decided = decision.events();
         IdConflictException conflict = null;
         long epoch = dispatcher.connectionEpoch();
         try {
-            Appended appended = store(stream, known, decided, id, metadata);
+            Appended appended = store(stream, known, decided, call.id, call.metadata);
             long version = appended.lastVersion();
             // A stream that was read as empty may have been written and deleted after that read.
             if (version == known.version() + decided.size()
-                    || (known.version() < 0 && id == null)) {
-                S state = known.state();
-                for (E event : decided) {
-                    state = decider.evolve(state, event);
-                }
+                    || (known.version() < 0 && call.id == null)) {
                 Checkpoint end =
                         Checkpoint.afterVersion(version, appended.ids().get(decided.size() - 1));
-                cache(
-                        stream,
-                        known.version(),
-                        new VersionedState<>(state, version, /* isEmpty= */ false, end),
-                        epoch);
-                return new Outcome<>(state, decided, version, /* repeated= */ false);
+                VersionedState<S> next = decision.next().at(version, end);
+                cache(stream, known.version(), next, epoch);
+                return new Outcome<>(
+                        next.state(),
+                        OutcomeEvents.of(decided, appended),
+                        version,
+                        /* repeated= */ false);
             }
-            if (!lookup().hasVersion(stream, version)
+            if (call.id != null
+                    && !lookup().hasVersion(stream, version)
                     && lookup().generation(stream).firstRetained() > version) {
                 // The command was already executed, and its events have expired.
-                VersionedState<S> now = current(stream, known);
-                return new Outcome<>(now.state(), List.of(), now.version(), /* repeated= */ true);
+                return outcomeWithoutEvents(stream, current(stream, known), /* repeated= */ true);
             }
         } catch (IdConflictException e) {
             conflict = e;
         }
-        return outcomeOfDuplicate(stream, known, id, conflict);
+        return outcomeOfDuplicate(call, known, decision, conflict);
     }
 
     /**
@@ -273,13 +392,16 @@ public final class CommandHandler<C, S, E> {
 
     /** Returns the outcome of a command that is already stored, perhaps with other events. */
     private Outcome<S, E> outcomeOfDuplicate(
-            String stream,
+            CommandCall<C> call,
             VersionedState<S> known,
-            @Nullable CommandId id,
+            Decision<S, E> decision,
             @Nullable IdConflictException conflict) {
         Outcome<S, E> before;
         try {
-            before = findEarlierOutcome(stream, id, current(stream, known));
+            before =
+                    call.id == null
+                            ? null
+                            : findEarlierOutcome(call, current(call.stream, known), decision);
         } catch (UnavailableException e) {
             throw new OutcomeUnknownException(
                     "the events of the command were stored, but reading them back failed: "
@@ -296,28 +418,18 @@ public final class CommandHandler<C, S, E> {
 
     /** Returns the outcome of an earlier execution of the command, or null if none is stored. */
     private @Nullable Outcome<S, E> findEarlierOutcome(
-            String stream, @Nullable CommandId id, VersionedState<S> known) {
-        if (id == null) {
+            CommandCall<C> call, VersionedState<S> known, Decision<S, E> decision) {
+        CommandCall.Earlier<E> earlier = call.findEarlier(events, lookup());
+        if (earlier == null) {
             return null;
         }
-        int keyHash = AppendRequest.keyOf(stream).hash();
-        StoredEvent first =
-                lookup().find(EventIds.derive(id.id(), stream, keyHash, 0)).orElse(null);
-        if (first == null) {
-            return null;
-        }
-        List<E> produced = new ArrayList<>();
-        long last = first.version();
-        for (Recorded<E> event : events.read(stream).from(first.version())) {
-            int index = (int) (event.version() - first.version());
-            if (!event.id().equals(EventIds.derive(id.id(), stream, keyHash, index))) {
-                break;
-            }
-            produced.add(event.event());
-            last = event.version();
-        }
-        VersionedState<S> current = catchUp(stream, known, last);
-        return new Outcome<>(current.state(), produced, current.version(), /* repeated= */ true);
+        call.requireRepeats(earlier, decision.events());
+        VersionedState<S> current = catchUp(call.stream, known, earlier.appended().lastVersion());
+        return new Outcome<>(
+                current.state(),
+                OutcomeEvents.of(earlier.events(), earlier.appended()),
+                current.version(),
+                /* repeated= */ true);
     }
 
     /**
@@ -327,7 +439,8 @@ public final class CommandHandler<C, S, E> {
      * @throws DivergedException if the store no longer has the events of the stream's cached state
      */
     public S state(String stream) {
-        return current(stream, cachedOrLoaded(stream)).state();
+        return withSafeState(
+                handler -> handler.current(stream, handler.cachedOrLoaded(stream)).state());
     }
 
     private VersionedState<S> cachedOrLoaded(String stream) {
@@ -369,7 +482,7 @@ public final class CommandHandler<C, S, E> {
         boolean isCurrent =
                 last == known.version()
                         && (isAlive || lookup().generation(stream).firstRetained() <= last);
-        return isCurrent ? known : catchUp(stream, known, last);
+        return isCurrent && known.isIntact() ? known : catchUp(stream, known, last);
     }
 
     private VersionedState<S> load(String stream) {
@@ -386,7 +499,14 @@ public final class CommandHandler<C, S, E> {
     private VersionedState<S> catchUp(String stream, VersionedState<S> known, long version) {
         long epoch = dispatcher.connectionEpoch();
         var unused = verifiedState(stream); // an earlier call of this command may have reconnected
-        VersionedState<S> current = replay(stream).catchUp(known, version);
+        // Without a cache, the state may include events of this call that were not stored.
+        VersionedState<S> from = uncached == null && !known.isIntact() ? start(stream) : known;
+        VersionedState<S> current;
+        try {
+            current = replay(stream).catchUp(from, Math.max(version, known.version()));
+        } finally {
+            checkForMutation(from);
+        }
         cache(stream, known.version(), current, epoch);
         return current;
     }
@@ -406,19 +526,18 @@ public final class CommandHandler<C, S, E> {
             return; // an append would expect "empty", which also holds after a write and a deletion
         }
         // Emptiness is not cached, because deleting a stream does not change its version.
-        VersionedState<S> kept =
-                new VersionedState<>(
-                        known.state(), known.version(), /* isEmpty= */ false, known.checkpoint());
-        states.merge(
-                stream,
-                new CachedState<>(kept, epoch),
-                (old, now) -> old.known().version() > now.known().version() ? old : now);
+        if (uncached != null) {
+            states.merge(
+                    stream,
+                    new CachedState<>(known.at(known.version(), known.checkpoint()), epoch),
+                    (old, now) -> old.known().version() > now.known().version() ? old : now);
+        }
         if (snapshots != null && !known.isEmpty()) {
             snapshots.store(
                     stream,
                     before,
                     known.version(),
-                    () -> rebuildFromStore(stream, known.version()));
+                    () -> rebuild(stream, start(stream), /* version= */ -1, known.version()));
         }
     }
 
@@ -426,7 +545,10 @@ public final class CommandHandler<C, S, E> {
      * Rebuilds the state for a snapshot from the store. The cached state may still contain data of
      * erased events, which a snapshot must not bring back.
      */
-    private VersionedState<S> rebuildFromStore(String stream, long version) {
-        return replay(stream).catchUp(start(stream), /* version= */ -1, /* lastVersion= */ version);
+    private VersionedState<S> rebuild(
+            String stream, VersionedState<S> from, long version, long lastVersion) {
+        VersionedState<S> rebuilt = replay(stream).catchUp(from, version, lastVersion);
+        mutations.requireInitialIntact();
+        return rebuilt;
     }
 }

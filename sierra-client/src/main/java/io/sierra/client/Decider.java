@@ -1,10 +1,13 @@
 package io.sierra.client;
 
+import io.sierra.client.internal.aggregate.MutationCheck;
 import java.util.List;
 import java.util.function.BiFunction;
 
 /**
- * The business logic of an aggregate, as pure functions without I/O.
+ * The business logic of an aggregate, as functions without I/O. Only {@link #evolve} may modify a
+ * state in place, and only if {@link #initial} creates a new object on each call. A command handler
+ * does not cache such states.
  *
  * @param <C> the command type
  * @param <S> the state type
@@ -23,12 +26,17 @@ public interface Decider<C, S, E> {
     /** Returns the state that results from applying an event to {@code state}. */
     S evolve(S state, E event);
 
-    /** Creates a decider from an initial state and two functions. */
+    /**
+     * Creates a decider from an initial state and two functions. All streams share {@code initial},
+     * so commands throw {@link IllegalStateException} once it has been modified.
+     */
     static <C, S, E> Decider<C, S, E> of(
             S initial, BiFunction<S, C, List<E>> decide, BiFunction<S, E, S> evolve) {
+        MutationCheck<S> check = new MutationCheck<>(initial);
         return new Decider<>() {
             @Override
             public S initial() {
+                check.requireInitialIntact();
                 return initial;
             }
 

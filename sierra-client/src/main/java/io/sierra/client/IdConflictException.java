@@ -1,6 +1,9 @@
 package io.sierra.client;
 
-/** Thrown if a {@link CommandId} was already used for different events. Nothing was stored. */
+/**
+ * Thrown if a {@link CommandId} was already used for other events or another command. Nothing was
+ * stored.
+ */
 public final class IdConflictException extends SierraException {
     private static final long serialVersionUID = 1L;
 

@@ -44,6 +44,14 @@ public abstract class Subscription implements AutoCloseable {
     public abstract boolean awaitPast(Appended appended, Duration timeout);
 
     /**
+     * Like {@link #awaitPast(Appended, Duration)}, for the outcome of a command. If the command
+     * stored nothing, waits for the last event of its stream at that time.
+     */
+    public boolean awaitPast(Positioned outcome, Duration timeout) {
+        return outcome.position().map(last -> awaitPast(last, timeout)).orElse(true);
+    }
+
+    /**
      * Returns true once the instances of a {@link Processor} have handled or parked all events that
      * were stored when this instance started, or when the projection was last {@linkplain
      * Processor#rebuild(javax.sql.DataSource, Processor.SqlCleaner) rebuilt}. Later lag does not

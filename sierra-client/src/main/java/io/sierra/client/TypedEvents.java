@@ -153,6 +153,10 @@ public final class TypedEvents<E> {
         return new CommandHandler<>(this, client.context(), decider);
     }
 
+    TypedEvents<RawEvent> raw() {
+        return client.store(EventTypes.raw());
+    }
+
     EventTypes<E> types() {
         return types;
     }

@@ -53,7 +53,7 @@ final class ArchitectureTest {
     private static final Map<String, Integer> MAX_LOCKS =
             Map.of(
                     "sierra-client",
-                    41,
+                    42,
                     "sierra-storage",
                     168,
                     "sierra-cluster",

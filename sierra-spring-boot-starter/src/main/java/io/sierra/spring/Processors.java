@@ -3,6 +3,7 @@ package io.sierra.spring;
 import io.sierra.client.Appended;
 import io.sierra.client.EventTypes;
 import io.sierra.client.ParkedEvents;
+import io.sierra.client.Positioned;
 import io.sierra.client.SierraClient;
 import io.sierra.client.Subscription;
 import io.sierra.spring.ProcessorFactory.StartedProcessor;
@@ -96,6 +97,11 @@ public final class Processors implements SmartInitializingSingleton, SmartLifecy
     /** Waits until any instance has handled or parked the appended events; false on timeout. */
     public boolean awaitPast(String name, Appended appended, Duration timeout) {
         return find(name).subscription().awaitPast(appended, timeout);
+    }
+
+    /** Like {@link #awaitPast(String, Appended, Duration)}, for the outcome of a command. */
+    public boolean awaitPast(String name, Positioned outcome, Duration timeout) {
+        return find(name).subscription().awaitPast(outcome, timeout);
     }
 
     /** Waits until a stream's current last event is handled; false on timeout or if it is empty. */

@@ -23,6 +23,7 @@ import io.sierra.client.ProcessorMetrics;
 import io.sierra.client.Recorded;
 import io.sierra.client.SierraClient;
 import io.sierra.client.Subscription;
+import io.sierra.client.Trimmed;
 import io.sierra.client.TypedEvents;
 import io.sierra.client.test.ClientManualTest.OrderEvent.Paid;
 import io.sierra.client.test.ClientManualTest.OrderEvent.Placed;
@@ -247,6 +248,13 @@ class ClientManualTest {
                             Metadata.NONE);
             System.out.println(outcome.repeated() ? "already paid" : "paid: " + outcome.state());
             assertThat(outcome.state()).isEqualTo(new Order(ZERO));
+
+            var handler =
+                    orders.handler(rules)
+                            .snapshots(1000, Order.class, 2)
+                            .upcastSnapshots(1, json -> json.put("open", json.remove("unpaid")));
+            Trimmed trimmed = handler.trimToSnapshots("order-17");
+            assertThat(trimmed.events()).isZero();
 
             orders.append("{shop-1}:customer-9", ExpectedVersion.empty(), PLACED);
             List<String> read = List.of("{shop-1}:customer-9", "{shop-1}:order-17");

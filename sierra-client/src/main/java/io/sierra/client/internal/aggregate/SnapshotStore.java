@@ -1,27 +1,24 @@
 package io.sierra.client.internal.aggregate;
 
-import io.sierra.client.Codec;
 import io.sierra.client.EventQuery;
-import io.sierra.client.Metadata;
 import io.sierra.client.RawEvent;
-import io.sierra.client.Recorded;
+import io.sierra.client.RefusedException;
 import io.sierra.client.internal.Utf8;
-import io.sierra.client.internal.codec.ClassFingerprint;
-import io.sierra.client.internal.codec.MetadataJsonCodec;
+import io.sierra.client.internal.codec.ValueComparator;
 import io.sierra.client.internal.connection.RetryingDispatcher;
-import io.sierra.client.internal.request.AppendRequest;
+import io.sierra.client.internal.request.EventLookup;
 import io.sierra.client.internal.request.ScanTarget;
-import io.sierra.client.internal.request.StreamTrimmer;
-import io.sierra.protocol.id.PartitionKey;
+import io.sierra.client.internal.request.StreamGeneration;
 import io.sierra.protocol.id.StreamId;
 import io.sierra.protocol.version.ExpectedVersion;
 import java.lang.System.Logger.Level;
-import java.util.Arrays;
 import java.util.Map;
-import java.util.UUID;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.Consumer;
 import java.util.function.Function;
+import java.util.function.LongFunction;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
@@ -32,49 +29,44 @@ import org.jspecify.annotations.Nullable;
 public final class SnapshotStore<S> {
     private static final System.Logger LOG = System.getLogger("io.sierra.client");
     public static final String SUFFIX = "~";
-    private static final String NAME = "Snapshot";
-    private static final String STREAM_VERSION = "stream_version";
-    private static final String FIELDS = "fields";
     private static final int WRITE_CHAINS = 16;
 
-    /** The number of old snapshots that are trimmed at once. */
-    private static final int TRIM_BATCH = 8;
+    /** How many snapshots are searched if the events could be replayed instead. */
+    private static final int MAX_SEARCHED = 16;
 
-    /** How many snapshots are searched for one that covers expired events. */
-    private static final int MAX_SEARCHED = 32;
+    private static final int MAX_WARNINGS = 100;
+    private static final String CANNOT_TRIM = "old snapshots stay, because the user may not trim";
 
     private final RetryingDispatcher dispatcher;
     private final Function<ScanTarget, EventQuery<RawEvent>> rawQuery;
-    private final Codec codec;
     private final int everyEvents;
-    private final Class<S> state;
-    private final String version;
-    private final String fields;
+    private final SnapshotFormat<S> format;
 
     /** The last pending write by stream hash. Writes are chained, so the newest is stored last. */
     private final Map<Integer, CompletableFuture<Void>> pendingWrites = new ConcurrentHashMap<>();
 
+    /** The problems that have been logged. */
+    private final Set<String> problems = ConcurrentHashMap.newKeySet();
+
     public SnapshotStore(
             RetryingDispatcher dispatcher,
             Function<ScanTarget, EventQuery<RawEvent>> rawQuery,
-            Codec codec,
-            String eventVersions,
             int everyEvents,
-            Class<S> state,
-            int version) {
+            SnapshotFormat<S> format) {
         if (everyEvents < 1) {
             throw new IllegalArgumentException(
                     "the snapshot interval must be at least 1 event, but got " + everyEvents);
         }
         this.dispatcher = dispatcher;
         this.rawQuery = rawQuery;
-        this.codec = codec;
         this.everyEvents = everyEvents;
-        this.state = state;
-        this.version = Integer.toString(version);
-        this.fields =
-                UUID.nameUUIDFromBytes(Utf8.bytes(eventVersions + ClassFingerprint.of(state)))
-                        .toString();
+        this.format = format;
+    }
+
+    /** Returns a copy that converts snapshots of {@code version} to the next version. */
+    public SnapshotStore<S> withUpcaster(int version, Consumer<Map<String, Object>> change) {
+        return new SnapshotStore<>(
+                dispatcher, rawQuery, everyEvents, format.withUpcaster(version, change));
     }
 
     /** Returns true if the stream id is short enough to take the snapshot suffix. */
@@ -82,65 +74,81 @@ public final class SnapshotStore<S> {
         return Utf8.bytes(stream + SUFFIX).length <= StreamId.MAX_LENGTH_BYTES;
     }
 
-    /** Returns the newest snapshot, or null if it is missing or does not fit the state class. */
+    /** Returns the newest snapshot of this kind of state, or null. */
     public @Nullable VersionedState<S> newest(String stream) {
-        return find(stream, /* searched= */ 1, /* leastVersion= */ -1);
-    }
-
-    /** Returns a compatible snapshot at or after a version, skipping incompatible ones, or null. */
-    public @Nullable VersionedState<S> covering(String stream, long leastVersion) {
-        return find(stream, MAX_SEARCHED, leastVersion);
-    }
-
-    private @Nullable VersionedState<S> find(String stream, int searched, long leastVersion) {
-        if (!supports(stream)) {
-            return null;
-        }
-        PartitionKey key = AppendRequest.keyOf(stream);
-        for (Recorded<RawEvent> stored :
-                rawQuery.apply(ScanTarget.ofStream(stream + SUFFIX, key))
-                        .backwards()
-                        .limit(searched)) {
-            Map<String, String> metadata = stored.metadata().entries();
-            String position = metadata.get(STREAM_VERSION);
-            VersionedState<S> known =
-                    position != null
-                                    && version.equals(metadata.get(MetadataJsonCodec.EVENT_VERSION))
-                            ? read(
-                                    stored.event().payload(),
-                                    metadata.get(FIELDS),
-                                    Long.parseLong(position))
-                            : null;
-            if (known != null && known.version() >= leastVersion) {
-                return known;
-            }
-        }
-        return null;
+        return supports(stream)
+                ? snapshotsOf(stream).search(MAX_SEARCHED, stored -> read(stored, format::decode))
+                : null;
     }
 
     /**
-     * Decodes a snapshot, or returns null if it is incompatible. {@code storedFields} is null for a
-     * snapshot that an older client wrote.
+     * Returns a snapshot at or after a version, or null. Only this method upcasts, because a replay
+     * is the safer way to a state as long as the events exist.
      */
+    public @Nullable VersionedState<S> covering(String stream, long leastVersion) {
+        if (!supports(stream)) {
+            return null;
+        }
+        VersionedState<S> found = covering(stream, leastVersion, format::decode);
+        return found == null ? covering(stream, leastVersion, format::upcast) : found;
+    }
+
+    private @Nullable VersionedState<S> covering(
+            String stream, long leastVersion, Function<StoredSnapshot, @Nullable S> decoder) {
+        return snapshotsOf(stream)
+                .search(
+                        Long.MAX_VALUE,
+                        stored ->
+                                stored.streamVersion() < leastVersion
+                                        ? null
+                                        : read(stored, decoder));
+    }
+
     private @Nullable VersionedState<S> read(
-            byte[] payload, @Nullable String storedFields, long position) {
-        if (storedFields != null && !storedFields.equals(fields)) {
-            return null;
-        }
+            StoredSnapshot stored, Function<StoredSnapshot, @Nullable S> decoder) {
         try {
-            S read = codec.decode(payload, state);
-            return storedFields != null || Arrays.equals(codec.encode(read), payload)
-                    ? new VersionedState<>(read, position)
-                    : null;
+            S state = decoder.apply(stored);
+            return state == null ? null : new VersionedState<>(state, stored.streamVersion());
         } catch (RuntimeException e) {
-            LOG.log(
-                    Level.WARNING,
-                    "ignoring an unusable snapshot; if {0} has changed, increase the snapshot"
-                            + " version: {1}",
-                    state,
-                    e.getMessage());
+            warnOnce(
+                    "ignoring an unusable snapshot of version %d: %s"
+                            .formatted(stored.version(), e.getMessage()));
             return null;
         }
+    }
+
+    /**
+     * Returns the last version that every kind of state has a snapshot for, or -1.
+     *
+     * @param replay computes the state at a version, from the events as far as they exist
+     * @throws IllegalStateException if the snapshot of this kind differs from the replayed state
+     */
+    public long verifiedVersion(String stream, LongFunction<S> replay) {
+        if (!supports(stream)) {
+            return -1;
+        }
+        StreamGeneration generation = new EventLookup(dispatcher).generation(stream);
+        long least = Math.max(generation.startVersion(), generation.firstRetained() - 1);
+        VersionedState<S> own = covering(stream, least, format::decode);
+        if (own == null) {
+            return -1;
+        }
+        String changed = ValueComparator.difference(replay.apply(own.version()), own.state());
+        if (changed != null) {
+            throw new IllegalStateException(
+                    "stream %s was not trimmed, because its snapshot at version %d differs from its events in %s: increase the snapshot version"
+                            .formatted(stream, own.version(), changed));
+        }
+        long version = own.version();
+        for (StoredSnapshot other : snapshotsOf(stream).newestOfEachKind()) {
+            if (other.streamVersion() >= least
+                    && other.streamVersion() < version
+                    && read(other, format::decode) == null
+                    && read(other, format::upcast) == null) {
+                version = other.streamVersion();
+            }
+        }
+        return version;
     }
 
     /** Stores a snapshot if one became due between {@code before} and {@code version}. */
@@ -159,7 +167,7 @@ public final class SnapshotStore<S> {
                             if (failure != null) {
                                 LOG.log(
                                         Level.DEBUG,
-                                        "failed to store a snapshot of {0}: {1}",
+                                        "failed to store or trim the snapshots of {0}: {1}",
                                         stream,
                                         failure);
                             }
@@ -167,22 +175,36 @@ public final class SnapshotStore<S> {
     }
 
     private void append(String stream, VersionedState<S> known) {
-        AppendRequest append =
-                new AppendRequest(
-                        AppendRequest.keyOf(stream), /* sendsKey= */ true, /* command= */ null);
-        Metadata metadata =
-                Metadata.NONE
-                        .with(MetadataJsonCodec.EVENT_VERSION, version)
-                        .with(FIELDS, fields)
-                        .with(STREAM_VERSION, Long.toString(known.version()));
-        append.add(
-                stream + SUFFIX,
-                NAME,
-                ExpectedVersion.any(),
-                codec.encode(known.state()),
-                Utf8.bytes(MetadataJsonCodec.write(metadata.entries())));
-        long stored = dispatcher.call(append.toCall()).versions().get(0);
-        new StreamTrimmer(dispatcher, stream + SUFFIX, AppendRequest.keyOf(stream))
-                .trimSuperseded(stored, TRIM_BATCH);
+        byte[] payload;
+        try {
+            payload = format.encode(known.state());
+        } catch (RuntimeException e) {
+            warnOnce("not storing a snapshot that does not read back: " + e.getMessage());
+            return;
+        }
+        SnapshotStream snapshots = snapshotsOf(stream);
+        long last =
+                snapshots.append(
+                        ExpectedVersion.any(), payload, format.metadataAt(known.version()));
+        try {
+            if (!problems.contains(CANNOT_TRIM)) {
+                snapshots.trimSuperseded(last);
+            }
+        } catch (RefusedException e) {
+            if (!String.valueOf(e.getMessage()).startsWith("NOPERM")) {
+                throw e;
+            }
+            warnOnce(CANNOT_TRIM);
+        }
+    }
+
+    private SnapshotStream snapshotsOf(String stream) {
+        return new SnapshotStream(dispatcher, rawQuery, stream);
+    }
+
+    private void warnOnce(String problem) {
+        if (problems.size() < MAX_WARNINGS && problems.add(problem)) {
+            LOG.log(Level.WARNING, "{0}: {1}", format.stateName(), problem);
+        }
     }
 }

@@ -25,7 +25,7 @@ public record StreamGeneration(long startVersion, long firstRetained, boolean ex
             new StreamGeneration(0, 0, /* expiryEnabled= */ false);
 
     /** Fetches the generation from the stream's leader. */
-    static CompletableFuture<StreamGeneration> of(
+    public static CompletableFuture<StreamGeneration> of(
             RetryingDispatcher dispatcher, String stream, PartitionKey key) {
         byte[] command = RespConnection.encode(List.of("ESLIFE", stream, "PARTITION_KEY", key));
         return dispatcher

@@ -1,0 +1,226 @@
+package io.sierra.client.test;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatIllegalStateException;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.sierra.client.CommandHandler.Outcome;
+import io.sierra.client.CommandId;
+import io.sierra.client.Decider;
+import io.sierra.client.EventName;
+import io.sierra.client.EventTypes;
+import io.sierra.client.IdConflictException;
+import io.sierra.client.Jackson3Codec;
+import io.sierra.client.Metadata;
+import io.sierra.client.SierraClient;
+import io.sierra.client.Subscription;
+import io.sierra.client.TypedEvents;
+import io.sierra.protocol.version.ExpectedVersion;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.Function;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
+
+/** Tests deciders that mutate or throw, and retried commands. */
+class CommandHandlerTest {
+    private static final CommandId ID = CommandId.of("request");
+    private static final String BILL = "{t}:bill";
+    private static final String GUEST = "{t}:guest";
+
+    private final SierraClient client = TestStore.open(/* nodes= */ null);
+    private final TypedEvents<Added> events =
+            client.store(EventTypes.of(Added.class, new Jackson3Codec()));
+    private final AtomicInteger clock = new AtomicInteger();
+
+    /** Every decision has a new time. A sum above 10 makes {@code evolve} throw. */
+    private final Decider<Integer, Integer, Added> sum =
+            Decider.of(
+                    0,
+                    (_, amount) ->
+                            amount == 0
+                                    ? List.of()
+                                    : List.of(new Added(amount, clock.incrementAndGet())),
+                    CommandHandlerTest::add);
+
+    @EventName("Added")
+    record Added(int amount, int time) {}
+
+    /** A record, so only its list shows that it is mutable. */
+    record Account(List<Integer> amounts) {}
+
+    static class InPlace implements Decider<Integer, Account, Added> {
+        @Override
+        public Account initial() {
+            return new Account(new ArrayList<>());
+        }
+
+        @Override
+        public List<Added> decide(Account account, Integer amount) {
+            return List.of(new Added(amount, 0));
+        }
+
+        @Override
+        public Account evolve(Account account, Added event) {
+            account.amounts().add(event.amount());
+            if (event.amount() < 0) {
+                throw new IllegalArgumentException("negative");
+            }
+            return new Account(account.amounts());
+        }
+    }
+
+    private static int add(int total, Added event) {
+        if (total + event.amount() > 10) {
+            throw new IllegalArgumentException("too much");
+        }
+        return total + event.amount();
+    }
+
+    @AfterEach
+    void close() {
+        client.close();
+    }
+
+    @Test
+    void mutableState_isThatOfTheStoredEvents() {
+        var handler = events.handler(new InPlace()).attempts(1000);
+        Account first = handler.handle(BILL, 1).state();
+        assertThatThrownBy(() -> handler.handle(BILL, -1)).hasMessage("negative");
+        IntStream.range(0, 20).parallel().forEach(_ -> handler.handle(BILL, 2));
+        handler.handle(BILL, 3, ID, Metadata.NONE);
+
+        assertThat(handler.handle(BILL, 3, ID, Metadata.NONE).state().amounts())
+                .hasSize(22)
+                .isEqualTo(events.read(BILL).stream().map(one -> one.event().amount()).toList());
+        assertThat(first.amounts()).containsExactly(1);
+        assertThat(handler.state(GUEST).amounts()).isEmpty();
+    }
+
+    @Test
+    void stateModifiedByCaller_isNotReused() {
+        var handler =
+                events.handler(
+                        Decider.of(
+                                new Account(List.of()),
+                                new InPlace()::decide,
+                                (_, event) ->
+                                        new Account(new ArrayList<>(List.of(event.amount())))));
+        handler.handle(BILL, 1).state().amounts().clear();
+
+        assertThat(handler.state(BILL).amounts()).containsExactly(1);
+    }
+
+    @Test
+    void modifiedSharedInitialState_isRejected() {
+        InPlace rules = new InPlace();
+        var shared = Decider.of(rules.initial(), rules::decide, rules::evolve);
+        var handler = events.handler(shared);
+
+        assertThatIllegalStateException()
+                .isThrownBy(() -> handler.handle(BILL, 1))
+                .withMessageContaining("initial state");
+        assertThatIllegalStateException().isThrownBy(() -> handler.state(GUEST));
+        assertThatIllegalStateException()
+                .isThrownBy(() -> events.within("t").decide(shared, List.of(BILL), 1, BILL));
+        assertThat(events.read(BILL)).isEmpty();
+    }
+
+    @Test
+    void decideThatModifiesTheState_isRejected() {
+        InPlace rules =
+                new InPlace() {
+                    @Override
+                    public List<Added> decide(Account account, Integer amount) {
+                        account.amounts().add(amount);
+                        return super.decide(account, amount);
+                    }
+                };
+
+        assertThatIllegalStateException()
+                .isThrownBy(() -> events.handler(rules).handle(BILL, 1))
+                .withMessageStartingWith("decide() modified");
+        assertThatIllegalStateException()
+                .isThrownBy(() -> events.within("t").decide(rules, List.of(BILL), 1, BILL));
+        assertThat(events.read(BILL)).isEmpty();
+    }
+
+    @Test
+    void failingEvolve_storesNothing_andRejectsOnlyOnTheCurrentState() {
+        var handler = events.handler(sum);
+        handler.handle(BILL, 6, ID, Metadata.NONE);
+
+        assertThatThrownBy(() -> handler.handle(BILL, 6)).hasMessage("too much");
+        assertThatThrownBy(() -> events.within("t").decide(sum, List.of(BILL), 6, BILL))
+                .hasMessage("too much");
+        assertThat(handler.handle(BILL, 6, ID, Metadata.NONE).repeated()).isTrue();
+        assertThat(events.read(BILL)).hasSize(1);
+
+        events.handler(sum).handle(BILL, -6);
+        assertThat(handler.handle(BILL, 7).state()).isEqualTo(7);
+    }
+
+    @Test
+    void retryAcrossStreams_returnsTheFirstAnswer() {
+        events.append(GUEST, ExpectedVersion.any(), new Added(1, 0));
+        for (String writeTo : List.of(BILL, "{t}:unread")) {
+            Function<Integer, Outcome<Integer, Added>> call =
+                    amount ->
+                            events.within("t")
+                                    .decide(
+                                            sum,
+                                            List.of(GUEST, BILL),
+                                            amount,
+                                            writeTo,
+                                            ID,
+                                            Metadata.NONE);
+            Outcome<Integer, Added> first = call.apply(2);
+            events.append(GUEST, ExpectedVersion.any(), new Added(1, 0));
+            events.append(writeTo, ExpectedVersion.any(), new Added(1, 0));
+
+            assertThat(call.apply(2))
+                    .isEqualTo(new Outcome<>(first.state(), first.events(), 0, true));
+            assertThatThrownBy(() -> call.apply(3)).isInstanceOf(IdConflictException.class);
+        }
+    }
+
+    @Test
+    void differentCommandWithUsedId_isRejected() {
+        var handler = events.handler(sum);
+        handler.handle(BILL, 1, ID, Metadata.NONE);
+
+        for (int amount : new int[] {2, 0, 11}) { // with events, without events, and rejected
+            assertThatThrownBy(() -> handler.handle(BILL, amount, ID, Metadata.NONE))
+                    .isInstanceOf(IdConflictException.class)
+                    .hasMessageContaining("different command");
+        }
+        events.append(GUEST, ExpectedVersion.any(), List.of(new Added(1, 0)), ID, Metadata.NONE);
+        assertThat(handler.handle(GUEST, 1, ID, Metadata.NONE).repeated())
+                .as("events of an older client have no digest")
+                .isTrue();
+    }
+
+    @Test
+    void awaitPast_waitsForAnOutcome() {
+        var handler = events.handler(sum);
+        CompletableFuture<Boolean> gate = new CompletableFuture<>();
+        try (Subscription subscription = events.follow().start(_ -> gate.join())) {
+            assertThat(subscription.awaitPast(handler.handle(GUEST, 0), Duration.ZERO)).isTrue();
+            List<Outcome<Integer, Added>> outcomes =
+                    List.of(
+                            handler.handle(BILL, 1, ID, Metadata.NONE),
+                            handler.handle(BILL, 1, ID, Metadata.NONE),
+                            handler.handle(BILL, 0),
+                            events.within("t").decide(sum, List.of(BILL), 1, BILL));
+
+            assertThat(outcomes).noneMatch(one -> subscription.awaitPast(one, Duration.ZERO));
+            gate.complete(true);
+            assertThat(outcomes)
+                    .allMatch(one -> subscription.awaitPast(one, Duration.ofSeconds(20)));
+        }
+    }
+}

@@ -1,0 +1,171 @@
+package io.sierra.client.test;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatIllegalStateException;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.sierra.client.CommandHandler;
+import io.sierra.client.Decider;
+import io.sierra.client.EventName;
+import io.sierra.client.EventTypes;
+import io.sierra.client.ExpiredEventsException;
+import io.sierra.client.Jackson3Codec;
+import io.sierra.client.RawEvent;
+import io.sierra.client.Recorded;
+import io.sierra.client.SierraClient;
+import io.sierra.client.Trimmed;
+import io.sierra.client.TypedEvents;
+import java.util.List;
+import java.util.function.UnaryOperator;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
+
+/** Tests the verification, cleanup and upcasting of snapshots, and trimming behind them. */
+class SnapshotTest {
+    private static final String STREAM = "{a}";
+
+    private final SierraClient client = TestStore.open(/* nodes= */ null);
+    private final TypedEvents<Ticked> events =
+            client.store(EventTypes.of(Ticked.class, new Jackson3Codec()));
+
+    @EventName("Ticked")
+    record Ticked() {}
+
+    @EventName(value = "Ticked", version = 2)
+    record TickedV2() {}
+
+    record Count(int ticks) {}
+
+    record Total(long sum) {}
+
+    /** JSON omits {@code hidden}, which is 0 except after the first event. */
+    static final class Hollow {
+        public int ticks;
+        private int hidden;
+    }
+
+    @AfterEach
+    void close() {
+        client.close();
+    }
+
+    private <S> CommandHandler<String, S, Ticked> handler(
+            int every, Class<S> type, S initial, UnaryOperator<S> next) {
+        Decider<String, S, Ticked> rules =
+                Decider.of(
+                        initial, (_, _) -> List.of(new Ticked()), (state, _) -> next.apply(state));
+        return events.handler(rules).snapshots(every, type, 1);
+    }
+
+    private CommandHandler<String, Count, Ticked> counts(int every) {
+        return handler(every, Count.class, new Count(0), count -> new Count(count.ticks() + 1));
+    }
+
+    private CommandHandler<String, Total, Ticked> totals(int every) {
+        return handler(every, Total.class, new Total(0), total -> new Total(total.sum() + 1));
+    }
+
+    private List<Recorded<RawEvent>> snapshots() {
+        return client.store(EventTypes.raw()).read(STREAM + "~").stream().toList();
+    }
+
+    /** Sends commands, and waits for the snapshot of the last one. */
+    private void tick(CommandHandler<String, ?, Ticked> handler, int commands) {
+        for (int i = 1; i < commands; i++) {
+            handler.handle(STREAM, "tick");
+        }
+        String version = Long.toString(handler.handle(STREAM, "tick").version());
+        ProcessorTest.await(() ->
+                snapshots().stream()
+                        .anyMatch(one ->
+                                version.equals(one.metadata().entries().get("stream_version"))));
+    }
+
+    @Test
+    void stateThatDoesNotReadBack_isNotStored() {
+        tick(
+                handler(
+                        1,
+                        Hollow.class,
+                        new Hollow(),
+                        before -> {
+                            Hollow after = new Hollow();
+                            after.ticks = before.ticks + 1;
+                            after.hidden = before.hidden == 0 ? 1 : 0;
+                            return after;
+                        }),
+                2);
+
+        assertThat(snapshots()).hasSize(1);
+    }
+
+    @Test
+    void cleanup_keepsTheNewestSnapshotOfEachState() {
+        tick(counts(3), 3);
+        tick(totals(1), 1);
+        client.trimBefore(STREAM, 3);
+        tick(totals(1), 30);
+        ProcessorTest.await(() -> snapshots().getFirst().version() >= 24);
+
+        assertThat(counts(100).state(STREAM)).isEqualTo(new Count(34));
+    }
+
+    @Test
+    void trimToSnapshots_stopsAtTheOldestStateThatIsStillNeeded() {
+        assertThat(counts(3).trimToSnapshots(STREAM).events()).isZero();
+        tick(counts(3), 3);
+        tick(totals(6), 3);
+
+        assertThat(totals(100).trimToSnapshots(STREAM)).isEqualTo(new Trimmed(STREAM, 2, 0, 1));
+        tick(counts(9), 3);
+        assertThat(counts(100).trimToSnapshots(STREAM)).isEqualTo(new Trimmed(STREAM, 3, 2, 4));
+        assertThat(counts(100).state(STREAM)).isEqualTo(new Count(9));
+        assertThat(totals(100).state(STREAM)).isEqualTo(new Total(9));
+    }
+
+    @Test
+    void trimToSnapshots_rejectsASnapshotThatDiffersFromTheEvents() {
+        tick(handler(3, Count.class, new Count(0), _ -> new Count(7)), 3);
+
+        assertThatIllegalStateException()
+                .isThrownBy(() -> counts(3).trimToSnapshots(STREAM))
+                .withMessageContaining("Count.ticks");
+        assertThat(events.read(STREAM)).hasSize(3);
+    }
+
+    @Test
+    void upcast_unlocksATrimmedStream_afterAnEventVersionChanged() {
+        tick(counts(3), 3);
+        counts(3).trimToSnapshots(STREAM);
+        var newer =
+                client.store(
+                        EventTypes.of(TickedV2.class, new Jackson3Codec()).unchanged("Ticked", 1));
+        Decider<String, Long, TickedV2> rules =
+                Decider.of(0L, (_, _) -> List.of(), (ticks, _) -> ticks + 1);
+        var handler = newer.handler(rules).snapshots(100, Long.class, 3);
+        var toNumber = handler.upcastSnapshots(1, json -> json.put("sum", json.remove("ticks")));
+
+        assertThatThrownBy(() -> toNumber.state(STREAM))
+                .as("a missing step")
+                .isInstanceOf(ExpiredEventsException.class);
+        assertThat(
+                        toNumber.upcastSnapshots(2, json -> json.put("value", json.remove("sum")))
+                                .state(STREAM))
+                .isEqualTo(3);
+    }
+
+    @Test
+    void upcast_thatLeavesAFieldMissing_isNotUsed() {
+        tick(counts(3), 3);
+        counts(3).trimToSnapshots(STREAM);
+        var handler = totals(100).snapshots(100, Total.class, 2);
+
+        assertThatThrownBy(() ->
+                        handler.upcastSnapshots(1, json -> json.remove("ticks")).state(STREAM))
+                .isInstanceOf(ExpiredEventsException.class);
+        assertThat(
+                        handler.upcastSnapshots(1, json -> json.put("sum", json.remove("ticks")))
+                                .state(STREAM))
+                .isEqualTo(new Total(3));
+    }
+}

@@ -1,0 +1,99 @@
+package io.sierra.client;
+
+import io.sierra.client.internal.codec.ValueDigest;
+import io.sierra.client.internal.request.AppendRequest;
+import io.sierra.client.internal.request.EventIds;
+import io.sierra.client.internal.request.EventLookup;
+import io.sierra.client.resp.StoredEvent;
+import java.nio.ByteBuffer;
+import java.util.ArrayList;
+import java.util.HexFormat;
+import java.util.List;
+import java.util.UUID;
+import org.jspecify.annotations.Nullable;
+
+/** A request to execute a command, which finds an earlier execution with the same id. */
+final class CommandCall<C> {
+    /** The metadata key whose value tells a retry from another command with the same id. */
+    private static final String DIGEST = "command_digest";
+
+    private static final int DIGEST_BYTES = 4;
+
+    final String stream;
+    final C command;
+    final @Nullable CommandId id;
+
+    /** The caller's metadata and, if the command has an id, its digest. */
+    final Metadata metadata;
+
+    /**
+     * The stored result of an earlier call.
+     *
+     * @param events without erased events
+     * @param digest null if the events are erased or were not stored by a command handler
+     */
+    record Earlier<E>(
+            List<E> events, long firstSequence, Appended appended, @Nullable String digest) {}
+
+    CommandCall(String stream, C command, @Nullable CommandId id, Metadata metadata) {
+        this.stream = stream;
+        this.command = command;
+        this.id = id;
+        this.metadata = id == null ? metadata : metadata.with(DIGEST, digestOf(id.id(), command));
+    }
+
+    /** The id is not stored, so as a salt it keeps readers from guessing the command's fields. */
+    private static String digestOf(UUID id, Object command) {
+        ByteBuffer source = ByteBuffer.allocate(3 * Long.BYTES);
+        source.putLong(id.getMostSignificantBits()).putLong(id.getLeastSignificantBits());
+        source.putLong(ValueDigest.of(command));
+        return HexFormat.of().formatHex(EventIds.sha256(source.array()), 0, DIGEST_BYTES);
+    }
+
+    /** Returns what an earlier call with this id has stored, or null. */
+    <E> @Nullable Earlier<E> findEarlier(TypedEvents<E> events, EventLookup lookup) {
+        if (id == null) {
+            return null;
+        }
+        int keyHash = AppendRequest.keyOf(stream).hash();
+        StoredEvent first = lookup.find(EventIds.derive(id.id(), stream, keyHash, 0)).orElse(null);
+        if (first == null) {
+            return null;
+        }
+        List<E> produced = new ArrayList<>();
+        List<UUID> ids = new ArrayList<>(List.of(first.id()));
+        long version = first.version();
+        long sequence = first.sequence();
+        for (Recorded<E> event : events.read(stream).from(first.version())) {
+            int index = (int) (event.version() - first.version());
+            if (!event.id().equals(EventIds.derive(id.id(), stream, keyHash, index))) {
+                break;
+            }
+            produced.add(event.event());
+            if (index > 0) {
+                ids.add(event.id());
+            }
+            version = event.version();
+            sequence = event.sequence();
+        }
+        return new Earlier<>(
+                produced,
+                first.sequence(),
+                new Appended(stream, version, first.partition(), sequence, ids),
+                Metadata.ofStored(first.metadata()).entries().get(DIGEST));
+    }
+
+    /** Returns false if the earlier call is known to have had another command. */
+    boolean mayRepeat(Earlier<?> earlier) {
+        return earlier.digest() == null || earlier.digest().equals(metadata.entries().get(DIGEST));
+    }
+
+    /** Throws unless the command is the earlier one, or asks for the same events. */
+    <E> void requireRepeats(Earlier<E> earlier, List<E> decided) {
+        if (!mayRepeat(earlier) && ValueDigest.of(decided) != ValueDigest.of(earlier.events())) {
+            throw new IdConflictException(
+                    "the CommandId was already used for a different command, which stored version %d of stream %s; a retry must pass the same command"
+                            .formatted(earlier.appended().lastVersion(), stream));
+        }
+    }
+}

@@ -1,0 +1,50 @@
+package io.sierra.client;
+
+import io.sierra.client.internal.aggregate.MutationCheck;
+import io.sierra.client.internal.aggregate.VersionedState;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * A decider's answer to a command, before anything is stored.
+ *
+ * @param events empty if there is nothing to do or the command is rejected
+ * @param next the state after the events, still with the version before them
+ * @param rejection what {@code decide} or {@code evolve} threw
+ */
+record Decision<S, E>(
+        List<E> events, VersionedState<S> next, @Nullable RuntimeException rejection) {
+    /**
+     * Calls {@link Decider#decide}, and applies the events as a later read would return them.
+     *
+     * @param afterDecide checks the state; see {@link MutationCheck}
+     */
+    static <C, S, E> Decision<S, E> of(
+            Decider<C, S, E> decider,
+            EventTypes<E> types,
+            VersionedState<S> known,
+            C command,
+            Runnable afterDecide) {
+        List<E> events;
+        try {
+            events = decider.decide(known.state(), command);
+        } catch (RuntimeException e) {
+            return new Decision<>(List.of(), known, e);
+        } finally {
+            afterDecide.run();
+        }
+        if (events.isEmpty()) {
+            return new Decision<>(events, known, /* rejection= */ null);
+        }
+        try {
+            S state = known.state();
+            for (E event : events.stream().map(types::storedAndRead).toList()) {
+                state = decider.evolve(state, event);
+            }
+            return new Decision<>(
+                    events, new VersionedState<>(state, known.version()), /* rejection= */ null);
+        } catch (RuntimeException e) {
+            return new Decision<>(List.of(), known, e);
+        }
+    }
+}

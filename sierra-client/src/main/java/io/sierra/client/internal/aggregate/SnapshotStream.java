@@ -1,0 +1,140 @@
+package io.sierra.client.internal.aggregate;
+
+import io.sierra.client.EventQuery;
+import io.sierra.client.Metadata;
+import io.sierra.client.RawEvent;
+import io.sierra.client.Recorded;
+import io.sierra.client.internal.Utf8;
+import io.sierra.client.internal.codec.MetadataJsonCodec;
+import io.sierra.client.internal.connection.RetryingDispatcher;
+import io.sierra.client.internal.request.AppendRequest;
+import io.sierra.client.internal.request.ScanTarget;
+import io.sierra.client.internal.request.StreamEraser;
+import io.sierra.client.internal.request.StreamGeneration;
+import io.sierra.client.internal.request.StreamTrimmer;
+import io.sierra.protocol.id.PartitionKey;
+import io.sierra.protocol.version.ExpectedVersion;
+import java.util.Collection;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
+
+/** The snapshots of one aggregate, which handlers with different kinds of state may share. */
+final class SnapshotStream {
+    private static final String NAME = "Snapshot";
+
+    /** The number of old snapshots that are trimmed at once. */
+    private static final int TRIM_BATCH = 8;
+
+    private static final int PAGE_SNAPSHOTS = 16;
+
+    private final RetryingDispatcher dispatcher;
+    private final String id;
+    private final PartitionKey key;
+    private final EventQuery<RawEvent> query;
+
+    SnapshotStream(
+            RetryingDispatcher dispatcher,
+            Function<ScanTarget, EventQuery<RawEvent>> rawQuery,
+            String aggregate) {
+        this.dispatcher = dispatcher;
+        this.id = aggregate + SnapshotStore.SUFFIX;
+        this.key = AppendRequest.keyOf(aggregate);
+        this.query = rawQuery.apply(ScanTarget.ofStream(id, key));
+    }
+
+    /** Reads about {@code limit} snapshots, last first, until {@code read} returns a result. */
+    <T> @Nullable T search(long limit, Function<StoredSnapshot, @Nullable T> read) {
+        EventQuery<RawEvent> page = query.backwards().limit(1); // usually the last one fits
+        for (long left = limit; left > 0; ) {
+            long oldest = 0;
+            for (Recorded<RawEvent> event : page) {
+                StoredSnapshot stored = StoredSnapshot.of(event);
+                T result = stored == null ? null : read.apply(stored);
+                if (result != null) {
+                    return result;
+                }
+                oldest = event.version();
+                left--;
+            }
+            if (oldest == 0) {
+                break;
+            }
+            page = query.backwards().from(oldest - 1).limit(PAGE_SNAPSHOTS);
+        }
+        return null;
+    }
+
+    /** Returns, for each kind of state, the snapshot that includes the most events. */
+    Collection<StoredSnapshot> newestOfEachKind() {
+        Map<String, StoredSnapshot> newest = new LinkedHashMap<>();
+        var unused =
+                search(
+                        Long.MAX_VALUE,
+                        stored -> {
+                            newest.merge(
+                                    stored.kind(),
+                                    stored,
+                                    (a, b) -> a.streamVersion() >= b.streamVersion() ? a : b);
+                            return null;
+                        });
+        return newest.values();
+    }
+
+    /** Appends a snapshot, and returns its version in the snapshot stream. */
+    long append(ExpectedVersion expected, byte[] payload, Metadata metadata) {
+        AppendRequest append = new AppendRequest(key, /* sendsKey= */ true, /* command= */ null);
+        append.add(
+                id,
+                NAME,
+                expected,
+                payload,
+                Utf8.bytes(MetadataJsonCodec.write(metadata.entries())));
+        return dispatcher.call(append.toCall()).versions().get(0);
+    }
+
+    /**
+     * Trims old snapshots if a batch is due. A trim removes a prefix, so the newest snapshot of
+     * another kind is first copied to the end. Does nothing in a store where nothing has expired
+     * yet, because older servers cannot open a trimmed store.
+     *
+     * @param last the version of the snapshot that was just appended
+     */
+    void trimSuperseded(long last) {
+        long end = last - 1; // a lagging node still reads the previous snapshot
+        if (end < TRIM_BATCH || end % TRIM_BATCH != 0) {
+            return;
+        }
+        StreamGeneration generation = dispatcher.await(StreamGeneration.of(dispatcher, id, key));
+        if (!generation.expiryEnabled()
+                || end - generation.firstRetained() < TRIM_BATCH
+                || at(last).isEmpty()) { // a node that lags may not show every kind
+            return;
+        }
+        long tail = last;
+        for (StoredSnapshot kept : newestOfEachKind()) {
+            long version = kept.event().version();
+            if (version < end) {
+                tail = append(ExpectedVersion.at(tail), kept.payload(), kept.event().metadata());
+                if (at(version).stream().anyMatch(source -> StoredSnapshot.of(source) == null)) {
+                    // The original was erased meanwhile, and its copy must not bring it back.
+                    var unused =
+                            new StreamEraser(dispatcher, key, StreamTrimmer.newId())
+                                    .erase(id, tail, tail);
+                }
+            }
+        }
+        var unused =
+                dispatcher.await(
+                        new StreamTrimmer(dispatcher, id, key)
+                                .start(StreamTrimmer.newId(), "BEFORE", end));
+    }
+
+    private List<Recorded<RawEvent>> at(long version) {
+        return query.from(version).limit(1).stream()
+                .filter(event -> event.version() == version)
+                .toList();
+    }
+}

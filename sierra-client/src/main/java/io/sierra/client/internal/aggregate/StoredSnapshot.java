@@ -1,0 +1,43 @@
+package io.sierra.client.internal.aggregate;
+
+import io.sierra.client.RawEvent;
+import io.sierra.client.Recorded;
+import io.sierra.client.internal.codec.MetadataJsonCodec;
+import java.util.Map;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * An event of a snapshot stream.
+ *
+ * @param streamVersion the version of the last event that the state includes
+ * @param version the snapshot version that the application declared
+ * @param fields a hash of the state's fields and the event versions; null from an older client
+ */
+record StoredSnapshot(
+        Recorded<RawEvent> event, long streamVersion, int version, @Nullable String fields) {
+    static final String STREAM_VERSION = "stream_version";
+    static final String FIELDS = "fields";
+
+    /** Returns null if the event is erased or is not a snapshot. */
+    static @Nullable StoredSnapshot of(Recorded<RawEvent> event) {
+        Map<String, String> metadata = event.metadata().entries();
+        try {
+            return new StoredSnapshot(
+                    event,
+                    Long.parseLong(metadata.getOrDefault(STREAM_VERSION, "")),
+                    Integer.parseInt(metadata.getOrDefault(MetadataJsonCodec.EVENT_VERSION, "")),
+                    metadata.get(FIELDS));
+        } catch (NumberFormatException e) {
+            return null;
+        }
+    }
+
+    /** Returns a text that is the same for all snapshots that can replace each other. */
+    String kind() {
+        return version + " " + fields;
+    }
+
+    byte[] payload() {
+        return event.event().payload();
+    }
+}
