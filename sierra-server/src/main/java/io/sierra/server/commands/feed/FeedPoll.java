@@ -58,6 +58,9 @@ final class FeedPoll extends FeedReply {
         Failure problem = null;
         for (int id = 0; id < node.partitioning().partitionCount() && problem == null; id++) {
             problem = node.subscriptions().problemOf(id);
+            if (problem == null && !node.leads(id) && node.leaderElsewhere(id) < 0) {
+                problem = new Failure.NoLeader(id); // its last commits may be unknown here
+            }
         }
         return problem;
     }

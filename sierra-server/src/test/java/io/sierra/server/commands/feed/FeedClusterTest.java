@@ -77,6 +77,7 @@ final class FeedClusterTest {
                                         .get("partition_id")
                                         .number();
                 int lost = status.partitions().get(groupPartition).leader() == 1 ? 2 : 1;
+                String endToken = client.poll("", "FROM", "LATEST", "BLOCK", 1).token();
                 cluster.stop(lost);
 
                 Page page = consumer.poll(client, "BLOCK", 10_000);
@@ -87,6 +88,9 @@ final class FeedClusterTest {
                         .extracting(event ->
                                 status.partitions().get(event.get("partition_id").asInt()).leader())
                         .doesNotContain(lost);
+                assertThat(client.error("EFEED", "AFTER", endToken, "BLOCK", 1))
+                        .as("a caught-up poll without a group")
+                        .startsWith("TRYAGAIN");
             }
         }
     }
