@@ -302,6 +302,7 @@ public final class StreamGroups implements AutoCloseable {
      * is remote.
      *
      * @throws IOException if the groups cannot be read now
+     * @throws RefusedException if the groups do not fit in memory
      */
     public Unacknowledged unacknowledged(StreamId stream, PartitionKey key) throws IOException {
         try {
@@ -311,6 +312,9 @@ public final class StreamGroups implements AutoCloseable {
                     ? ask(stream, StoredGroups::unacknowledged)
                     : Unacknowledged.NOTHING;
         } catch (RefusedException e) {
+            if (NoMemoryException.isReply(e.text())) {
+                throw e;
+            }
             throw new IOException(e.text(), e);
         }
     }
@@ -323,11 +327,8 @@ public final class StreamGroups implements AutoCloseable {
             throws IOException {
         try {
             return unacknowledged(stream, key);
-        } catch (IOException e) {
-            if (NoMemoryException.isReply(String.valueOf(e.getMessage()))) {
-                return new Unacknowledged(/* first= */ 0, /* firstPending= */ 0);
-            }
-            throw e;
+        } catch (RefusedException _) {
+            return new Unacknowledged(/* first= */ 0, /* firstPending= */ 0);
         }
     }
 

@@ -256,6 +256,7 @@ final class StreamGroupMemoryTest {
                         "XPENDING job-a g",
                         "XINFO GROUPS job-a",
                         "XGROUP DESTROY job-a g",
+                        "XTRIM job-a MAXLEN 0",
                         "XREADGROUP GROUP g a BLOCK 0 STREAMS job-a >")) {
             assertThat(call(line))
                     .as(line)
@@ -263,7 +264,6 @@ final class StreamGroupMemoryTest {
                             "-OOM not enough memory for the consumer groups of 'job-a': " + LIMIT)
                     .endsWith("XGROUP DESTROYALL");
         }
-        assertThat(call("XTRIM job-a MAXLEN 0")).startsWith("-").contains("XGROUP DESTROYALL");
         assertThat(call("ESUBS WORKERS")).contains("job-b").doesNotContain("job-a");
         GroupOverview overview = new GroupOverview(server.node(), server.streamGroups());
         RealCluster.await("it is listed", () -> !overview.nearby().isEmpty());
