@@ -273,4 +273,19 @@ class RedisKeyspaceCommandsTest extends AbstractServerTest<RealServer> {
     void invalidArguments_returnASpecificError(String command, String problem) throws IOException {
         assertThat(client.call(command.split(" "))).startsWith("-" + problem);
     }
+
+    @Test
+    void patterns_areLimitedInLength_andDoNotBacktrackExponentially() throws IOException {
+        append("a".repeat(255), 1);
+        String longest = "*a".repeat(4095) + "*b";
+
+        for (String command :
+                List.of("KEYS ", "SCAN 0 MATCH ", "PUBSUB CHANNELS ", "CONFIG GET ")) {
+            assertThat(call(command + longest).isError()).as(command).isFalse();
+            assertThat(client.call((command + longest + "*").split(" ", -1)))
+                    .startsWith("-INVALIDARG")
+                    .contains("at most 8192 characters");
+        }
+        assertThat(client.call("CONFIG", "GET", longest, "*")).startsWith("-INVALIDARG");
+    }
 }

@@ -3,6 +3,7 @@ package io.sierra.server.commands.follow;
 import io.sierra.protocol.id.KeyRule;
 import io.sierra.server.commands.Client;
 import io.sierra.server.commands.ImmediateCommand;
+import io.sierra.server.commands.internal.GlobArguments;
 import io.sierra.server.info.NamesInUse;
 import io.sierra.server.resp.Arguments;
 import io.sierra.server.resp.RespWriter;
@@ -24,7 +25,7 @@ public final class PubSubCommand extends ImmediateCommand {
     }
 
     private static void channels(Arguments request, NamesInUse channels, Client client) {
-        GlobPattern pattern = GlobPattern.of(request.count() == 2 ? "*" : request.text(2));
+        GlobPattern pattern = GlobArguments.parse(request.count() == 2 ? "*" : request.text(2));
         List<ByteBuffer> matching =
                 channels.names().stream()
                         .filter(name -> isVisibleTo(name.array(), client))

@@ -3,6 +3,7 @@ package io.sierra.server.commands.keys;
 import io.sierra.server.commands.Client;
 import io.sierra.server.commands.Words;
 import io.sierra.server.commands.events.StreamLists;
+import io.sierra.server.commands.internal.GlobArguments;
 import io.sierra.server.connection.Read;
 import io.sierra.server.connection.ReadContext;
 import io.sierra.server.connection.RefusedException;
@@ -20,7 +21,7 @@ public final class KeysCommand extends KeyCommand {
 
     @Override
     public Request parse(Words words, Client client) {
-        GlobPattern pattern = GlobPattern.of(words.takeText("pattern"));
+        GlobPattern pattern = GlobArguments.parse(words.takeText("pattern"));
         words.requireEnd();
         return new FindKeys(pattern, client.frontEnd().options().memoryBytes() / MEMORY_FRACTION);
     }

@@ -4,6 +4,7 @@ import io.sierra.protocol.id.Partitioning;
 import io.sierra.server.commands.Client;
 import io.sierra.server.commands.Words;
 import io.sierra.server.commands.events.StreamLists;
+import io.sierra.server.commands.internal.GlobArguments;
 import io.sierra.server.connection.Read;
 import io.sierra.server.connection.ReadContext;
 import io.sierra.server.connection.RefusedException;
@@ -49,7 +50,7 @@ public final class ScanKeysCommand extends KeyCommand {
                 throw words.unexpected("MATCH pattern, COUNT number, TYPE type or end of input");
             }
         }
-        return new ScanKeys(cursor, GlobPattern.of(pattern), count, ofStreams);
+        return new ScanKeys(cursor, GlobArguments.parse(pattern), count, ofStreams);
     }
 
     /**

@@ -3,6 +3,7 @@ package io.sierra.server.commands.server;
 import io.sierra.protocol.internal.Excerpt;
 import io.sierra.server.commands.Client;
 import io.sierra.server.commands.ImmediateCommand;
+import io.sierra.server.commands.internal.GlobArguments;
 import io.sierra.server.connection.FrontEnd;
 import io.sierra.server.connection.FrontEndOptions;
 import io.sierra.server.connection.RefusedException;
@@ -42,8 +43,12 @@ public final class ConfigCommand extends ImmediateCommand {
 
     private static void get(Arguments request, Client client) {
         Map<String, String> found = new LinkedHashMap<>();
+        long length = 0;
         for (int i = 2; i < request.count(); i++) {
-            GlobPattern pattern = GlobPattern.of(request.text(i).toLowerCase(Locale.ROOT));
+            String text = request.text(i);
+            length += Math.max(1, text.length());
+            GlobArguments.requireLength(length);
+            GlobPattern pattern = GlobPattern.of(text.toLowerCase(Locale.ROOT));
             settings(client)
                     .forEach((name, value) -> {
                         if (pattern.matches(name)) {
