@@ -3,7 +3,6 @@ package io.sierra.server.connection;
 import io.netty.channel.IoHandlerFactory;
 import io.netty.channel.ServerChannel;
 import io.netty.channel.epoll.Epoll;
-import io.netty.channel.epoll.EpollIoHandler;
 import io.netty.channel.epoll.EpollServerSocketChannel;
 import io.netty.channel.nio.NioIoHandler;
 import io.netty.channel.socket.nio.NioServerSocketChannel;
@@ -17,7 +16,8 @@ public record IoModel(
     }
 
     static IoModel epoll() {
-        return new IoModel("epoll", EpollIoHandler.newFactory(), EpollServerSocketChannel.class);
+        return new IoModel(
+                "epoll", HalfCloseSafeEpoll.newFactory(), EpollServerSocketChannel.class);
     }
 
     static IoModel nio() {

@@ -197,4 +197,48 @@ class BackpressureTest {
             throw new IllegalStateException(e);
         }
     }
+
+    @Test
+    void longReplyToAHalfClosedClient_survivesAFullSocketAndAFullReadQueue() throws IOException {
+        try (TestServer server =
+                        new TestServer(s -> {
+                            s.readerQueueLength = 1;
+                            s.eventLoops = 1;
+                        });
+                RespClient reader = new RespClient(server.address(), 64 << 10);
+                RespClient busy = server.connect();
+                RespClient other = server.connect()) {
+            // The first piece exceeds the socket buffers, so the second waits for the client.
+            other.call("XADD", "s", "1-0", "first", "x".repeat(12 * MEBIBYTE) + "!");
+            other.call("XADD", "s", "2-*", "second", "y");
+            reader.sendRaw("XRANGE s - +\r\nPING\r\n");
+            reader.endOutput();
+            readUntil(reader, "x");
+            server.node.readGate.close();
+            for (int threads = 1; threads <= 2; threads++) {
+                busy.send("ESVER", "s");
+                while (server.node.readGate.waiting() < threads) {
+                    PollingSupport.pause();
+                }
+            }
+            busy.sendRaw("ESVER s\r\nESVER s\r\n");
+            while (!other.call("INFO", "errorstats").contains("MAILBOXFULL")) {
+                PollingSupport.pause();
+            }
+
+            readUntil(reader, "!");
+            assertThat(other.call("ESVER", "s")).startsWith("-MAILBOXFULL");
+            server.node.readGate.open();
+
+            assertThat(reader.readToEnd()).endsWith("second\r\n$1\r\ny\r\n+PONG\r\n");
+        }
+    }
+
+    private static void readUntil(RespClient client, String character) throws IOException {
+        String received = "";
+        while (!received.contains(character)) {
+            received = client.readOnce();
+            assertThat(received).as("the connection is open").isNotEmpty();
+        }
+    }
 }
