@@ -196,7 +196,8 @@ public final class CommandHandler<C, S, E> {
     /**
      * Permanently removes the events before the last event of this handler's newest snapshot, after
      * comparing that snapshot with a replay. Keeps the events that another kind of state needs
-     * after its own newest snapshot. Removes nothing if this handler has no snapshot of the stream.
+     * after its own newest snapshot. Removes nothing if this handler has no snapshot of the stream,
+     * or if a newer snapshot interferes with the comparison.
      *
      * @throws IllegalStateException if the snapshot differs from the replayed state, or the handler
      *     has no {@link #snapshots}
@@ -209,11 +210,10 @@ public final class CommandHandler<C, S, E> {
                                 stream,
                                 last ->
                                         rebuild(
-                                                        stream,
-                                                        new VersionedState<>(decider.initial(), -1),
-                                                        last,
-                                                        last)
-                                                .state());
+                                                stream,
+                                                new VersionedState<>(decider.initial(), -1),
+                                                last,
+                                                last));
         if (version <= 0) {
             return new Trimmed(stream, 0, -1, -1);
         }

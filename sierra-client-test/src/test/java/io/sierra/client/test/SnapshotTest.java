@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatIllegalStateException;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.sierra.client.Codec;
 import io.sierra.client.CommandHandler;
 import io.sierra.client.Decider;
 import io.sierra.client.EventName;
@@ -16,6 +17,7 @@ import io.sierra.client.SierraClient;
 import io.sierra.client.Trimmed;
 import io.sierra.client.TypedEvents;
 import java.util.List;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.UnaryOperator;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
@@ -131,6 +133,41 @@ class SnapshotTest {
                 .isThrownBy(() -> counts(3).trimToSnapshots(STREAM))
                 .withMessageContaining("Count.ticks");
         assertThat(events.read(STREAM)).hasSize(3);
+    }
+
+    @Test
+    void trimToSnapshots_overtakenByANewerSnapshot_removesNothing() {
+        tick(counts(3), 3);
+        counts(3).trimToSnapshots(STREAM);
+        AtomicBoolean isFirst = new AtomicBoolean(true);
+        Codec json = new Jackson3Codec();
+        Codec overtaken =
+                new Codec() {
+                    @Override
+                    public byte[] encode(Object value) {
+                        return json.encode(value);
+                    }
+
+                    @Override
+                    public <T> T decode(byte[] bytes, Class<T> type) {
+                        if (isFirst.getAndSet(false)) {
+                            tick(counts(3), 3);
+                        }
+                        return json.decode(bytes, type);
+                    }
+                };
+        Decider<String, Count, Ticked> rules =
+                Decider.of(
+                        new Count(0),
+                        (_, _) -> List.of(),
+                        (count, _) -> new Count(count.ticks() + 1));
+        var handler =
+                client.store(EventTypes.of(Ticked.class, overtaken))
+                        .handler(rules)
+                        .snapshots(3, Count.class, 1);
+
+        assertThat(handler.trimToSnapshots(STREAM).events()).isZero();
+        assertThat(handler.trimToSnapshots(STREAM).events()).isEqualTo(3);
     }
 
     @Test

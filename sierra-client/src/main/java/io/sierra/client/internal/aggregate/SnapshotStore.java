@@ -123,7 +123,7 @@ public final class SnapshotStore<S> {
      * @param replay computes the state at a version, from the events as far as they exist
      * @throws IllegalStateException if the snapshot of this kind differs from the replayed state
      */
-    public long verifiedVersion(String stream, LongFunction<S> replay) {
+    public long verifiedVersion(String stream, LongFunction<VersionedState<S>> replay) {
         if (!supports(stream)) {
             return -1;
         }
@@ -133,7 +133,11 @@ public final class SnapshotStore<S> {
         if (own == null) {
             return -1;
         }
-        String changed = ValueComparator.difference(replay.apply(own.version()), own.state());
+        VersionedState<S> replayed = replay.apply(own.version());
+        if (replayed.version() > own.version()) {
+            return -1; // the stream has a newer snapshot or generation by now
+        }
+        String changed = ValueComparator.difference(replayed.state(), own.state());
         if (changed != null) {
             throw new IllegalStateException(
                     "stream %s was not trimmed, because its snapshot at version %d differs from its events in %s: increase the snapshot version"
