@@ -18,6 +18,9 @@ public final class ExpiredEvents {
     /** Written by the subscription's thread, or by the processor's while there is none. */
     @Published private volatile long skipped;
 
+    /** True if the server refuses to return tombstones. Subscription's thread only. */
+    private boolean isRefused;
+
     /**
      * Creates the policy of one processor.
      *
@@ -34,6 +37,9 @@ public final class ExpiredEvents {
      * @return false if they must not be skipped yet, because the tombstones are unavailable
      */
     boolean maySkip(PartitionQueue queue, ExpiryDetector detector, long end) {
+        if (isRefused) {
+            return true;
+        }
         long start = queue.receivedCheckpoint().position();
         try {
             detector.refresh(start);
@@ -41,11 +47,16 @@ public final class ExpiredEvents {
             Thread.currentThread().interrupt();
             return false;
         } catch (ExecutionException | TimeoutException e) {
-            LOG.log(Level.DEBUG, "{0} cannot check for expired events: {1}", processor, e);
+            if (failure != null && e.getCause() instanceof RefusedException refusal) {
+                throw refusal;
+            }
+            isRefused = e.getCause() instanceof RefusedException;
+            LOG.log(
+                    isRefused ? Level.WARNING : Level.DEBUG,
+                    "{0} cannot check for expired events: {1}",
+                    processor,
+                    e);
             if (failure != null) {
-                if (e.getCause() instanceof RefusedException refusal) {
-                    throw refusal;
-                }
                 return false;
             }
         }
