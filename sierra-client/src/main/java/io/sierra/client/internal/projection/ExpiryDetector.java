@@ -3,13 +3,14 @@ package io.sierra.client.internal.projection;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.sierra.client.internal.codec.MetadataJsonCodec;
-import io.sierra.client.internal.request.EventLookup;
 import io.sierra.client.resp.StoredEvent;
 import java.util.Map;
+import java.util.NavigableMap;
 import java.util.TreeMap;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
+import java.util.function.Consumer;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
@@ -23,17 +24,14 @@ final class ExpiryDetector {
     /** How long tombstones are cached, so that a replay with many gaps sends few requests. */
     private static final long CACHE_NANOS = TimeUnit.MILLISECONDS.toNanos(250);
 
-    private static final long TIMEOUT_MILLIS = 1_000;
-
     /** The most tombstones that are kept apart. Further ones are merged. */
     private static final int MAX_AHEAD = 1_000;
 
-    private final EventLookup lookup;
-    private final int partition;
+    private final Tombstones tombstones;
     private final String prefix;
 
     /** The expired ranges that the subscription has not reached, by their first sequence. */
-    private final TreeMap<Long, Expiry> ahead = new TreeMap<>();
+    private final NavigableMap<Long, Expiry> ahead = new TreeMap<>();
 
     /** The sequence from which on tombstones are not yet read. */
     private long unread;
@@ -53,9 +51,15 @@ final class ExpiryDetector {
         }
     }
 
-    ExpiryDetector(EventLookup lookup, int partition, String prefix, long start) {
-        this.lookup = lookup;
-        this.partition = partition;
+    /** The tombstones of the partition. */
+    interface Tombstones {
+        /** Visits the tombstones from a sequence on. */
+        void scan(long start, Consumer<StoredEvent> visitor)
+                throws InterruptedException, ExecutionException, TimeoutException;
+    }
+
+    ExpiryDetector(Tombstones tombstones, String prefix, long start) {
+        this.tombstones = tombstones;
         this.prefix = prefix;
         this.unread = start;
     }
@@ -65,13 +69,11 @@ final class ExpiryDetector {
         if (System.nanoTime() - readNanos < CACHE_NANOS) {
             return;
         }
-        TreeMap<Long, Expiry> found = new TreeMap<>();
+        NavigableMap<Long, Expiry> found = new TreeMap<>();
         long[] end = {unread};
         try {
-            lookup.scanTombstones(
-                    partition,
+            tombstones.scan(
                     unread,
-                    TIMEOUT_MILLIS,
                     tombstone -> {
                         end[0] = Math.max(end[0], tombstone.sequence() + 1);
                         read(tombstone, position, found);
@@ -83,7 +85,7 @@ final class ExpiryDetector {
         found.forEach((first, expiry) -> add(ahead, first, expiry));
     }
 
-    private void read(StoredEvent tombstone, long position, TreeMap<Long, Expiry> found) {
+    private void read(StoredEvent tombstone, long position, NavigableMap<Long, Expiry> found) {
         Map<String, String> fields = MetadataJsonCodec.read(new String(tombstone.payload(), UTF_8));
         String stream = fields.getOrDefault("stream", "");
         String streams = fields.getOrDefault("prefix", "");
@@ -123,7 +125,7 @@ final class ExpiryDetector {
                                 exceptions.contains("\"" + prefix.substring(0, length) + "*\""));
     }
 
-    private static void add(TreeMap<Long, Expiry> ranges, long first, Expiry expiry) {
+    private static void add(NavigableMap<Long, Expiry> ranges, long first, Expiry expiry) {
         ranges.merge(first, expiry, Expiry::plus);
         if (ranges.size() > MAX_AHEAD) {
             Expiry farthest = ranges.pollLastEntry().getValue();

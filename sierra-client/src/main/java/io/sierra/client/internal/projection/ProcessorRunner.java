@@ -489,8 +489,9 @@ public final class ProcessorRunner extends SubscriptionTask {
                         queue.partition,
                         partition ->
                                 new ExpiryDetector(
-                                        worker.lookup,
-                                        partition,
+                                        (start, visitor) ->
+                                                worker.lookup.scanTombstones(
+                                                        partition, start, TICK_MILLIS, visitor),
                                         registration.own.prefix(),
                                         queue.stored()));
         if (!expired.maySkip(queue, detector, sequence)) {

@@ -1,0 +1,67 @@
+package io.sierra.client.internal.projection;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.sierra.client.resp.StoredEvent;
+import java.util.List;
+import java.util.UUID;
+import org.junit.jupiter.api.Test;
+
+class ExpiryDetectorTest {
+    private static ExpiryDetector detector(String prefix, String name, String json)
+            throws Exception {
+        StoredEvent tombstone =
+                new StoredEvent(
+                        new UUID(0, 0),
+                        0,
+                        100,
+                        0,
+                        0,
+                        "$erased",
+                        name,
+                        new byte[0],
+                        json.getBytes(UTF_8));
+        ExpiryDetector detector =
+                new ExpiryDetector((start, visitor) -> visitor.accept(tombstone), prefix, 0);
+        detector.refresh(0);
+        return detector;
+    }
+
+    private static ExpiryDetector trimOf(String stream) throws Exception {
+        return detector(
+                "",
+                "StreamTrimmed",
+                "{\"stream\":\"%s\",\"first_version\":0,\"last_version\":2,\"first_sequence\":10,\"last_sequence\":20}"
+                        .formatted(stream));
+    }
+
+    @Test
+    void trim_countsOnlyIfItsLastEventIsSkipped() throws Exception {
+        assertThat(trimOf("a").skip(20, 21))
+                .isEqualTo(new ExpiryDetector.Expiry(20, 3, "stream a"));
+        ExpiryDetector delivered = trimOf("a");
+        assertThat(delivered.skip(11, 20)).isNull();
+        assertThat(delivered.skip(21, 30)).isNull();
+        assertThat(delivered.lastExpired()).isEqualTo(20);
+    }
+
+    @Test
+    void trimsOfSnapshotsAndSystemStreams_doNotCount() throws Exception {
+        assertThat(trimOf("a~").skip(0, 30)).isNull();
+        assertThat(trimOf("$processor-a-1").skip(0, 30)).isNull();
+    }
+
+    @Test
+    void retentionPolicy_countsIfItMayCoverASelectedStream() throws Exception {
+        String json =
+                "{\"prefix\":\"log-\",\"except\":[\"log-audit*\"],\"first_sequence\":10,\"last_sequence\":20}";
+        for (String prefix : List.of("", "log-", "log-web-")) {
+            assertThat(detector(prefix, "PrefixExpired", json).skip(15, 16)).isNotNull();
+            assertThat(detector(prefix, "PrefixExpired", json).skip(21, 30)).isNull();
+        }
+        for (String prefix : List.of("order-", "log-audit-")) {
+            assertThat(detector(prefix, "PrefixExpired", json).skip(0, 30)).isNull();
+        }
+    }
+}
