@@ -45,6 +45,9 @@ final class EveryCommandMemoryTest {
     /** Almost the longest argument for which a command other than a write gets memory. */
     private static final int LONG_BYTES = 4 * MEBIBYTE;
 
+    /** Almost the longest argument of a write, which has no memory reserved for copies. */
+    private static final int LONG_WRITE_BYTES = 28 * MEBIBYTE;
+
     /** Makes a name almost as long as a stream id can be. */
     private static final String PADDING = "x".repeat(200);
 
@@ -78,6 +81,7 @@ final class EveryCommandMemoryTest {
                     "xgroup create");
 
     private final Map<String, List<List<Word>>> commands = new LinkedHashMap<>();
+    private final Set<String> writes = new HashSet<>();
     private @TempDir Path directory;
     private ServerProcess server;
     private int names;
@@ -85,6 +89,9 @@ final class EveryCommandMemoryTest {
     @BeforeEach
     void start() throws IOException {
         for (CommandSpec command : CommandTable.load().all()) {
+            if (command.flags().contains("write")) {
+                writes.add(command.name());
+            }
             for (CommandSpec each : command.withSubcommands()) {
                 if (each.subcommands().isEmpty()) {
                     String name = each.name().replace('|', ' ');
@@ -128,7 +135,7 @@ final class EveryCommandMemoryTest {
                     Word word = form.get(i);
                     if (word.spec() != null && covered.add(word.spec())) {
                         List<Word> changed = new ArrayList<>(form);
-                        changed.set(i, huge(word));
+                        changed.set(i, huge(word, writes.contains(form.getFirst().text())));
                         send(changed, 1, _ -> request(changed));
                     }
                     if (word.repeated() != null && covered.add(List.of(word.repeated()))) {
@@ -153,9 +160,9 @@ final class EveryCommandMemoryTest {
         }
     }
 
-    private static Word huge(Word word) {
+    private static Word huge(Word word, boolean isWrite) {
         if (!word.isNumber()) {
-            return word.lengthened(LONG_BYTES);
+            return word.lengthened(isWrite && !word.isName() ? LONG_WRITE_BYTES : LONG_BYTES);
         }
         boolean isWait = word.spec() != null && word.spec().name().matches("milliseconds|timeout");
         return isWait ? word : word.with("999999999");

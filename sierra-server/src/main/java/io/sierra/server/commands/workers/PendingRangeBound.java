@@ -1,7 +1,5 @@
 package io.sierra.server.commands.workers;
 
-import static java.nio.charset.StandardCharsets.UTF_8;
-
 import io.sierra.server.commands.Words;
 import io.sierra.server.commands.keys.EntryId;
 import io.sierra.server.commands.keys.EntryPosition;
@@ -10,10 +8,14 @@ import io.sierra.server.streams.Entry;
 import io.sierra.server.streams.PendingList;
 import io.sierra.server.streams.StoredStream;
 import java.io.IOException;
+import java.util.Arrays;
 import java.util.Objects;
 
 /** The inclusive or exclusive start or end of a range of pending entries. */
 record PendingRangeBound(EntryId id, boolean isExclusive) {
+    /** Far longer than a valid id. No memory is reserved for a copy of a longer argument. */
+    private static final int MAX_EXCLUSIVE_BYTES = 256;
+
     static PendingRangeBound takeStart(Words words) {
         PendingRangeBound start = take(words, /* missingVersion= */ 0);
         if (start.isExclusive && start.id.equals(EntryId.MAX)) {
@@ -37,10 +39,15 @@ record PendingRangeBound(EntryId id, boolean isExclusive) {
         if (words.takeKeyword("+")) {
             return new PendingRangeBound(EntryId.MAX, /* isExclusive= */ false);
         }
-        String text = new String(Objects.requireNonNullElse(words.peekWord(), new byte[0]), UTF_8);
-        boolean isExclusive = text.startsWith("(");
+        byte[] word = Objects.requireNonNullElse(words.peekWord(), new byte[0]);
+        boolean isExclusive = word.length > 0 && word[0] == '(';
+        if (isExclusive && word.length > MAX_EXCLUSIVE_BYTES) {
+            throw EntryId.invalid();
+        }
         EntryId id =
-                EntryId.parse(text.substring(isExclusive ? 1 : 0).getBytes(UTF_8), missingVersion);
+                EntryId.parse(
+                        isExclusive ? Arrays.copyOfRange(word, 1, word.length) : word,
+                        missingVersion);
         if (id == null) {
             throw EntryId.invalid();
         }
