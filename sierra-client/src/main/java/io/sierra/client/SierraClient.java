@@ -13,6 +13,7 @@ import io.sierra.client.internal.request.StreamEraser;
 import io.sierra.client.internal.request.StreamTrimmer;
 import io.sierra.client.internal.sql.SharedPoll;
 import io.sierra.client.internal.subscription.ClientContext;
+import io.sierra.client.internal.subscription.EndPositionsCache;
 import io.sierra.client.internal.subscription.SubscriptionTask;
 import io.sierra.client.resp.RespConnection;
 import io.sierra.client.resp.RespReader;
@@ -97,7 +98,8 @@ public final class SierraClient implements AutoCloseable {
                         connector,
                         dispatcher,
                         ConcurrentHashMap.newKeySet(),
-                        new ConcurrentHashMap<>());
+                        new ConcurrentHashMap<>(),
+                        new EndPositionsCache(Duration.ofSeconds(1), System::nanoTime));
     }
 
     /** Returns a builder for a new client. */

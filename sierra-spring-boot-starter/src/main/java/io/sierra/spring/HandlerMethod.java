@@ -1,31 +1,23 @@
 package io.sierra.spring;
 
 import io.sierra.client.Recorded;
-import java.lang.reflect.InvocationTargetException;
 import java.lang.reflect.Method;
-import java.lang.reflect.Modifier;
 import java.util.List;
 import java.util.Map;
-import java.util.Set;
+import java.util.Objects;
 import java.util.TreeMap;
 import java.util.regex.Pattern;
-import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 import org.springframework.aop.framework.autoproxy.AutoProxyUtils;
 import org.springframework.aop.scope.ScopedObject;
 import org.springframework.aop.support.AopUtils;
+import org.springframework.beans.BeansException;
 import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
-import org.springframework.core.KotlinDetector;
+import org.springframework.beans.factory.config.EmbeddedValueResolver;
 import org.springframework.core.MethodIntrospector;
 import org.springframework.core.ResolvableType;
 import org.springframework.core.annotation.AnnotatedElementUtils;
 import org.springframework.core.annotation.AnnotationAttributes;
-import org.springframework.core.annotation.MergedAnnotations;
-import org.springframework.transaction.annotation.AnnotationTransactionAttributeSource;
-import org.springframework.transaction.annotation.Propagation;
-import org.springframework.transaction.interceptor.DefaultTransactionAttribute;
-import org.springframework.transaction.interceptor.TransactionAttribute;
-import org.springframework.util.ReflectionUtils;
-import org.springframework.util.StringUtils;
 
 /** A validated {@link Projection} or {@link Reaction} method, and how events are passed to it. */
 final class HandlerMethod {
@@ -34,53 +26,55 @@ final class HandlerMethod {
             Pattern.compile(
                     "(org.springframework|io.micrometer|com.zaxxer|tools.jackson|jakarta|io.sierra.client)\\.");
 
-    private static final Set<Integer> SUSPENDING_PROPAGATIONS =
-            Set.of(
-                    Propagation.REQUIRES_NEW.value(),
-                    Propagation.NOT_SUPPORTED.value(),
-                    Propagation.NEVER.value());
-
-    /** The attributes of the annotation. Only {@link Projection} declares {@code inTimeOrder}. */
+    /** The attributes of the annotation. Some exist only for one kind of handler. */
     final AnnotationAttributes attributes;
 
     final boolean isProjection;
     final boolean takesBatch;
     final Class<?> eventType;
-    final TransactionAttribute transaction;
-    private final boolean takesRecorded;
-    private final Object bean;
-    private final Class<?> beanClass;
-    private final Method method;
-    private final Method invocable;
+    final BeanMethod target;
 
+    /** The prefix of the stream ids to handle. */
+    final String streams;
+
+    /** The projection's {@link OnRebuild} method, if it has one. */
+    final @Nullable BeanMethod cleaner;
+
+    private final String name;
+    private final boolean takesRecorded;
+
+    /** Validates a handler, and takes its entry out of {@code cleaners}. */
     private HandlerMethod(
-            Object bean, Method method, boolean isProjection, AnnotationAttributes attributes) {
-        this.bean = bean;
-        this.beanClass = AopUtils.getTargetClass(bean);
-        this.method = method;
+            ConfigurableListableBeanFactory beans,
+            Object bean,
+            Method method,
+            boolean isProjection,
+            AnnotationAttributes attributes,
+            Map<String, BeanMethod> cleaners) {
         this.isProjection = isProjection;
         this.attributes = attributes;
-        var declared =
-                new AnnotationTransactionAttributeSource(false)
-                        .getTransactionAttribute(method, beanClass);
-        transaction =
-                isProjection && declared != null ? declared : new DefaultTransactionAttribute();
-        requireCallable();
-        ResolvableType type = ResolvableType.forMethodParameter(method, 0, beanClass);
+        target = new BeanMethod(bean, method, isProjection);
+        name = resolve(attributes.getString("name"), target, beans);
+        streams = resolve(attributes.getString("streams"), target, beans);
+        cleaner = isProjection ? cleaners.remove(name) : null;
+        target.rejectIf(
+                method.getParameterCount() != 1,
+                "has %d parameters".formatted(method.getParameterCount()),
+                "Declare exactly one parameter, such as Recorded<OrderEvent>");
+        ResolvableType type =
+                ResolvableType.forMethodParameter(method, 0, AopUtils.getTargetClass(bean));
         takesBatch = type.toClass() == List.class;
         type = takesBatch ? type.getGeneric(0) : type;
         takesRecorded = type.toClass() == Recorded.class;
         eventType = (takesRecorded ? type.getGeneric(0) : type).toClass();
-        rejectIf(
+        target.rejectIf(
                 eventType == Object.class,
                 "does not declare its event type",
                 "Declare the type, as in Recorded<OrderEvent>");
-        rejectIf(
+        target.rejectIf(
                 takesBatch && !isProjection,
                 "takes a batch of events",
                 "Take a single event: reactions are retried and parked individually");
-        invocable = AopUtils.selectInvocableMethod(method, bean.getClass());
-        ReflectionUtils.makeAccessible(invocable);
     }
 
     /** Finds the handler methods of all beans, by processor name. */
@@ -93,6 +87,7 @@ final class HandlerMethod {
                     || name.startsWith("scopedTarget.")) {
                 continue;
             }
+            Map<String, BeanMethod> cleaners = findCleaners(beans, name, type);
             for (var kind : List.of(Projection.class, Reaction.class)) {
                 MethodIntrospector.MetadataLookup<AnnotationAttributes> lookup =
                         method ->
@@ -101,98 +96,90 @@ final class HandlerMethod {
                 for (var annotated : MethodIntrospector.selectMethods(type, lookup).entrySet()) {
                     var handler =
                             new HandlerMethod(
+                                    beans,
                                     beans.getBean(name),
                                     annotated.getKey(),
                                     kind == Projection.class,
-                                    annotated.getValue());
-                    handler.rejectIf(
-                            !beans.isSingleton(name) || handler.bean instanceof ScopedObject,
+                                    annotated.getValue(),
+                                    cleaners);
+                    handler.target.rejectIf(
+                            !beans.isSingleton(name) || beans.getBean(name) instanceof ScopedObject,
                             "belongs to a scoped bean",
                             "Make the bean a singleton: handlers run for the lifetime of the"
                                     + " application");
                     HandlerMethod other = found.put(handler.name(), handler);
-                    handler.rejectIf(
+                    handler.target.rejectIf(
                             other != null,
                             "has the same name, \"%s\", as %s".formatted(handler.name(), other),
                             "Give each handler a unique name, or handle all events in one method");
                 }
             }
+            cleaners.forEach((projection, cleaner) -> {
+                throw new SierraSetupException(
+                        "%s empties \"%s\", but its bean has no projection of that name"
+                                .formatted(cleaner, projection),
+                        "Give @OnRebuild the name of a @Projection in the same bean");
+            });
         }
         return found;
     }
 
-    private void requireCallable() {
-        String atReturn = ": the checkpoint advances when the method returns";
-        rejectIf(
-                KotlinDetector.isSuspendingFunction(method),
-                "is a suspending function",
-                "Remove suspend, and use runBlocking" + atReturn);
-        rejectIf(
-                method.getReturnType() != void.class,
-                "returns a value",
-                "Change the return type to void" + atReturn);
-        rejectIf(isAnnotated("Async"), "is @Async", "Remove @Async" + atReturn);
-        rejectIf(
-                method.getParameterCount() != 1,
-                "has %d parameters".formatted(method.getParameterCount()),
-                "Declare exactly one parameter, such as Recorded<OrderEvent>");
-        rejectIf(
-                isProjection && isAnnotated("Retryable"),
-                "is @Retryable",
-                "Remove @Retryable: the processor rolls back and retries the handler itself");
-        rejectIf(
-                SUSPENDING_PROPAGATIONS.contains(transaction.getPropagationBehavior())
-                        || StringUtils.hasText(transaction.getQualifier()),
-                "is @Transactional with its own propagation or transaction manager",
-                "Remove that attribute: the handler must run in the transaction that updates its"
-                        + " checkpoint");
-        int forbiddenModifiers =
-                Modifier.STATIC
-                        | (AopUtils.isCglibProxy(bean) ? Modifier.PRIVATE | Modifier.FINAL : 0);
-        rejectIf(
-                (method.getModifiers() & forbiddenModifiers) != 0
-                        || ReflectionUtils.findMethod(
-                                        bean.getClass(),
-                                        method.getName(),
-                                        method.getParameterTypes())
-                                == null,
-                "cannot be called through its bean or the bean's proxy",
-                "Remove static, private and final. With a JDK proxy, declare the method in the"
-                        + " interface");
-    }
-
-    /** Returns true if the handler has an annotation with this simple name, from any library. */
-    private boolean isAnnotated(String name) {
-        return Stream.of(method, beanClass)
-                .flatMap(place ->
-                        MergedAnnotations.from(
-                                place, MergedAnnotations.SearchStrategy.TYPE_HIERARCHY)
-                                .stream())
-                .anyMatch(annotation -> annotation.getType().getSimpleName().equals(name));
-    }
-
-    private void rejectIf(boolean isInvalid, String problem, String action) {
-        if (isInvalid) {
-            throw new SierraSetupException(this + " " + problem, action);
+    /** Resolves the property placeholders and expressions in the value of an attribute. */
+    private static String resolve(
+            String value, BeanMethod owner, ConfigurableListableBeanFactory beans) {
+        String problem = "has the value \"%s\", which cannot be resolved".formatted(value);
+        String action = "Define the property, or give it a default as in ${name:default}";
+        String resolved;
+        try {
+            resolved = new EmbeddedValueResolver(beans).resolveStringValue(value);
+        } catch (IllegalArgumentException | BeansException e) {
+            throw new SierraSetupException(owner + " " + problem + ": " + e.getMessage(), action);
         }
+        // Spring's fallback resolver leaves an unknown placeholder as it is.
+        owner.rejectIf(
+                resolved == null || (resolved.contains("${") && !value.contains("\\${")),
+                problem,
+                action);
+        return Objects.requireNonNull(resolved);
+    }
+
+    /** Finds the {@link OnRebuild} methods of a bean, by projection name. */
+    private static Map<String, BeanMethod> findCleaners(
+            ConfigurableListableBeanFactory beans, String beanName, Class<?> type) {
+        Map<String, BeanMethod> found = new TreeMap<>();
+        MethodIntrospector.MetadataLookup<OnRebuild> lookup =
+                method -> AnnotatedElementUtils.findMergedAnnotation(method, OnRebuild.class);
+        MethodIntrospector.selectMethods(type, lookup)
+                .forEach((method, annotation) -> {
+                    var cleaner =
+                            new BeanMethod(
+                                    beans.getBean(beanName), method, /* isInTransaction= */ true);
+                    cleaner.rejectIf(
+                            method.getParameterCount() > 0,
+                            "has parameters",
+                            "Remove the parameters");
+                    BeanMethod other =
+                            found.put(resolve(annotation.value(), cleaner, beans), cleaner);
+                    cleaner.rejectIf(
+                            other != null,
+                            "empties the same projection as " + other,
+                            "Empty all tables of the projection in one method");
+                });
+        return found;
     }
 
     String name() {
-        return attributes.getString("name");
+        return name;
     }
 
     /** Calls the method with a batch, or with the only event of the list. */
     void call(List<Recorded<Object>> events) throws Exception {
         List<?> values = takesRecorded ? events : events.stream().map(Recorded::event).toList();
-        try {
-            invocable.invoke(bean, takesBatch ? values : values.get(0));
-        } catch (InvocationTargetException e) {
-            ReflectionUtils.rethrowException(e.getTargetException());
-        }
+        target.invoke(takesBatch ? values : values.get(0));
     }
 
     @Override
     public String toString() {
-        return method.getDeclaringClass().getName() + "." + method.getName();
+        return target.toString();
     }
 }

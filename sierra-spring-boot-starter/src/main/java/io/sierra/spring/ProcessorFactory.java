@@ -11,8 +11,10 @@ import io.sierra.spring.SierraProperties.Processing;
 import java.util.List;
 import java.util.function.Consumer;
 import javax.sql.DataSource;
+import org.jspecify.annotations.Nullable;
 import org.springframework.beans.factory.BeanFactory;
 import org.springframework.transaction.PlatformTransactionManager;
+import org.springframework.transaction.support.TransactionSynchronizationManager;
 
 /** Starts a client {@link Processor} for each annotated handler method. */
 final class ProcessorFactory {
@@ -20,7 +22,9 @@ final class ProcessorFactory {
     private final TypedBeanFactory typed;
     private final Processing settings;
 
-    record StartedProcessor(Subscription subscription, ParkedEvents parked) {}
+    /** A running processor. {@code rebuild} is null unless it has an {@link OnRebuild} method. */
+    record StartedProcessor(
+            Subscription subscription, ParkedEvents parked, @Nullable Runnable rebuild) {}
 
     /** Receives the subscription of each processor that is started. */
     interface Listener extends Consumer<Subscription> {}
@@ -59,11 +63,11 @@ final class ProcessorFactory {
         return typed.including(handler.eventType)
                 .processor(handler.name(), handler.attributes.getNumber("version"))
                 .only(handler.eventType)
-                .streamsWithPrefix(handler.attributes.getString("streams"))
+                .streamsWithPrefix(handler.streams)
                 .parallel(handler.attributes.getNumber("parallel"))
                 .missedEvents(handler.attributes.getEnum("missedEvents"))
                 .retry(settings.retries(), settings.retryPause())
-                .isolation(handler.transaction.getIsolationLevel())
+                .isolation(handler.target.transaction.getIsolationLevel())
                 .timeLimit(settings.timeLimit());
     }
 
@@ -72,8 +76,12 @@ final class ProcessorFactory {
                 beans.getBeanProvider(ObservationRegistry.class)
                         .getIfUnique(() -> ObservationRegistry.NOOP);
         Processor.EventHandler<Object> single = event -> handle(handler, List.of(event), registry);
+        if (!handler.isProjection && handler.attributes.getBoolean("startFromNow")) {
+            processor = processor.startFromNow();
+        }
         if (!handler.isProjection && settings.reactionsWithoutDatabase()) {
-            return new StartedProcessor(processor.forEach(single), processor.parked());
+            return new StartedProcessor(
+                    processor.forEach(single), processor.parked(), /* rebuild= */ null);
         }
         DataSource database =
                 uniqueBean(
@@ -85,7 +93,8 @@ final class ProcessorFactory {
                                         + " sierra.processors.reactions-without-database=true");
         Processor<Object> shared = processor.shareBy(database);
         if (!handler.isProjection) {
-            return new StartedProcessor(shared.forEach(database, single), shared.parked(database));
+            return new StartedProcessor(
+                    shared.forEach(database, single), shared.parked(database), /* rebuild= */ null);
         }
         Transactions transactions =
                 beans.getBeanProvider(Transactions.class)
@@ -93,13 +102,37 @@ final class ProcessorFactory {
                                 new SpringTransactions(
                                         database,
                                         uniqueBean(PlatformTransactionManager.class, handler, "")));
-        if (handler.attributes.getBoolean("inTimeOrder")) {
-            shared = shared.inTimeOrder();
-        }
+        Processor<Object> projection =
+                handler.attributes.getBoolean("inTimeOrder") ? shared.inTimeOrder() : shared;
+        BeanMethod cleaner = handler.cleaner;
         return new StartedProcessor(
-                shared.intoSql(
-                        transactions, (connection, events) -> handle(handler, events, registry)),
-                shared.parked(database));
+                projection.intoSql(
+                        transactions,
+                        (connection, events) -> {
+                            publishIsolation(handler.target.transaction.getIsolationLevel());
+                            handle(handler, events, registry);
+                        }),
+                projection.parked(database),
+                cleaner == null
+                        ? null
+                        : () ->
+                                projection.rebuild(
+                                        transactions,
+                                        connection -> {
+                                            cleaner.invoke();
+                                            PersistenceContexts.flushAndClear();
+                                        }));
+    }
+
+    /**
+     * Tells Spring the isolation level, which the processor may have set with a statement. A
+     * transaction manager can require that the level of a joining method matches.
+     */
+    private static void publishIsolation(int level) {
+        if (level != Transactions.DEFAULT_ISOLATION
+                && TransactionSynchronizationManager.isActualTransactionActive()) {
+            TransactionSynchronizationManager.setCurrentTransactionIsolationLevel(level);
+        }
     }
 
     private <T> T uniqueBean(Class<T> type, HandlerMethod handler, String alternative) {
@@ -125,7 +158,12 @@ final class ProcessorFactory {
                     .contextualName(handler.name())
                     .lowCardinalityKeyValue(
                             "processor", handler.name() + "-" + handler.attributes.get("version"))
-                    .observeChecked(() -> handler.call(part));
+                    .observeChecked(() -> {
+                        handler.call(part);
+                        if (handler.isProjection) {
+                            PersistenceContexts.flushAndClear();
+                        }
+                    });
         }
     }
 }

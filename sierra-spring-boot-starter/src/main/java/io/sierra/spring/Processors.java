@@ -10,8 +10,11 @@ import io.sierra.spring.ProcessorFactory.StartedProcessor;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.TreeMap;
 import java.util.concurrent.ConcurrentSkipListMap;
+import org.apache.commons.logging.Log;
+import org.apache.commons.logging.LogFactory;
 import org.springframework.beans.factory.SmartInitializingSingleton;
 import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
 import org.springframework.context.SmartLifecycle;
@@ -23,6 +26,8 @@ import org.springframework.context.SmartLifecycle;
 public final class Processors implements SmartInitializingSingleton, SmartLifecycle {
     /** The lifecycle phase: start before the web server, and stop after its last response. */
     private static final int PHASE = DEFAULT_PHASE - 4096;
+
+    private static final Log LOG = LogFactory.getLog(Processors.class);
 
     private final ConfigurableListableBeanFactory beans;
     private final ProcessorFactory factory;
@@ -40,6 +45,15 @@ public final class Processors implements SmartInitializingSingleton, SmartLifecy
     @Override
     public void afterSingletonsInstantiated() {
         handlers = HandlerMethod.findAll(beans);
+        if (isEnabled
+                && handlers.values().stream().anyMatch(handler -> handler.isProjection)
+                && beans.containsBean("openEntityManagerInViewInterceptor")) {
+            LOG.warn(
+                    "spring.jpa.open-in-view is enabled, so a web request keeps its entities and"
+                        + " its database connection while it calls awaitPast. The request then"
+                        + " reads stale rows, and waiting requests can exhaust the connection pool,"
+                        + " which blocks all projections. Set spring.jpa.open-in-view=false");
+        }
     }
 
     @Override
@@ -52,7 +66,7 @@ public final class Processors implements SmartInitializingSingleton, SmartLifecy
     }
 
     @Override
-    public void stop() {
+    public synchronized void stop() {
         started.values().forEach(processor -> processor.subscription().close());
         for (StartedProcessor processor : started.values()) {
             try {
@@ -87,6 +101,51 @@ public final class Processors implements SmartInitializingSingleton, SmartLifecy
         Map<String, Subscription.State> states = new TreeMap<>();
         started.forEach((name, processor) -> states.put(name, processor.subscription().state()));
         return states;
+    }
+
+    /**
+     * Returns true once a processor has handled the events that were stored before its start or its
+     * latest rebuild. Does not block.
+     *
+     * @see Subscription#hasCaughtUp
+     */
+    public boolean hasCaughtUp(String name) {
+        return find(name).subscription().hasCaughtUp();
+    }
+
+    /** Returns true if each projection that is required for readiness has caught up. */
+    boolean isReady() {
+        return started.keySet().stream()
+                .filter(name -> handlerOf(name).isProjection)
+                .filter(name -> handlerOf(name).attributes.getBoolean("requiredForReadiness"))
+                .allMatch(this::hasCaughtUp);
+    }
+
+    /**
+     * Rebuilds a projection in place. One transaction calls its {@link OnRebuild} method, rewinds
+     * its checkpoints and discards its parked events. All running instances then replay the events
+     * in the background. If the projection has ended in this instance, it is started again.
+     *
+     * @throws IllegalArgumentException if the processor has no {@link OnRebuild} method
+     * @throws IllegalStateException if the transaction fails
+     */
+    public synchronized void rebuild(String name) {
+        StartedProcessor processor = find(name);
+        Runnable rebuild = processor.rebuild();
+        if (rebuild == null) {
+            throw new IllegalArgumentException(
+                    "processor \"%s\" cannot be rebuilt: it must be a @Projection whose bean has an @OnRebuild(\"%s\") method that empties its tables"
+                            .formatted(name, name));
+        }
+        rebuild.run();
+        if (isRunning && processor.subscription().state().status() == Subscription.Status.ENDED) {
+            processor.subscription().close();
+            started.put(name, factory.start(handlerOf(name)));
+        }
+    }
+
+    private HandlerMethod handlerOf(String name) {
+        return Objects.requireNonNull(handlers.get(name));
     }
 
     /** Returns the parked events of a processor. */

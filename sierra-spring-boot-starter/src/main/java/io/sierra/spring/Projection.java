@@ -17,13 +17,16 @@ import org.springframework.aot.hint.annotation.Reflective;
 @Documented
 @Reflective
 public @interface Projection {
-    /** The unique name under which the checkpoints are stored. */
+    /** The unique name under which the checkpoints are stored. May contain placeholders. */
     String name();
 
     /** Increase the version to replay all events with new checkpoints. */
     int version() default 1;
 
-    /** The prefix of the stream ids to handle. Empty selects all streams. */
+    /**
+     * The prefix of the stream ids to handle. Empty selects all streams. May contain placeholders,
+     * such as <code>${shop.prefix}</code>.
+     */
     String streams() default "";
 
     /** The number of concurrent transactions per instance; 1 means one across all instances. */
@@ -34,6 +37,12 @@ public @interface Projection {
      * streams needs. One instance then handles all events. Requires {@code parallel = 1}.
      */
     boolean inTimeOrder() default false;
+
+    /**
+     * Whether the application refuses traffic until the projection has caught up, after its start
+     * and after a rebuild. Later lag does not affect readiness.
+     */
+    boolean requiredForReadiness() default false;
 
     /** How to treat events that an earlier release of the application skipped. */
     MissedEvents missedEvents() default MissedEvents.FAIL;

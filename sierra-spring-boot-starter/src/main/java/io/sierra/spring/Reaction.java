@@ -17,17 +17,26 @@ import org.springframework.aot.hint.annotation.Reflective;
 @Documented
 @Reflective
 public @interface Reaction {
-    /** The unique name under which the checkpoints are stored. */
+    /** The unique name under which the checkpoints are stored. May contain placeholders. */
     String name();
 
     /** Increase the version to replay all events with new checkpoints. */
     int version() default 1;
 
-    /** The prefix of the stream ids to handle. Empty selects all streams. */
+    /**
+     * The prefix of the stream ids to handle. Empty selects all streams. May contain placeholders,
+     * such as <code>${shop.prefix}</code>.
+     */
     String streams() default "";
 
     /** The number of streams that each instance handles concurrently. */
     int parallel() default 4;
+
+    /**
+     * Whether a new reaction ignores the events that were stored before its first start. A reaction
+     * that has checkpoints resumes from them.
+     */
+    boolean startFromNow() default false;
 
     /** How to treat events that an earlier release of the application skipped. */
     MissedEvents missedEvents() default MissedEvents.FAIL;

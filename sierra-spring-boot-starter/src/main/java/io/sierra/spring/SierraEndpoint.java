@@ -13,7 +13,10 @@ import org.springframework.boot.actuate.endpoint.annotation.ReadOperation;
 import org.springframework.boot.actuate.endpoint.annotation.Selector;
 import org.springframework.boot.actuate.endpoint.annotation.WriteOperation;
 
-/** An Actuator endpoint that reports processor states and parked events, and triggers retries. */
+/**
+ * An Actuator endpoint that reports processor states and parked events, and triggers retries and
+ * rebuilds.
+ */
 @Endpoint(id = "sierra")
 final class SierraEndpoint {
     private static final int MAX_LISTED = 1_000;
@@ -25,6 +28,7 @@ final class SierraEndpoint {
     record ProcessorReport(
             Subscription.Status status,
             String reason,
+            boolean caughtUp,
             int parkedCount,
             List<ParkedEvents.Entry> parked) {}
 
@@ -44,6 +48,7 @@ final class SierraEndpoint {
                             new ProcessorReport(
                                     state.status(),
                                     state.reason(),
+                                    processors.hasCaughtUp(name),
                                     parked.size(),
                                     parked.stream().limit(MAX_LISTED).toList()));
                 });
@@ -62,6 +67,21 @@ final class SierraEndpoint {
             processors.parked(processor).skipFirst(stream);
         } else {
             processors.parked(processor).retry(stream);
+        }
+    }
+
+    /** Requires a JSON body, so that a form on another web site cannot empty a read model. */
+    @WriteOperation
+    void rebuild(@Selector String processor, @Selector String operation, boolean confirm) {
+        if (!operation.equals("rebuild") || !confirm) {
+            String reason = "expected the operation rebuild with {\"confirm\": true}";
+            throw new InvalidEndpointRequestException(reason, reason);
+        }
+        try {
+            processors.rebuild(processor);
+        } catch (IllegalArgumentException e) {
+            String reason = String.valueOf(e.getMessage());
+            throw new InvalidEndpointRequestException(reason, reason, e);
         }
     }
 }

@@ -2,6 +2,7 @@ package io.sierra.spring;
 
 import io.sierra.client.SierraClient;
 import io.sierra.client.Subscription.Status;
+import java.util.Map;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
@@ -20,6 +21,13 @@ record SierraHealthIndicator(SierraClient client, Processors processors)
     public Health health() {
         var states = processors.states();
         Health.Builder health = Health.up().withDetail("processors", states);
+        health.withDetail(
+                "catchingUp",
+                states.entrySet().stream()
+                        .filter(entry -> entry.getValue().status() != Status.ENDED)
+                        .map(Map.Entry::getKey)
+                        .filter(name -> !processors.hasCaughtUp(name))
+                        .toList());
         if (states.values().stream().anyMatch(state -> state.status() == Status.ENDED)) {
             health.down();
         }

@@ -34,6 +34,7 @@ import org.springframework.boot.test.context.SpringBootTest;
 import org.springframework.boot.test.context.SpringBootTest.WebEnvironment;
 import org.springframework.boot.test.web.server.LocalServerPort;
 import org.springframework.context.annotation.Bean;
+import org.springframework.jdbc.core.simple.JdbcClient;
 import org.springframework.test.annotation.DirtiesContext;
 
 /** Tests the Actuator endpoints, metrics and traces of the example, on virtual threads. */
@@ -62,6 +63,7 @@ class ActuatorTest {
     @LocalServerPort int port;
     @Autowired SierraClient client;
     @Autowired TypedEvents<ShopEvent> shop;
+    @Autowired JdbcClient jdbc;
     @Autowired Processors processors;
     @Autowired MinimumAmountProjection picky;
     @Autowired InMemorySpanExporter spans;
@@ -136,6 +138,24 @@ class ActuatorTest {
         send("POST", "/actuator/sierra/picky", "{\"stream\":\"order-客户\"}");
         await().atMost(TIMEOUT).until(() -> processors.parked("picky").list().isEmpty());
         assertThat(picky.handled).containsExactly(2);
+    }
+
+    @Test
+    void endpoint_rebuildsAProjection_onlyIfConfirmed() throws Exception {
+        send("PUT", "/accounts/r/deposits/1", "{\"cents\":7}");
+        assertThat(processors.awaitPast("balances", "account-r", TIMEOUT)).isTrue();
+        jdbc.sql("UPDATE balance SET cents = 0").update();
+        String confirm = "{\"confirm\":true}";
+        for (String path : List.of("picky/rebuild", "nobody/rebuild", "balances/other")) {
+            assertThat(send("POST", "/actuator/sierra/" + path, confirm).statusCode())
+                    .isEqualTo(400);
+        }
+        String rebuild = "/actuator/sierra/balances/rebuild";
+        assertThat(send("POST", rebuild, "{}").statusCode()).isEqualTo(400);
+
+        assertThat(send("POST", rebuild, confirm).statusCode()).isEqualTo(204);
+        await().atMost(TIMEOUT).until(() -> processors.hasCaughtUp("balances"));
+        assertThat(get("/accounts/r")).isEqualTo("{\"cents\":7}");
     }
 
     @Test

@@ -1,6 +1,7 @@
 package com.example.accounts;
 
 import io.sierra.client.Recorded;
+import io.sierra.spring.OnRebuild;
 import io.sierra.spring.Projection;
 import org.springframework.stereotype.Component;
 
@@ -18,5 +19,10 @@ class BalanceProjection {
         Balance balance = balances.findById(account).orElseGet(() -> new Balance(account));
         balance.cents += Account.change(stored.event());
         balances.save(balance);
+    }
+
+    @OnRebuild("balances")
+    void clear() {
+        balances.deleteAll();
     }
 }

@@ -87,11 +87,6 @@ public final class ProcessorRunner extends SubscriptionTask {
      */
     private @Nullable Map<Integer, Long> catchUpEnds;
 
-    /** The end positions cached for the lag metrics. Guarded by {@link #closing}. */
-    private @Nullable CompletableFuture<Positions> latestEnds;
-
-    private long askedNanos;
-
     private int failedTicks;
 
     /** True if, in time order, an event for another release stops all partitions. Receiver only. */
@@ -626,23 +621,7 @@ public final class ProcessorRunner extends SubscriptionTask {
 
     /** Returns the end positions, cached for a second, or null if the leaders do not reply. */
     private @Nullable Map<Integer, Long> latestEnds() {
-        CompletableFuture<Positions> answer;
-        synchronized (closing) {
-            long now = System.nanoTime();
-            if (latestEnds == null || now - askedNanos > TICK_MILLIS * 1_000_000) {
-                askedNanos = now;
-                latestEnds = context.endPositions();
-            }
-            answer = latestEnds;
-        }
-        try {
-            return answer.get(1, TimeUnit.SECONDS).next();
-        } catch (InterruptedException e) {
-            Thread.currentThread().interrupt();
-        } catch (ExecutionException | TimeoutException e) {
-            LOG.log(Level.DEBUG, "{0} cannot determine its consumer lag: {1}", name(), e);
-        }
-        return null;
+        return context.recentEnds().get(context::endPositions).map(Positions::next).orElse(null);
     }
 
     /** Returns the age of the oldest unhandled event, or NaN if the leaders do not reply. */

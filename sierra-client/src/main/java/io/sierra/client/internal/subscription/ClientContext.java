@@ -24,13 +24,15 @@ import java.util.concurrent.ThreadLocalRandom;
  *
  * @param subscriptions the running tasks, which are closed with the client; thread-safe
  * @param divergences the failure of each consumer that has diverged and is not closed; thread-safe
+ * @param recentEnds the end positions for the lag metrics
  */
 public record ClientContext(
         List<NodeAddress> nodes,
         NodeConnector connector,
         RetryingDispatcher dispatcher,
         Set<SubscriptionTask> subscriptions,
-        Map<Object, DivergedException> divergences) {
+        Map<Object, DivergedException> divergences,
+        EndPositionsCache recentEnds) {
     public ExceptionFactory exceptions() {
         return dispatcher.exceptions();
     }
