@@ -117,7 +117,7 @@ final class TrafficMetrics {
         out.gauge(
                 "polls_waiting",
                 "Number of connections that are blocked in EREAD, EPREAD, EFEED, XREAD or"
-                    + " XREADGROUP.",
+                        + " XREADGROUP.",
                 metrics.blocked());
         out.counter(
                 "pushed_events",

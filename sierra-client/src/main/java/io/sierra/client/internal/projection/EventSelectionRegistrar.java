@@ -50,7 +50,7 @@ public final class EventSelectionRegistrar {
                         context.dispatcher(),
                         processor,
                         "Increase the version of the processor to replay all events into an empty"
-                            + " read model, or rebuild the projection in place");
+                                + " read model, or rebuild the projection in place");
         this.policy = policy;
         this.startsFromNow = startsFromNow;
     }

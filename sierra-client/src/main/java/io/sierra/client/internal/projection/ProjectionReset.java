@@ -53,7 +53,7 @@ public record ProjectionReset(SqlCheckpointStore store, EventSelection selection
         if (!changes.lockSelections().equals(next) || changes.rewind()) {
             throw new SQLException(
                     "the transaction ended while the tables were being cleared: use DELETE instead"
-                        + " of TRUNCATE, and neither commit nor roll back",
+                            + " of TRUNCATE, and neither commit nor roll back",
                     "40000");
         }
         return true;

@@ -33,7 +33,7 @@ public abstract class SubscriptionTask implements AutoCloseable {
     public boolean hasCaughtUp() {
         throw new UnsupportedOperationException(
                 "hasCaughtUp is available only for processors: call it on the result of a"
-                    + " Processor's intoSql() or forEach()");
+                        + " Processor's intoSql() or forEach()");
     }
 
     public abstract void join();
