@@ -153,7 +153,7 @@ public final class Processors implements SmartInitializingSingleton, SmartLifecy
         return find(name).parked();
     }
 
-    /** Waits until any instance has handled or parked the appended events; false on timeout. */
+    /** Waits until any instance has handled the appended events; false if parked or on timeout. */
     public boolean awaitPast(String name, Appended appended, Duration timeout) {
         return find(name).subscription().awaitPast(appended, timeout);
     }

@@ -208,7 +208,7 @@ class ReadModelTest extends AbstractStarterTest {
                     Semaphore permits = context.getBean(TotalProjection.class).permits;
                     awaitCaughtUp(context, "totals");
                     sql.sql("UPDATE totals SET cents = 100").update();
-                    var unused = permits.drainPermits();
+                    var _ = permits.drainPermits();
                     try {
                         context.getBean(Processors.class).rebuild("totals");
                         AvailabilityChangeEvent.publish(context, ReadinessState.ACCEPTING_TRAFFIC);
