@@ -141,11 +141,13 @@ final class CorruptionFoundDuringRequestTest {
         }
         endSegment();
         damage(INDEX.replace("stream.sidx", "partition.pidx"));
-        assertThatThrownBy(() ->
-                        disk.store()
-                                .reader()
-                                .scanPartition(0, 19_000, 19_999, 9, 99_999, _ -> true))
-                .hasMessageContainingAll("partition 0 is offline", "data.evts");
+        for (int scan = 0; scan < 2; scan++) { // the second scan starts on an offline partition
+            assertThatThrownBy(() ->
+                            disk.store()
+                                    .reader()
+                                    .scanPartition(0, 19_000, 19_999, 9, 99_999, _ -> true))
+                    .hasMessageContainingAll("partition 0 is offline", "data.evts");
+        }
     }
 
     @Test

@@ -331,13 +331,7 @@ public final class BucketReader {
             ScanRange bounded = range.upTo(watermark - 1);
             return visit(
                     new PartitionScanner(
-                            index,
-                            times,
-                            cursor,
-                            partitionId,
-                            isOffline(partitionId),
-                            bounded,
-                            count),
+                            index, times, cursor, partitionId, offlineReason, bounded, count),
                     count,
                     visitor);
         }

@@ -4,26 +4,27 @@ import io.sierra.storage.index.BucketIndex;
 import io.sierra.storage.index.FoundEvent;
 import io.sierra.storage.segment.FrameReader;
 import java.io.IOException;
-import java.util.function.BooleanSupplier;
+import java.util.function.IntFunction;
+import org.jspecify.annotations.Nullable;
 
 /** Scans the events of a partition. */
 final class PartitionScanner extends EventScanner {
     private final BucketIndex index;
     private final int partitionId;
-    private final BooleanSupplier isOffline;
+    private final IntFunction<@Nullable String> offlineReason;
 
     PartitionScanner(
             BucketIndex index,
             SegmentTimes times,
             FrameCursor cursor,
             int partitionId,
-            BooleanSupplier isOffline,
+            IntFunction<@Nullable String> offlineReason,
             ScanRange range,
             long count) {
         super(cursor, times, range, count, /* endsEarly= */ false);
         this.index = index;
         this.partitionId = partitionId;
-        this.isOffline = isOffline;
+        this.offlineReason = offlineReason;
     }
 
     @Override
@@ -67,12 +68,16 @@ final class PartitionScanner extends EventScanner {
             FrameReader frame = cursor.moveToUnlessGone(found.location());
             // A missing frame was merged into an earlier expired range. In an offline partition,
             // the gap up to the next indexed sequence may also hide events that have not expired.
-            if (frame == null && !isOffline.getAsBoolean()) {
+            if (frame == null && offlineReason.apply(partitionId) == null) {
                 return isBackwards() ? before - 1 : index.firstSequenceFrom(partitionId, missing);
             }
             if (frame != null && isLost(frame, partitionId, missing)) {
                 return after(frame);
             }
+        }
+        String reason = offlineReason.apply(partitionId);
+        if (reason != null) {
+            throw new PartitionFailedException(partitionId, reason, /* cause= */ null);
         }
         throw new IOException(
                 "partition %d: the index has no sequence %d, so it is incomplete or corrupt: stop the server and run 'sierradb reindex'"
