@@ -158,6 +158,7 @@ class AccessControlTest extends AbstractServerTest<RealServer> {
                         "xgroup|createconsumer",
                         "xgroup|delconsumer",
                         "xgroup|destroy",
+                        "xgroup|destroyall",
                         "xgroup|setid",
                         "xreadgroup",
                         "xack",

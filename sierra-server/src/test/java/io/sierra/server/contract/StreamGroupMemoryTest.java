@@ -296,6 +296,14 @@ final class StreamGroupMemoryTest {
     }
 
     @Test
+    void destroyAll_needsThePermissionToDestroyAGroup() throws Exception {
+        call("ACL SETUSER worker on >secret ~* +@all -xgroup|destroy");
+        call("AUTH worker secret");
+
+        assertThat(call("XGROUP DESTROYALL jobs")).contains("NOPERM", "'xgroup|destroy'");
+    }
+
+    @Test
     void destroyAll_deletesLoadedGroups_andWakesTheirConsumers() throws Exception {
         assertThat(call("XGROUP DESTROYALL jobs")).contains("requires the key to exist");
         add("jobs", 500);

@@ -2,6 +2,7 @@ package io.sierra.server.commands.workers;
 
 import io.sierra.protocol.id.StreamId;
 import io.sierra.protocol.internal.Excerpt;
+import io.sierra.server.access.User;
 import io.sierra.server.commands.Client;
 import io.sierra.server.commands.Words;
 import io.sierra.server.commands.keys.EntryId;
@@ -64,6 +65,7 @@ public final class StreamGroupCommand extends WorkerCommand {
             });
         }
         if (words.takeKeyword("DESTROYALL")) {
+            requireDestroyPermission(client);
             StreamId stream = takeStreamToChange(words, client);
             return new Request.Follow(
                     List.of(stream), IntStream::empty, () -> destroyAll(stream, client));
@@ -86,6 +88,16 @@ public final class StreamGroupCommand extends WorkerCommand {
                 };
         StreamGroups groups = client.commands().streamGroups();
         return request(stream, client, reply -> new ChangeCall(reply, change, groups));
+    }
+
+    /** Keeps rules such as {@code +xgroup -xgroup|destroy} from allowing the deletion of groups. */
+    private static void requireDestroyPermission(Client client) {
+        User user = client.access().limits();
+        if (user != null && !user.mayRun("xgroup|destroy")) {
+            throw new RefusedException(
+                    "NOPERM User %s has no permissions to run the 'xgroup|destroy' command"
+                            .formatted(client.access().userName()));
+        }
     }
 
     private static void destroyAll(StreamId stream, Client client) {
