@@ -18,9 +18,7 @@ public interface PollListener {
      */
     boolean onEvent(int index, EventView event);
 
-    /**
-     * Called after each accepted event; returns true to go on with the next stream or partition.
-     */
+    /** Called after each accepted event; returns true to skip to the next stream or partition. */
     default boolean hasEnoughOf(int index) {
         return false;
     }

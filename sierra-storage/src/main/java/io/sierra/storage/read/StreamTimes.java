@@ -5,7 +5,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * A fixed-size cache of the event time range of blocks of consecutive stream versions, so that a
- * search by time can skip blocks within a segment. Searches fill it as they pass over whole blocks.
+ * search by time can skip blocks within a segment. Searches fill it as they scan whole blocks.
  * Bisection would be wrong, because clients may choose timestamps.
  *
  * <p>Thread-safe without locks: blocks are immutable, and a lost update only repeats a scan.
