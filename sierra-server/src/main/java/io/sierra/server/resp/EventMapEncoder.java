@@ -56,63 +56,25 @@ final class EventMapEncoder {
     }
 
     void write(EventView event, RespWriter writer) {
-        AsciiArray out = ARRAYS.get();
+        AsciiArray out = AsciiArray.ofThread();
         boolean isErased = event.isErased();
-        out.clear().put(isErased ? beforeEventIdOfErased : beforeEventId);
-        fixedParts(event, out);
-        names(event, out);
-        int metadataLength = event.metadataLengthBytes();
-        out.put(beforeMetadata).decimal(metadataLength).lineEnd();
-        if (metadataLength <= SMALL_BYTES) {
-            event.copyMetadata(out.array(), out.take(metadataLength));
-        } else {
-            writer.bytes(out);
-            writer.value(metadataLength, event::copyMetadata, event::keepMetadata);
-        }
-        int payloadLength = event.payloadLengthBytes();
-        out.put(beforePayload).decimal(payloadLength).lineEnd();
-        if (payloadLength <= SMALL_BYTES) {
-            event.copyPayload(out.array(), out.take(payloadLength));
-        } else {
-            writer.bytes(out);
-            writer.value(payloadLength, event::copyPayload, event::keepPayload);
-        }
+        out.put(isErased ? beforeEventIdOfErased : beforeEventId).eventId(event);
+        out.put(beforePartitionKey).partitionKey(event);
+        out.put(beforePartitionId).decimal(event.partitionId());
+        out.put(beforeTransactionId).transactionId(event);
+        out.put(beforePartitionSequence).decimal(event.partitionSequence());
+        out.put(beforeStreamVersion).decimal(event.streamVersion());
+        out.put(beforeTimestamp).timestamp(event);
+        out.put(beforeStreamId).streamId(event);
+        out.put(beforeEventName).name(event);
+        out.put(beforeMetadata).metadata(event, writer);
+        out.put(beforePayload).payload(event, writer);
         out.lineEnd();
         if (isErased) {
-            byte[] name = event.storedName();
-            out.put(beforeErasedName).decimal(name.length).lineEnd();
-            out.put(name).lineEnd();
+            out.put(beforeErasedName).storedName(event);
+            out.lineEnd();
         }
         writer.bytes(out);
-    }
-
-    private void fixedParts(EventView event, AsciiArray out) {
-        out.uuid(event.eventIdMostSignificantBits(), event.eventIdLeastSignificantBits())
-                .put(beforePartitionKey)
-                .uuid(
-                        event.partitionKeyMostSignificantBits(),
-                        event.partitionKeyLeastSignificantBits())
-                .put(beforePartitionId)
-                .decimal(event.partitionId())
-                .put(beforeTransactionId)
-                .uuid(
-                        event.transactionIdMostSignificantBits(),
-                        event.transactionIdLeastSignificantBits())
-                .put(beforePartitionSequence)
-                .decimal(event.partitionSequence())
-                .put(beforeStreamVersion)
-                .decimal(event.streamVersion())
-                .put(beforeTimestamp)
-                .decimal(Math.floorDiv(event.timestampNanos(), NANOS_PER_MILLI));
-    }
-
-    private void names(EventView event, AsciiArray out) {
-        int streamIdLength = event.streamIdLengthBytes();
-        out.put(beforeStreamId).decimal(streamIdLength).lineEnd();
-        event.copyStreamId(out.array(), out.take(streamIdLength));
-        int nameLength = event.nameLengthBytes();
-        out.put(beforeEventName).decimal(nameLength).lineEnd();
-        event.copyName(out.array(), out.take(nameLength));
     }
 
     private static String key(String name, boolean resp3) {
@@ -123,12 +85,18 @@ final class EventMapEncoder {
         return text.getBytes(StandardCharsets.US_ASCII);
     }
 
+    /** Assembles an event. The method for a string field writes its length and its bytes. */
     static final class AsciiArray {
         /** Fits the fixed fields and keys, the longest stream id and name, and two small values. */
         private static final int LENGTH_BYTES = 1024 + 2 * 255 + 2 * SMALL_BYTES;
 
         private final byte[] array = new byte[LENGTH_BYTES];
         private int lengthBytes;
+
+        /** Returns the calling thread's array, emptied. */
+        static AsciiArray ofThread() {
+            return ARRAYS.get().clear();
+        }
 
         AsciiArray clear() {
             lengthBytes = 0;
@@ -144,7 +112,7 @@ final class EventMapEncoder {
         }
 
         /** Reserves bytes for the caller to fill, and returns their offset. */
-        int take(int takenBytes) {
+        private int take(int takenBytes) {
             int offset = lengthBytes;
             lengthBytes += takenBytes;
             return offset;
@@ -155,9 +123,75 @@ final class EventMapEncoder {
             return this;
         }
 
-        AsciiArray uuid(long mostSignificantBits, long leastSignificantBits) {
-            UuidText.write(mostSignificantBits, leastSignificantBits, array, take(UuidText.LENGTH));
+        AsciiArray put(char ascii) {
+            array[lengthBytes++] = (byte) ascii;
             return this;
+        }
+
+        void eventId(EventView event) {
+            uuid(event.eventIdMostSignificantBits(), event.eventIdLeastSignificantBits());
+        }
+
+        void partitionKey(EventView event) {
+            uuid(event.partitionKeyMostSignificantBits(), event.partitionKeyLeastSignificantBits());
+        }
+
+        void transactionId(EventView event) {
+            uuid(
+                    event.transactionIdMostSignificantBits(),
+                    event.transactionIdLeastSignificantBits());
+        }
+
+        void timestamp(EventView event) {
+            decimal(Math.floorDiv(event.timestampNanos(), NANOS_PER_MILLI));
+        }
+
+        void streamId(EventView event) {
+            int length = event.streamIdLengthBytes();
+            decimal(length).lineEnd();
+            event.copyStreamId(array, take(length));
+        }
+
+        void name(EventView event) {
+            int length = event.nameLengthBytes();
+            decimal(length).lineEnd();
+            event.copyName(array, take(length));
+        }
+
+        void storedName(EventView event) {
+            byte[] name = event.storedName();
+            decimal(name.length).lineEnd();
+            put(name);
+        }
+
+        /**
+         * Appends small metadata. Otherwise flushes the array and passes the value to the writer.
+         */
+        void metadata(EventView event, RespWriter writer) {
+            int length = event.metadataLengthBytes();
+            decimal(length).lineEnd();
+            if (length <= SMALL_BYTES) {
+                event.copyMetadata(array, take(length));
+            } else {
+                writer.bytes(this);
+                writer.value(length, event::copyMetadata, event::keepMetadata);
+            }
+        }
+
+        /** Like {@link #metadata}. */
+        void payload(EventView event, RespWriter writer) {
+            int length = event.payloadLengthBytes();
+            decimal(length).lineEnd();
+            if (length <= SMALL_BYTES) {
+                event.copyPayload(array, take(length));
+            } else {
+                writer.bytes(this);
+                writer.value(length, event::copyPayload, event::keepPayload);
+            }
+        }
+
+        private void uuid(long mostSignificantBits, long leastSignificantBits) {
+            UuidText.write(mostSignificantBits, leastSignificantBits, array, take(UuidText.LENGTH));
         }
 
         AsciiArray decimal(long value) {

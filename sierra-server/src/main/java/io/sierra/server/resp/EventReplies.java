@@ -5,6 +5,7 @@ import io.sierra.protocol.command.Command;
 import io.sierra.protocol.id.EventId;
 import io.sierra.protocol.reply.AppendResult.Appended;
 import io.sierra.protocol.reply.AppendedEvent;
+import io.sierra.server.resp.internal.EventFields;
 import io.sierra.storage.read.EventView;
 import io.sierra.storage.read.StoredBytes;
 import java.io.IOException;
@@ -106,6 +107,15 @@ public final class EventReplies {
     /** Writes an event as the map that EGET, scans and subscriptions return. */
     public static void event(EventView event, RespWriter writer) {
         EventMapEncoder.of(writer.version()).write(event, writer);
+    }
+
+    /** Writes an event as a map, or as an array of the selected fields. Not public API. */
+    public static void event(EventView event, EventFields fields, RespWriter writer) {
+        if (fields.isMap()) {
+            event(event, writer);
+        } else {
+            EventArrayEncoder.of(writer.version()).write(event, fields.selected(), writer);
+        }
     }
 
     /**

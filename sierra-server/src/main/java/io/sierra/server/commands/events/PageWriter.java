@@ -4,6 +4,8 @@ import io.sierra.server.resp.EventReplies;
 import io.sierra.server.resp.Frames;
 import io.sierra.server.resp.RespVersion;
 import io.sierra.server.resp.RespWriter;
+import io.sierra.server.resp.internal.EventFields;
+import io.sierra.server.resp.internal.EventFields.Field;
 import io.sierra.storage.read.EventView;
 import io.sierra.storage.read.EventVisitor;
 import io.sierra.storage.read.ScanRange;
@@ -19,18 +21,32 @@ public class PageWriter implements EventVisitor {
     private final int maxBytes;
     private final ToLongFunction<EventView> position;
     private final int previewBytes;
+    private final EventFields fields;
+    private final int maxMetadataBytes;
+    private final int maxPayloadBytes;
     private int count;
     private long cutAt = ScanRange.NO_MORE;
 
     /** Creates an empty page of complete events. */
     public PageWriter(Frames events, RespVersion version, int maxBytes, int longFromBytes) {
+        this(events, version, maxBytes, longFromBytes, EventFields.MAP);
+    }
+
+    /** Creates an empty page of events in the given form. Not public API. */
+    public PageWriter(
+            Frames events,
+            RespVersion version,
+            int maxBytes,
+            int longFromBytes,
+            EventFields fields) {
         this(
                 events,
                 version,
                 maxBytes,
                 longFromBytes,
                 EventView::partitionSequence,
-                ScanRequest.WHOLE);
+                ScanRequest.WHOLE,
+                fields);
     }
 
     /**
@@ -46,12 +62,17 @@ public class PageWriter implements EventVisitor {
             int maxBytes,
             int longFromBytes,
             ToLongFunction<EventView> position,
-            int previewBytes) {
+            int previewBytes,
+            EventFields fields) {
         this.events = events;
         this.writer = new RespWriter(events, version, longFromBytes);
         this.maxBytes = maxBytes;
         this.position = position;
         this.previewBytes = previewBytes;
+        this.fields = fields;
+        int shownBytes = previewBytes == ScanRequest.WHOLE ? Integer.MAX_VALUE : previewBytes;
+        this.maxMetadataBytes = fields.includes(Field.METADATA) ? shownBytes : 0;
+        this.maxPayloadBytes = fields.includes(Field.PAYLOAD) ? shownBytes : 0;
     }
 
     @Override
@@ -67,7 +88,7 @@ public class PageWriter implements EventVisitor {
 
     protected void write(EventView event, RespWriter out) {
         if (previewBytes == ScanRequest.WHOLE) {
-            EventReplies.event(event, out);
+            EventReplies.event(event, fields, out);
         } else {
             EventReplies.preview(event, previewBytes, out);
         }
@@ -91,13 +112,7 @@ public class PageWriter implements EventVisitor {
         return (long) FIXED_PARTS_BYTES
                 + event.streamIdLengthBytes()
                 + event.nameLengthBytes()
-                + shownBytes(event.metadataLengthBytes())
-                + shownBytes(event.payloadLengthBytes());
-    }
-
-    private int shownBytes(int lengthBytes) {
-        return previewBytes == ScanRequest.WHOLE
-                ? lengthBytes
-                : Math.min(lengthBytes, previewBytes);
+                + Math.min(event.metadataLengthBytes(), maxMetadataBytes)
+                + Math.min(event.payloadLengthBytes(), maxPayloadBytes);
     }
 }

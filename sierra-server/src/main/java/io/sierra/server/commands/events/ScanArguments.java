@@ -3,6 +3,8 @@ package io.sierra.server.commands.events;
 import io.sierra.protocol.event.EventSelection;
 import io.sierra.protocol.id.PartitionKey;
 import io.sierra.server.commands.Words;
+import io.sierra.server.commands.internal.FieldsArgument;
+import io.sierra.server.resp.internal.EventFields;
 import io.sierra.storage.read.ScanRange;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
@@ -12,7 +14,7 @@ final class ScanArguments {
     private static final long DEFAULT_COUNT = 100;
     private static final long NOT_GIVEN = -1;
     private static final String OPTIONS =
-            "COUNT, REV, FROMTIME, TOTIME, NAMES, CONTAINS, PREVIEW or end of input";
+            "COUNT, REV, FROMTIME, TOTIME, NAMES, CONTAINS, PREVIEW, FIELDS or end of input";
 
     private static final long OLDEST = -2;
 
@@ -30,6 +32,7 @@ final class ScanArguments {
     private @Nullable PartitionKey partitionKey;
     private long count = NOT_GIVEN;
     private int previewBytes = ScanRequest.WHOLE;
+    private EventFields fields = EventFields.MAP;
 
     /**
      * Parses the two required bounds and the options. A start of {@code +} or an end of {@code -}
@@ -52,6 +55,9 @@ final class ScanArguments {
         isBackwards = start == NEWEST || end == OLDEST;
         while (!words.atEnd()) {
             takeOption();
+        }
+        if (previewBytes != ScanRequest.WHOLE && !fields.isMap()) {
+            throw Words.invalidArgument("FIELDS cannot be combined with PREVIEW");
         }
     }
 
@@ -77,7 +83,8 @@ final class ScanArguments {
                         isBackwards,
                         selection),
                 count == NOT_GIVEN ? DEFAULT_COUNT : count,
-                previewBytes);
+                previewBytes,
+                fields);
     }
 
     private long takeBound() {
@@ -95,6 +102,8 @@ final class ScanArguments {
             long taken = words.takeNumber("number after COUNT");
             Words.requireFirst(count == NOT_GIVEN, "count");
             count = taken;
+        } else if (words.takeKeyword("FIELDS")) {
+            fields = FieldsArgument.take(words, fields);
         } else if (ofStream && words.takeKeyword("PARTITION_KEY")) {
             PartitionKey taken = words.takeOptionalKey();
             Words.requireFirst(partitionKey == null, "partition key");

@@ -6,6 +6,7 @@ import io.sierra.server.connection.ReadContext;
 import io.sierra.server.resp.EventReplies;
 import io.sierra.server.resp.Frames;
 import io.sierra.server.resp.RespWriter;
+import io.sierra.server.resp.internal.EventFields;
 import io.sierra.storage.read.EventView;
 import io.sierra.storage.read.ScanRange;
 import java.io.IOException;
@@ -17,8 +18,9 @@ import java.util.function.ToLongFunction;
  * @param range the stream versions or partition sequences to read
  * @param count maximum number of events, capped at 2^63 - 1; may be 0 only without a filter
  * @param previewBytes length at which metadata and payload are truncated, or {@link #WHOLE}
+ * @param fields the form of each event in the reply
  */
-record ScanRequest(ScanRange range, long count, int previewBytes) {
+record ScanRequest(ScanRange range, long count, int previewBytes, EventFields fields) {
     /** The value of {@link #previewBytes} that disables truncation. */
     static final int WHOLE = -1;
 
@@ -57,7 +59,8 @@ record ScanRequest(ScanRange range, long count, int previewBytes) {
                             context.pageBytes(),
                             context.longFromBytes(),
                             position,
-                            previewBytes);
+                            previewBytes,
+                            fields);
             long rest = pageReader.read(page);
             long next = page.cutAt() == ScanRange.NO_MORE ? rest : page.cutAt();
             boolean includesNext = !range.selection().isEverything();

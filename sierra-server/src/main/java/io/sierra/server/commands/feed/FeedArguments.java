@@ -10,9 +10,11 @@ import io.sierra.protocol.command.Command.SubscribePartitions;
 import io.sierra.protocol.command.SubscriptionOptions;
 import io.sierra.protocol.internal.FeedToken;
 import io.sierra.server.commands.Words;
+import io.sierra.server.commands.internal.FieldsArgument;
 import io.sierra.server.commands.internal.FilterArguments;
 import io.sierra.server.commands.internal.GroupRequests;
 import io.sierra.server.internal.PollerRegistry.MemberKey;
+import io.sierra.server.resp.internal.EventFields;
 import java.util.Map;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
@@ -30,6 +32,7 @@ final class FeedArguments {
     private long count;
     private long blockMillis = Poll.NO_WAIT;
     private boolean isJson;
+    private EventFields fields = EventFields.MAP;
     private @Nullable String name;
     private @Nullable MemberKey member;
     private boolean hasAck;
@@ -42,6 +45,9 @@ final class FeedArguments {
             takeOption(words);
         }
         checkGroupOptions();
+        if (isJson && !fields.isMap()) {
+            throw Words.invalidArgument("FIELDS cannot be combined with FORMAT JSON");
+        }
         if (token != null && token.filterHash() != filterHash()) {
             throw Words.invalidArgument(
                     "the token after AFTER was returned for another filter: pass the same"
@@ -99,10 +105,12 @@ final class FeedArguments {
             if (!isJson) {
                 throw words.unexpected("JSON after FORMAT");
             }
+        } else if (words.takeKeyword("FIELDS")) {
+            fields = FieldsArgument.take(words, fields);
         } else if (!filter.takeStreamPrefix() && !filter.takeNames()) {
             throw words.unexpected(
-                    "AFTER, NAME, GROUP, ACK, LEAVE, FROM, STREAMPREFIX, NAMES, COUNT, BLOCK or"
-                            + " FORMAT");
+                    "AFTER, NAME, GROUP, ACK, LEAVE, FROM, STREAMPREFIX, NAMES, COUNT, BLOCK,"
+                            + " FIELDS or FORMAT");
         }
     }
 
@@ -216,6 +224,10 @@ final class FeedArguments {
 
     long blockMillis() {
         return blockMillis;
+    }
+
+    EventFields fields() {
+        return fields;
     }
 
     boolean isJson() {

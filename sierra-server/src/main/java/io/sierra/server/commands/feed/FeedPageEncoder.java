@@ -10,6 +10,7 @@ import io.sierra.server.resp.Frames;
 import io.sierra.server.resp.ReplyKey;
 import io.sierra.server.resp.RespVersion;
 import io.sierra.server.resp.RespWriter;
+import io.sierra.server.resp.internal.EventFields;
 import io.sierra.storage.read.EventReader;
 import io.sierra.storage.read.EventView;
 import io.sierra.storage.read.EventVisitor;
@@ -34,6 +35,7 @@ final class FeedPageEncoder {
     private final EventReader reader;
     private final EventFilter filter;
     private final boolean isJson;
+    private final EventFields fields;
     private final RespVersion version;
     private final ByteBufAllocator allocator;
     private final int longFromBytes;
@@ -76,7 +78,7 @@ final class FeedPageEncoder {
             if (isJson) {
                 writer.frames(EventJsonEncoder.ofThread().event(event, writer));
             } else {
-                EventReplies.event(event, writer);
+                EventReplies.event(event, fields, writer);
             }
         }
 
@@ -103,12 +105,14 @@ final class FeedPageEncoder {
             EventReader reader,
             EventFilter filter,
             boolean isJson,
+            EventFields fields,
             RespVersion version,
             ByteBufAllocator allocator,
             int longFromBytes) {
         this.reader = reader;
         this.filter = filter;
         this.isJson = isJson;
+        this.fields = fields;
         this.version = version;
         this.allocator = allocator;
         this.longFromBytes = longFromBytes;

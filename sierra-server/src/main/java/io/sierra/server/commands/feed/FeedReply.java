@@ -77,6 +77,7 @@ abstract class FeedReply extends PollReply implements RepeatedRead {
                         reader,
                         filter,
                         arguments.isJson(),
+                        arguments.fields(),
                         version(),
                         connection().allocator(),
                         memory.longReplyBytes());

@@ -19,6 +19,7 @@ import io.sierra.server.commands.internal.PollReply;
 import io.sierra.server.connection.RefusedException;
 import io.sierra.server.connection.Request;
 import io.sierra.server.resp.ErrorReplies;
+import io.sierra.server.resp.internal.EventFields;
 import io.sierra.storage.concurrent.OwnedBy;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -90,6 +91,7 @@ public final class ClientPoll implements ClientState {
             Poll command,
             EventFilter filter,
             String text,
+            EventFields fields,
             @Nullable PendingRecordSkipper skipper,
             Client client) {
         List<StreamId> streams =
@@ -99,7 +101,7 @@ public final class ClientPoll implements ClientState {
         return new Request.Follow(
                 streams,
                 () -> client.node().subscriptions().latestOf(command),
-                () -> of(client).begin(command, filter, text, skipper));
+                () -> of(client).begin(command, filter, text, fields, skipper));
     }
 
     /**
@@ -117,7 +119,11 @@ public final class ClientPoll implements ClientState {
     }
 
     private void begin(
-            Poll command, EventFilter filter, String text, @Nullable PendingRecordSkipper skipper) {
+            Poll command,
+            EventFilter filter,
+            String text,
+            EventFields fields,
+            @Nullable PendingRecordSkipper skipper) {
         Poll seen = authorize(command);
         EventFilter wanted = client.access().seen(filter);
         if (skipper != null && seen instanceof ReadPartitions partitions) {
@@ -128,7 +134,7 @@ public final class ClientPoll implements ClientState {
         boolean mayReadHiddenStreams =
                 client.access().limits() != null && command instanceof ReadPartitions;
         PollSearch search = new PollSearch(text, /* isAfterFilter= */ mayReadHiddenStreams);
-        PendingPoll reply = newReply(command, includesNext, /* asEntries= */ false);
+        PendingPoll reply = newReply(command, includesNext, /* asEntries= */ false, fields);
         LongPoll opened =
                 client.node().subscriptions().open(seen, wanted, search, includesNext, reply);
         startWithLimit(opened, reply, command.blockMillis());
@@ -165,7 +171,9 @@ public final class ClientPoll implements ClientState {
 
     private void beginInOrder(ReadStreams command, Map<Integer, StartSearch> starts) {
         ReadStreams seen = (ReadStreams) authorize(command);
-        PendingPoll reply = newReply(command, /* includesNext= */ false, /* asEntries= */ true);
+        PendingPoll reply =
+                newReply(
+                        command, /* includesNext= */ false, /* asEntries= */ true, EventFields.MAP);
         EventFilter filter = client.access().seen(NOT_ERASED);
         LongPoll opened = client.node().subscriptions().open(seen, starts, filter, reply);
         start(opened, reply, command.blockMillis() == 0 ? NO_DEADLINE : command.blockMillis());
@@ -186,14 +194,16 @@ public final class ClientPoll implements ClientState {
         return seen;
     }
 
-    private PendingPoll newReply(Poll command, boolean includesNext, boolean asEntries) {
+    private PendingPoll newReply(
+            Poll command, boolean includesNext, boolean asEntries, EventFields fields) {
         return new PendingPoll(
                 client.connection(),
                 client.frontEnd(),
                 Objects.requireNonNull(client.current()),
                 command,
                 includesNext,
-                asEntries);
+                asEntries,
+                fields);
     }
 
     private void start(PollControl opened, PollReply reply, long waitMillis) {

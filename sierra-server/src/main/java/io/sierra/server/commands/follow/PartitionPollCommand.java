@@ -6,8 +6,8 @@ import io.sierra.server.commands.Words;
 import io.sierra.server.connection.Request;
 
 /**
- * {@code EPREAD [COUNT <n>] [BLOCK <ms>] [NAMES <n> <event name> …] [CONTAINS <text>] [STREAMPREFIX
- * <prefix>] PARTITIONS <partition> … <sequence> …}.
+ * {@code EPREAD [COUNT <n>] [BLOCK <ms>] [NAMES <n> <event name> …] [CONTAINS <text>] [FIELDS <n>
+ * <field> …] [STREAMPREFIX <prefix>] PARTITIONS <partition> … <sequence> …}.
  */
 public final class PartitionPollCommand extends FollowCommand {
 
@@ -28,6 +28,7 @@ public final class PartitionPollCommand extends FollowCommand {
                         command,
                         poll.filter(),
                         poll.text(),
+                        poll.fields(),
                         poll.namesPendingStreams() ? null : skipper,
                         client);
         return then(request, () -> ahead.check(command, client.node(), client.session().id()));

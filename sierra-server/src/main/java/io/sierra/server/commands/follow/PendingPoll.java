@@ -11,6 +11,7 @@ import io.sierra.server.connection.FrontEnd;
 import io.sierra.server.connection.KnownCommand;
 import io.sierra.server.connection.MemoryBudget;
 import io.sierra.server.resp.ErrorReplies;
+import io.sierra.server.resp.internal.EventFields;
 import io.sierra.storage.read.EventView;
 import java.util.function.IntToLongFunction;
 import org.jspecify.annotations.Nullable;
@@ -28,6 +29,7 @@ final class PendingPoll extends PollReply implements PollListener {
     private final FrontEnd frontEnd;
     private final boolean includesNext;
     private final boolean asEntries;
+    private final EventFields fields;
 
     /** The events collected so far. Confined to the subscription thread. */
     private @Nullable PollPage page;
@@ -40,6 +42,7 @@ final class PendingPoll extends PollReply implements PollListener {
      *
      * @param includesNext true if the reply includes the next position of each stream or partition
      * @param asEntries true to encode events as Redis Streams entries
+     * @param fields the form of events that are not entries
      */
     PendingPoll(
             ClientConnection connection,
@@ -47,12 +50,14 @@ final class PendingPoll extends PollReply implements PollListener {
             KnownCommand knownCommand,
             Poll command,
             boolean includesNext,
-            boolean asEntries) {
+            boolean asEntries,
+            EventFields fields) {
         super(connection, frontEnd.metrics(), knownCommand, command.blockMillis() != Poll.NO_WAIT);
         this.frontEnd = frontEnd;
         this.command = command;
         this.includesNext = includesNext;
         this.asEntries = asEntries;
+        this.fields = fields;
     }
 
     @Override
@@ -93,6 +98,7 @@ final class PendingPoll extends PollReply implements PollListener {
                             command,
                             includesNext,
                             asEntries,
+                            fields,
                             version(),
                             frontEnd.options().pageBytes(),
                             memory.longReplyBytes(),

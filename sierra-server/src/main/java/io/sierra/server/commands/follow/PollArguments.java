@@ -12,7 +12,9 @@ import io.sierra.protocol.id.PartitionKey;
 import io.sierra.protocol.id.PendingStreams;
 import io.sierra.protocol.id.StreamId;
 import io.sierra.server.commands.Words;
+import io.sierra.server.commands.internal.FieldsArgument;
 import io.sierra.server.commands.internal.FilterArguments;
+import io.sierra.server.resp.internal.EventFields;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Supplier;
@@ -25,6 +27,7 @@ final class PollArguments {
     private final Words words;
     private final FilterArguments filter;
     private String text = "";
+    private EventFields fields = EventFields.MAP;
     private long count;
     private long blockMillis = Poll.NO_WAIT;
     private @Nullable PartitionKey partitionKey;
@@ -49,13 +52,18 @@ final class PollArguments {
         return text;
     }
 
+    EventFields fields() {
+        return fields;
+    }
+
     ReadStreams takeStreams() {
         while (!words.takeKeyword("STREAMS")) {
             if (words.takeKeyword("PARTITION_KEY")) {
                 Words.requireFirst(partitionKey == null, "partition key");
                 partitionKey = words.takePartitionKey();
             } else if (!takeOption()) {
-                throw words.unexpected("COUNT, BLOCK, NAMES, CONTAINS, PARTITION_KEY or STREAMS");
+                throw words.unexpected(
+                        "COUNT, BLOCK, NAMES, CONTAINS, FIELDS, PARTITION_KEY or STREAMS");
             }
         }
         List<StreamId> streamIds =
@@ -71,7 +79,8 @@ final class PollArguments {
     ReadPartitions takePartitions() {
         while (!words.takeKeyword("PARTITIONS")) {
             if (!filter.takeStreamPrefix() && !takeOption()) {
-                throw words.unexpected("COUNT, BLOCK, NAMES, CONTAINS, STREAMPREFIX or PARTITIONS");
+                throw words.unexpected(
+                        "COUNT, BLOCK, NAMES, CONTAINS, FIELDS, STREAMPREFIX or PARTITIONS");
             }
         }
         List<PartitionSelector> selectors =
@@ -116,6 +125,10 @@ final class PollArguments {
         if (words.takeKeyword("CONTAINS")) {
             Words.requireFirst(text.isEmpty(), "CONTAINS");
             text = words.takeSearchedText();
+            return true;
+        }
+        if (words.takeKeyword("FIELDS")) {
+            fields = FieldsArgument.take(words, fields);
             return true;
         }
         return filter.takeNames();

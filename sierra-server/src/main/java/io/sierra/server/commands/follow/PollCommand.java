@@ -5,8 +5,9 @@ import io.sierra.server.commands.Words;
 import io.sierra.server.connection.Request;
 
 /**
- * {@code EREAD [COUNT <n>] [BLOCK <ms>] [NAMES <n> <event name> …] [CONTAINS <text>] [PARTITION_KEY
- * <uuid>] STREAMS <stream_id> … <version> …}: reads events, optionally blocking until one arrives.
+ * {@code EREAD [COUNT <n>] [BLOCK <ms>] [NAMES <n> <event name> …] [CONTAINS <text>] [FIELDS <n>
+ * <field> …] [PARTITION_KEY <uuid>] STREAMS <stream_id> … <version> …}: reads events, optionally
+ * blocking until one arrives.
  */
 public final class PollCommand extends FollowCommand {
     @Override
@@ -18,6 +19,11 @@ public final class PollCommand extends FollowCommand {
     public Request.Follow parse(Words words, Client client) {
         PollArguments poll = new PollArguments(words);
         return ClientPoll.request(
-                poll.takeStreams(), poll.filter(), poll.text(), /* skipper= */ null, client);
+                poll.takeStreams(),
+                poll.filter(),
+                poll.text(),
+                poll.fields(),
+                /* skipper= */ null,
+                client);
     }
 }

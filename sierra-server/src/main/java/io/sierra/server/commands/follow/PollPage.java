@@ -12,6 +12,7 @@ import io.sierra.server.resp.EventReplies;
 import io.sierra.server.resp.Frames;
 import io.sierra.server.resp.RespVersion;
 import io.sierra.server.resp.RespWriter;
+import io.sierra.server.resp.internal.EventFields;
 import io.sierra.storage.read.EventView;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
@@ -43,6 +44,7 @@ final class PollPage {
      *
      * @param includesNext true to list every requested stream or partition with its next position
      * @param asEntries true to encode events as Redis Streams entries
+     * @param fields the form of events that are not entries
      * @param maxBytes the size limit of a page with more than one event
      * @param longFromBytes the size from which metadata and payloads are streamed instead of copied
      */
@@ -50,6 +52,7 @@ final class PollPage {
             Poll command,
             boolean includesNext,
             boolean asEntries,
+            EventFields fields,
             RespVersion version,
             int maxBytes,
             int longFromBytes,
@@ -64,7 +67,7 @@ final class PollPage {
         this.writer =
                 asEntries
                         ? new EntryPageWriter(events, version, maxBytes, longFromBytes)
-                        : new PageWriter(events, version, maxBytes, longFromBytes);
+                        : new PageWriter(events, version, maxBytes, longFromBytes, fields);
     }
 
     /** Adds an event of the stream or partition at this index; false if the page is full. */

@@ -11,6 +11,7 @@ import io.sierra.server.commands.Requests;
 import io.sierra.server.commands.events.PartitionScanCommand.ScanPartition;
 import io.sierra.server.commands.events.ScanCommand.ScanStream;
 import io.sierra.server.commands.events.VersionCommand.StreamVersion;
+import io.sierra.server.resp.internal.EventFields;
 import io.sierra.storage.read.ScanRange;
 import java.nio.charset.StandardCharsets;
 import java.util.UUID;
@@ -64,12 +65,13 @@ class ScanCommandTest {
                         new ScanStream(
                                 STREAM,
                                 STREAM.defaultPartitionKey(),
-                                new ScanRequest(backwards, 100, ScanRequest.WHOLE)));
+                                new ScanRequest(
+                                        backwards, 100, ScanRequest.WHOLE, EventFields.MAP)));
         assertThat(partition("EPSCAN 1 " + range + " COUNT 3"))
                 .isEqualTo(
                         new ScanPartition(
                                 new PartitionSelector.ById(1),
-                                new ScanRequest(backwards, 3, ScanRequest.WHOLE)));
+                                new ScanRequest(backwards, 3, ScanRequest.WHOLE, EventFields.MAP)));
     }
 
     @ParameterizedTest
@@ -86,9 +88,9 @@ class ScanCommandTest {
                         0, Long.MAX_VALUE, /* isBackwards= */ false, new EventSelection(from, to));
 
         assertThat(partition("EPSCAN 1 - + " + options).scan())
-                .isEqualTo(new ScanRequest(times, 100, ScanRequest.WHOLE));
+                .isEqualTo(new ScanRequest(times, 100, ScanRequest.WHOLE, EventFields.MAP));
         assertThat(stream("ESCAN s - + COUNT 1 " + options).scan())
-                .isEqualTo(new ScanRequest(times, 1, ScanRequest.WHOLE));
+                .isEqualTo(new ScanRequest(times, 1, ScanRequest.WHOLE, EventFields.MAP));
     }
 
     @Test
@@ -164,6 +166,9 @@ class ScanCommandTest {
 
     private static ScanRequest forwards(long first, long last, long count) {
         return new ScanRequest(
-                new ScanRange(first, last, /* isBackwards= */ false), count, ScanRequest.WHOLE);
+                new ScanRange(first, last, /* isBackwards= */ false),
+                count,
+                ScanRequest.WHOLE,
+                EventFields.MAP);
     }
 }
