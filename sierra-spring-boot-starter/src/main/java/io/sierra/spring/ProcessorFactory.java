@@ -76,6 +76,9 @@ final class ProcessorFactory {
                 beans.getBeanProvider(ObservationRegistry.class)
                         .getIfUnique(() -> ObservationRegistry.NOOP);
         Processor.EventHandler<Object> single = event -> handle(handler, List.of(event), registry);
+        if (handler.attributes.getBoolean("failOnExpiredEvents")) {
+            processor = processor.failOnExpiredEvents();
+        }
         if (!handler.isProjection && handler.attributes.getBoolean("startFromNow")) {
             processor = processor.startFromNow();
         }

@@ -38,6 +38,12 @@ public @interface Reaction {
      */
     boolean startFromNow() default false;
 
+    /**
+     * Whether the reaction stops at events that were trimmed or expired before it could read them.
+     * By default, it skips them, logs a warning and reports them in its state.
+     */
+    boolean failOnExpiredEvents() default false;
+
     /** How to treat events that an earlier release of the application skipped. */
     MissedEvents missedEvents() default MissedEvents.FAIL;
 }

@@ -7,6 +7,7 @@ import static org.awaitility.Awaitility.await;
 import io.sierra.client.Appended;
 import io.sierra.client.Recorded;
 import io.sierra.client.SierraClient;
+import io.sierra.client.Subscription.State;
 import io.sierra.client.Subscription.Status;
 import io.sierra.spring.ShopEvent.Placed;
 import jakarta.persistence.Entity;
@@ -116,6 +117,17 @@ class ReadModelTest extends AbstractStarterTest {
         }
     }
 
+    static class ExpiryHandlers {
+        @Projection(name = "strict projection", failOnExpiredEvents = true)
+        void strictProjection(Placed placed) {}
+
+        @Reaction(name = "strict reaction", failOnExpiredEvents = true)
+        void strictReaction(Placed placed) {}
+
+        @Projection(name = "lenient")
+        void lenient(Placed placed) {}
+    }
+
     static class MisnamedCleaner {
         @OnRebuild("other")
         void clear() {}
@@ -181,6 +193,20 @@ class ReadModelTest extends AbstractStarterTest {
     }
 
     @Test
+    void expiredEvents_stopOnlyHandlersThatRequireAllEvents() {
+        Appended last = append("a", new Placed("c", 1), new Placed("c", 2));
+        client.trimBefore("a", 1);
+        withJdbc.withBean(ExpiryHandlers.class)
+                .run(context -> {
+                    awaitPast(context, "lenient", last);
+                    assertThat(stateOf(context, "lenient").reason()).contains("skipped expired");
+                    for (String name : List.of("strict projection", "strict reaction")) {
+                        assertThat(awaitEnd(context, name)).contains("have expired");
+                    }
+                });
+    }
+
+    @Test
     void undefinedPlaceholder_failsStartup() {
         withJdbc.withBean(Mailer.class)
                 .run(context ->
@@ -242,17 +268,23 @@ class ReadModelTest extends AbstractStarterTest {
                     sql.sql("UPDATE sierra_positions SET next_sequence = next_sequence + 5")
                             .update();
                     processors.start();
-                    await().atMost(TIMEOUT)
-                            .until(() ->
-                                    Objects.requireNonNull(processors.states().get("totals"))
-                                                    .status()
-                                            == Status.ENDED);
+                    assertThat(awaitEnd(context, "totals")).contains("rebuild");
 
                     processors.rebuild("totals");
                     awaitCaughtUp(context, "totals");
                     assertThat(context.getBean(SierraClient.class).divergence()).isEmpty();
                     assertThat(total()).isEqualTo(3);
                 });
+    }
+
+    private static State stateOf(ApplicationContext context, String name) {
+        return Objects.requireNonNull(context.getBean(Processors.class).states().get(name));
+    }
+
+    /** Waits until a processor has ended, and returns the reason. */
+    private static String awaitEnd(ApplicationContext context, String name) {
+        await().atMost(TIMEOUT).until(() -> stateOf(context, name).status() == Status.ENDED);
+        return stateOf(context, name).reason();
     }
 
     private static void awaitCaughtUp(ApplicationContext context, String name) {
