@@ -317,7 +317,8 @@ public final class Processor<E> {
      * {@link Subscription#hasCaughtUp}. An instance that has ended, for example with a {@link
      * DivergedException}, must be closed and started again.
      *
-     * @throws IllegalStateException if the transaction fails
+     * @throws IllegalStateException if the transaction fails, or the processor {@linkplain
+     *     #startFromNow starts from now}
      */
     public void rebuild(DataSource database, SqlCleaner cleaner) {
         rebuild(new SqlCheckpointStore(database, timeLimit, name), cleaner);
@@ -329,6 +330,11 @@ public final class Processor<E> {
     }
 
     private void rebuild(SqlCheckpointStore store, SqlCleaner cleaner) {
+        if (startsFromNow) {
+            throw new IllegalStateException(
+                    "cannot rebuild %s: it starts from now, but a rebuild replays all events. To replay them, call rebuild on a processor without startFromNow()"
+                            .formatted(name));
+        }
         try {
             new ProjectionReset(store, selection()).run(cleaner::clear);
         } catch (Exception e) {
@@ -427,7 +433,13 @@ public final class Processor<E> {
                 new ProcessorRunner(
                         client.context(),
                         new EventSelectionRegistrar(
-                                client.context(), store, name, selection(), missed, startsFromNow),
+                                client.context(),
+                                store,
+                                name,
+                                selection(),
+                                missed,
+                                startsFromNow,
+                                divergenceAdvice(store, worker)),
                         leases == null
                                 ? share
                                 : new LeasePartitionAssignor(
@@ -446,6 +458,19 @@ public final class Processor<E> {
                         || !(store instanceof StreamCheckpointStore)
                         || dispatcher.hasConnected();
         return new SubscriptionHandle(processor.begin(canRegister));
+    }
+
+    /** Returns how to recover after the store was restored or replaced. */
+    private String divergenceAdvice(CheckpointStore store, ProcessorWorker<E> worker) {
+        if (store instanceof StreamCheckpointStore) {
+            return "Restart the application to resume from the checkpoints in that store";
+        }
+        if (worker instanceof SingleEventWorker) {
+            return "Increase the version of the processor. The new version repeats the side effects"
+                    + " of all events, unless it starts from now";
+        }
+        return "Increase the version of the processor to replay all events into an empty read"
+                + " model, or rebuild the projection in place";
     }
 
     /** Returns the parked events of a processor that keeps its checkpoints in this database. */

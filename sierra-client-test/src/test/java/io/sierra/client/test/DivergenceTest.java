@@ -260,6 +260,21 @@ class DivergenceTest {
     }
 
     @Test
+    void reactions_areToldHowToRecover(@TempDir Path folder) throws Exception {
+        Appended backup = place(2);
+        Subscription inFile = totals.forEach(folder, _ -> {});
+        Subscription inStore = orders.processor("mails", 1).forEach(_ -> {});
+        Appended lost = place(3);
+        awaitPast(inFile, lost);
+        awaitPast(inStore, lost);
+
+        restore(backup, 0);
+
+        assertDiverges(inFile, "repeats the side effects of all events, unless it starts from now");
+        assertDiverges(inStore, "Restart the application");
+    }
+
+    @Test
     void commandHandler_rejectsCachedState_ifTheStreamHasOtherEvents() throws Exception {
         var handler = orders.handler(OrderFixture.RULES);
         var reader = orders.handler(OrderFixture.RULES);

@@ -136,6 +136,21 @@ class ReplayTest {
     }
 
     @Test
+    void rebuild_ofProcessorThatStartsFromNow_isRejected() {
+        place(2);
+        List<String> seen = new CopyOnWriteArrayList<>();
+        Processor<OrderFixture.Event> mails = processor.startFromNow();
+        Subscription running = mails.forEach(database, event -> seen.add(event.stream()));
+
+        assertThatThrownBy(() -> mails.rebuild(database, _ -> {}))
+                .isInstanceOf(IllegalStateException.class)
+                .hasMessageContaining("starts from now");
+
+        awaitPast(running, List.of(append("order-0", PAID)));
+        assertThat(seen).containsExactly("order-0");
+    }
+
+    @Test
     void rebuild_whileInstancesWrite_appliesEachEventOnce() throws SQLException {
         Subscription one = processor.parallel(4).intoSql(database, ReplayTest::insert);
         Subscription two = processor.inTimeOrder().intoSql(database, ReplayTest::insert);

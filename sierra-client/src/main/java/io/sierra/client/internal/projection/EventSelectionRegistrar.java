@@ -40,17 +40,13 @@ public final class EventSelectionRegistrar {
             String processor,
             EventSelection own,
             MissedEvents policy,
-            boolean startsFromNow) {
+            boolean startsFromNow,
+            String divergenceAdvice) {
         this.context = context;
         this.store = store;
         this.processor = processor;
         this.own = own;
-        this.history =
-                new HistoryCheck(
-                        context.dispatcher(),
-                        processor,
-                        "Increase the version of the processor to replay all events into an empty"
-                                + " read model, or rebuild the projection in place");
+        this.history = new HistoryCheck(context.dispatcher(), processor, divergenceAdvice);
         this.policy = policy;
         this.startsFromNow = startsFromNow;
     }
