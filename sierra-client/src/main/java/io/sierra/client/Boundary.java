@@ -16,6 +16,7 @@ import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.function.BiFunction;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -77,15 +78,14 @@ public final class Boundary<E> {
             if (earlier != null) {
                 return earlier;
             }
-            CombinedState<S> view = load(decider, streams, wanted, Long.MAX_VALUE);
+            CombinedState<S, E> view = load(decider, streams, wanted, Long.MAX_VALUE);
             VersionedState<S> known = new VersionedState<>(view.state(), -1);
-            Decision<S, E> decision =
-                    Decision.of(
-                            decider,
-                            events.types(),
-                            known,
-                            command,
-                            () -> mutations.requireIntactAfterDecide(known));
+            Supplier<VersionedState<S>> intact =
+                    () ->
+                            known.isIntact()
+                                    ? known
+                                    : new VersionedState<>(replay(decider, view.events()), -1);
+            Decision<S, E> decision = Decision.of(decider, events.types(), known, command, intact);
             mutations.requireInitialIntact();
             if (!decision.events().isEmpty()) {
                 try {
@@ -107,7 +107,7 @@ public final class Boundary<E> {
                     throw decision.rejection();
                 }
                 return new Outcome<>(
-                        view.state(),
+                        intact.get().state(),
                         OutcomeEvents.none(events, writeTo, version),
                         version,
                         /* repeated= */ false);
@@ -124,21 +124,12 @@ public final class Boundary<E> {
         if (earlier == null) {
             return null;
         }
-        Map<String, Long> wanted = latest(streams);
         MutationCheck<S> mutations = new MutationCheck<>(decider.initial());
-        if (!call.mayRepeat(earlier)) {
-            S before = load(decider, streams, wanted, earlier.firstSequence()).state();
-            call.requireRepeats(
-                    earlier,
-                    Decision.of(
-                                    decider,
-                                    events.types(),
-                                    new VersionedState<>(before, -1),
-                                    call.command,
-                                    () -> {})
-                            .events());
-        }
-        S state = load(decider, streams, wanted, earlier.firstSequence()).state();
+        CombinedState<S, E> before =
+                load(decider, streams, latest(streams), earlier.firstSequence());
+        call.requireRepeats(
+                earlier, decider, events.types(), () -> replay(decider, before.events()));
+        S state = before.state();
         for (E event : earlier.events()) {
             state = decider.evolve(state, event);
         }
@@ -155,9 +146,14 @@ public final class Boundary<E> {
      * A state, and what it was built from.
      *
      * @param versions the last version of each stream; -1 if empty
-     * @param lastSequence the sequence of the last event; -1 if there is none
      */
-    private record CombinedState<S>(S state, Map<String, Long> versions, long lastSequence) {}
+    private record CombinedState<S, E>(
+            S state, Map<String, Long> versions, List<Recorded<E>> events) {
+        /** Returns the sequence of the last event, or -1 if there is none. */
+        long lastSequence() {
+            return events.isEmpty() ? -1 : events.get(events.size() - 1).sequence();
+        }
+    }
 
     private void requireTag(String stream) {
         if (!AppendRequest.keyOf(stream).equals(key)) {
@@ -168,7 +164,7 @@ public final class Boundary<E> {
     }
 
     /** Builds the state from the events before {@code endSequence}. */
-    private <S> CombinedState<S> load(
+    private <S> CombinedState<S, E> load(
             Decider<?, S, E> decider,
             List<String> streams,
             Map<String, Long> wanted,
@@ -180,12 +176,15 @@ public final class Boundary<E> {
         }
         all.removeIf(event -> event.sequence() >= endSequence);
         all.sort(Comparator.comparingLong(Recorded::sequence));
+        return new CombinedState<>(replay(decider, all), versions, all);
+    }
+
+    private <S> S replay(Decider<?, S, E> decider, List<Recorded<E>> all) {
         S state = decider.initial();
         for (Recorded<E> event : all) {
             state = decider.evolve(state, event.event());
         }
-        return new CombinedState<>(
-                state, versions, all.isEmpty() ? -1 : all.get(all.size() - 1).sequence());
+        return state;
     }
 
     /**
@@ -225,7 +224,7 @@ public final class Boundary<E> {
             Decider<C, S, E> decider,
             List<String> streams,
             CommandCall<C> call,
-            CombinedState<S> view,
+            CombinedState<S, E> view,
             Decision<S, E> decision) {
         List<E> produced = decision.events();
         Appended appended;
@@ -264,7 +263,7 @@ public final class Boundary<E> {
                 /* repeated= */ true);
     }
 
-    private Appended store(CommandCall<?> call, CombinedState<?> view, List<E> produced) {
+    private Appended store(CommandCall<?> call, CombinedState<?, E> view, List<E> produced) {
         Transaction<E> transaction = events.transaction(call.id);
         ExpectedVersion expected = ExpectedVersion.any();
         for (Map.Entry<String, Long> read : view.versions().entrySet()) {

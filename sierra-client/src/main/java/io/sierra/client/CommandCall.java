@@ -10,6 +10,7 @@ import java.util.ArrayList;
 import java.util.HexFormat;
 import java.util.List;
 import java.util.UUID;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /** A request to execute a command, which finds an earlier execution with the same id. */
@@ -33,7 +34,11 @@ final class CommandCall<C> {
      * @param digest null if the events are erased or were not stored by a command handler
      */
     record Earlier<E>(
-            List<E> events, long firstSequence, Appended appended, @Nullable String digest) {}
+            List<E> events,
+            long firstVersion,
+            long firstSequence,
+            Appended appended,
+            @Nullable String digest) {}
 
     CommandCall(String stream, C command, @Nullable CommandId id, Metadata metadata) {
         this.stream = stream;
@@ -78,19 +83,31 @@ final class CommandCall<C> {
         }
         return new Earlier<>(
                 produced,
+                first.version(),
                 first.sequence(),
                 new Appended(stream, version, first.partition(), sequence, ids),
                 Metadata.ofStored(first.metadata()).entries().get(DIGEST));
     }
 
-    /** Returns false if the earlier call is known to have had another command. */
-    boolean mayRepeat(Earlier<?> earlier) {
-        return earlier.digest() == null || earlier.digest().equals(metadata.entries().get(DIGEST));
-    }
-
-    /** Throws unless the command is the earlier one, or asks for the same events. */
-    <E> void requireRepeats(Earlier<E> earlier, List<E> decided) {
-        if (!mayRepeat(earlier) && ValueDigest.of(decided) != ValueDigest.of(earlier.events())) {
+    /**
+     * Throws unless the command is the earlier one or asks for the same events, as it does if only
+     * a field such as a trace id differs.
+     *
+     * @param before returns an unshared state from before the earlier call
+     */
+    <S, E> void requireRepeats(
+            Earlier<E> earlier, Decider<C, S, E> decider, EventTypes<E> types, Supplier<S> before) {
+        if (earlier.digest() == null || earlier.digest().equals(metadata.entries().get(DIGEST))) {
+            return;
+        }
+        S state = before.get();
+        List<E> decided;
+        try {
+            decided = decider.decide(state, command).stream().map(types::storedAndRead).toList();
+        } catch (RuntimeException e) {
+            decided = List.of(); // the earlier command was not rejected
+        }
+        if (ValueDigest.of(decided) != ValueDigest.of(earlier.events())) {
             throw new IdConflictException(
                     "the CommandId was already used for a different command, which stored version %d of stream %s; a retry must pass the same command"
                             .formatted(earlier.appended().lastVersion(), stream));

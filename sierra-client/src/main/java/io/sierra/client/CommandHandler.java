@@ -275,7 +275,11 @@ public final class CommandHandler<C, S, E> {
         int attempt = 1;
         boolean wasDeleted = false;
         while (true) {
-            Decision<S, E> decision = decide(known, call.command);
+            Decision<S, E> decision = decide(call, known);
+            if (decision.next().version() != known.version()) { // a newer snapshot has appeared
+                known = load(stream);
+                continue;
+            }
             if (decision.events().isEmpty()) {
                 VersionedState<S> newest = current(stream, known);
                 if (newest.version() == known.version() && newest.isEmpty() == known.isEmpty()) {
@@ -297,17 +301,28 @@ public final class CommandHandler<C, S, E> {
         }
     }
 
-    private Decision<S, E> decide(VersionedState<S> known, C command) {
-        Runnable afterDecide =
-                uncached == null ? () -> mutations.requireIntactAfterDecide(known) : () -> {};
-        Decision<S, E> decision = Decision.of(decider, events.types(), known, command, afterDecide);
+    private Decision<S, E> decide(CommandCall<C> call, VersionedState<S> known) {
+        Decision<S, E> decision =
+                Decision.of(
+                        decider,
+                        events.types(),
+                        known,
+                        call.command,
+                        () ->
+                                uncached != null || known.isIntact()
+                                        ? known
+                                        : rebuild(
+                                                call.stream,
+                                                start(call.stream),
+                                                known.version(),
+                                                known.version()));
         checkForMutation(known);
         return decision;
     }
 
     private Outcome<S, E> withoutEvents(
             CommandCall<C> call, VersionedState<S> known, Decision<S, E> decision) {
-        Outcome<S, E> before = findEarlierOutcome(call, known, decision);
+        Outcome<S, E> before = findEarlierOutcome(call, known);
         if (before != null) {
             return before;
         }
@@ -357,7 +372,7 @@ public final class CommandHandler<C, S, E> {
         } catch (IdConflictException e) {
             conflict = e;
         }
-        return outcomeOfDuplicate(call, known, decision, conflict);
+        return outcomeOfDuplicate(call, known, conflict);
     }
 
     /**
@@ -392,16 +407,10 @@ public final class CommandHandler<C, S, E> {
 
     /** Returns the outcome of a command that is already stored, perhaps with other events. */
     private Outcome<S, E> outcomeOfDuplicate(
-            CommandCall<C> call,
-            VersionedState<S> known,
-            Decision<S, E> decision,
-            @Nullable IdConflictException conflict) {
+            CommandCall<C> call, VersionedState<S> known, @Nullable IdConflictException conflict) {
         Outcome<S, E> before;
         try {
-            before =
-                    call.id == null
-                            ? null
-                            : findEarlierOutcome(call, current(call.stream, known), decision);
+            before = call.id == null ? null : findEarlierOutcome(call, current(call.stream, known));
         } catch (UnavailableException e) {
             throw new OutcomeUnknownException(
                     "the events of the command were stored, but reading them back failed: "
@@ -418,18 +427,31 @@ public final class CommandHandler<C, S, E> {
 
     /** Returns the outcome of an earlier execution of the command, or null if none is stored. */
     private @Nullable Outcome<S, E> findEarlierOutcome(
-            CommandCall<C> call, VersionedState<S> known, Decision<S, E> decision) {
+            CommandCall<C> call, VersionedState<S> known) {
         CommandCall.Earlier<E> earlier = call.findEarlier(events, lookup());
         if (earlier == null) {
             return null;
         }
-        call.requireRepeats(earlier, decision.events());
+        call.requireRepeats(
+                earlier,
+                decider,
+                events.types(),
+                () -> stateBefore(call.stream, earlier.firstVersion()));
         VersionedState<S> current = catchUp(call.stream, known, earlier.appended().lastVersion());
         return new Outcome<>(
                 current.state(),
                 OutcomeEvents.of(earlier.events(), earlier.appended()),
                 current.version(),
                 /* repeated= */ true);
+    }
+
+    /** Returns the state before a version, or the oldest state that can still be rebuilt. */
+    private S stateBefore(String stream, long version) {
+        VersionedState<S> from = start(stream);
+        if (from.version() >= version) {
+            from = new VersionedState<>(decider.initial(), -1);
+        }
+        return rebuild(stream, from, version - 1, version - 1).state();
     }
 
     /**

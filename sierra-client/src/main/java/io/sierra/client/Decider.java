@@ -5,9 +5,9 @@ import java.util.List;
 import java.util.function.BiFunction;
 
 /**
- * The business logic of an aggregate, as functions without I/O. Only {@link #evolve} may modify a
- * state in place, and only if {@link #initial} creates a new object on each call. A command handler
- * does not cache such states.
+ * The business logic of an aggregate, as functions without I/O. They may modify a state in place
+ * only if {@link #initial} creates a new object on each call. A command handler does not cache such
+ * states.
  *
  * @param <C> the command type
  * @param <S> the state type

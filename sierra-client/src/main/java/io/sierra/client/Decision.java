@@ -1,8 +1,8 @@
 package io.sierra.client;
 
-import io.sierra.client.internal.aggregate.MutationCheck;
 import io.sierra.client.internal.aggregate.VersionedState;
 import java.util.List;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -17,32 +17,30 @@ record Decision<S, E>(
     /**
      * Calls {@link Decider#decide}, and applies the events as a later read would return them.
      *
-     * @param afterDecide checks the state; see {@link MutationCheck}
+     * @param beforeEvolve returns {@code known}, or a new copy if {@code decide} has modified it
      */
     static <C, S, E> Decision<S, E> of(
             Decider<C, S, E> decider,
             EventTypes<E> types,
             VersionedState<S> known,
             C command,
-            Runnable afterDecide) {
+            Supplier<VersionedState<S>> beforeEvolve) {
         List<E> events;
         try {
             events = decider.decide(known.state(), command);
         } catch (RuntimeException e) {
             return new Decision<>(List.of(), known, e);
-        } finally {
-            afterDecide.run();
         }
         if (events.isEmpty()) {
             return new Decision<>(events, known, /* rejection= */ null);
         }
+        VersionedState<S> before = beforeEvolve.get();
         try {
-            S state = known.state();
+            S state = before.state();
             for (E event : events.stream().map(types::storedAndRead).toList()) {
                 state = decider.evolve(state, event);
             }
-            return new Decision<>(
-                    events, new VersionedState<>(state, known.version()), /* rejection= */ null);
+            return new Decision<>(events, before.evolvedTo(state), /* rejection= */ null);
         } catch (RuntimeException e) {
             return new Decision<>(List.of(), known, e);
         }

@@ -23,6 +23,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Function;
 import java.util.stream.IntStream;
+import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
@@ -131,22 +132,80 @@ class CommandHandlerTest {
     }
 
     @Test
-    void decideThatModifiesTheState_isRejected() {
+    void decideThatModifiesTheState_leavesNoTraceInTheResult() {
         InPlace rules =
                 new InPlace() {
                     @Override
                     public List<Added> decide(Account account, Integer amount) {
                         account.amounts().add(amount);
-                        return super.decide(account, amount);
+                        return amount == 0 ? List.of() : super.decide(account, amount);
                     }
                 };
+        var handler = events.handler(rules);
+        var boundary = events.within("t");
 
-        assertThatIllegalStateException()
-                .isThrownBy(() -> events.handler(rules).handle(BILL, 1))
-                .withMessageStartingWith("decide() modified");
-        assertThatIllegalStateException()
-                .isThrownBy(() -> events.within("t").decide(rules, List.of(BILL), 1, BILL));
-        assertThat(events.read(BILL)).isEmpty();
+        assertThat(handler.handle(BILL, 1).state().amounts()).containsExactly(1);
+        assertThat(handler.handle(BILL, 2).state().amounts()).containsExactly(1, 2);
+        assertThat(handler.handle(BILL, 0).state().amounts()).containsExactly(1, 2);
+        assertThat(boundary.decide(rules, List.of(BILL), 0, BILL).state().amounts())
+                .containsExactly(1, 2);
+        assertThat(boundary.decide(rules, List.of(BILL), 3, BILL).state().amounts())
+                .containsExactly(1, 2, 3);
+    }
+
+    /** Immutable, apart from the results that it caches. */
+    static final class Basket {
+        private final List<Integer> amounts;
+        private @Nullable Integer cachedTotal;
+
+        Basket(List<Integer> amounts) {
+            this.amounts = amounts;
+        }
+
+        int total() {
+            if (cachedTotal == null) {
+                cachedTotal = amounts.stream().mapToInt(amount -> amount).sum();
+            }
+            return cachedTotal;
+        }
+    }
+
+    @Test
+    void stateThatCachesAResult_isSharedAndCached() {
+        AtomicInteger evolved = new AtomicInteger();
+        var handler =
+                events.handler(
+                        Decider.<Integer, Basket, Added>of(
+                                new Basket(List.of()),
+                                (basket, amount) -> List.of(new Added(basket.total() + amount, 0)),
+                                (_, event) -> {
+                                    evolved.incrementAndGet();
+                                    return new Basket(List.of(event.amount()));
+                                }));
+
+        for (int total = 1; total <= 3; total++) {
+            assertThat(handler.handle(BILL, 1).state().total()).isEqualTo(total);
+        }
+        assertThat(evolved).hasValue(3);
+    }
+
+    record Add(int amount, String traceId) {}
+
+    @Test
+    void retryThatDiffersOnlyInAnUnusedField_isARepeat() {
+        Decider<Add, Integer, Added> limited =
+                Decider.of(
+                        0,
+                        (total, add) -> List.of(new Added(add.amount(), total)),
+                        CommandHandlerTest::add);
+        var handler = events.handler(limited).snapshots(1, Integer.class, 1);
+        handler.handle(BILL, new Add(1, ""));
+        handler.handle(BILL, new Add(6, "first"), ID, Metadata.NONE);
+
+        assertThat(handler.handle(BILL, new Add(6, "second"), ID, Metadata.NONE).repeated())
+                .isTrue();
+        assertThatThrownBy(() -> handler.handle(BILL, new Add(2, "first"), ID, Metadata.NONE))
+                .isInstanceOf(IdConflictException.class);
     }
 
     @Test

@@ -111,7 +111,11 @@ public record StreamReplayer<S, E>(
             }
             long version = Math.max(start.version(), Math.min(readUpTo(), lastVersion));
             return new VersionedState<>(
-                    state, version, isEmpty, start.checkpoint().max(pages.checkpoint()));
+                    state,
+                    version,
+                    isEmpty,
+                    start.checkpoint().max(pages.checkpoint()),
+                    start.image().next(state));
         }
 
         private boolean hasExpired() {

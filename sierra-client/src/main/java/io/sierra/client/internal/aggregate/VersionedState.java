@@ -1,6 +1,6 @@
 package io.sierra.client.internal.aggregate;
 
-import io.sierra.client.internal.codec.ValueDigest;
+import io.sierra.client.internal.codec.ObjectImage;
 import io.sierra.client.internal.history.Checkpoint;
 
 /**
@@ -9,25 +9,26 @@ import io.sierra.client.internal.history.Checkpoint;
  * @param version the last version assigned in the stream; -1 before the first event
  * @param isEmpty true if the latest read found no events in the stream
  * @param checkpoint the checkpoint after the last event that was read; the start if none was
- * @param digest the {@link ValueDigest} that the state had at this version
+ * @param image what the state contained at this version
  */
 public record VersionedState<S>(
-        S state, long version, boolean isEmpty, Checkpoint checkpoint, long digest) {
-    public VersionedState(S state, long version, boolean isEmpty, Checkpoint checkpoint) {
-        this(state, version, isEmpty, checkpoint, ValueDigest.of(state));
+        S state, long version, boolean isEmpty, Checkpoint checkpoint, ObjectImage image) {
+    public VersionedState(S state, long version) {
+        this(state, version, /* isEmpty= */ version < 0, Checkpoint.START, ObjectImage.of(state));
     }
 
-    public VersionedState(S state, long version) {
-        this(state, version, /* isEmpty= */ version < 0, Checkpoint.START);
+    /** Returns a state that was derived from this one, with the same version. */
+    public VersionedState<S> evolvedTo(S next) {
+        return new VersionedState<>(next, version, isEmpty, checkpoint, image.next(next));
     }
 
     /** Returns false if the state object has been modified in place. */
     public boolean isIntact() {
-        return ValueDigest.matches(state, digest);
+        return image.isIntact();
     }
 
     /** Returns the same state at the end of a stream that has events. */
     public VersionedState<S> at(long newVersion, Checkpoint end) {
-        return new VersionedState<>(state, newVersion, /* isEmpty= */ false, end, digest);
+        return new VersionedState<>(state, newVersion, /* isEmpty= */ false, end, image);
     }
 }

@@ -3,6 +3,7 @@ package io.sierra.client.internal.codec;
 import java.lang.reflect.Array;
 import java.lang.reflect.Field;
 import java.lang.reflect.Modifier;
+import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -13,6 +14,7 @@ import java.util.Comparator;
 import java.util.Date;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.stream.IntStream;
@@ -24,10 +26,24 @@ final class ObjectParts {
      * How to read the instances of a class.
      *
      * @param name the same in every JVM
+     * @param lastingFields the fields that are not transient
      * @param isOpaque true for enums, classes of the JDK, and classes that deny reflection
-     * @param hasText true if the class overrides {@code toString}
+     * @param hasText true if the class is opaque and overrides {@code toString}
      */
-    record Layout(String name, List<Field> fields, boolean isOpaque, boolean hasText) {}
+    record Layout(
+            String name,
+            List<Field> fields,
+            List<Field> lastingFields,
+            List<LazyField> lazyFields,
+            boolean isOpaque,
+            boolean hasText) {
+        /** Makes the fields of an instance independent of which accessors have been called. */
+        void fillCaches(Object owner) {
+            for (LazyField lazy : lazyFields) {
+                lazy.fill(owner);
+            }
+        }
+    }
 
     private static final ClassValue<Layout> LAYOUTS =
             new ClassValue<>() {
@@ -39,8 +55,8 @@ final class ObjectParts {
 
     private ObjectParts() {}
 
-    static Layout layoutOf(Object value) {
-        return LAYOUTS.get(value.getClass());
+    static Layout layoutOf(Class<?> type) {
+        return LAYOUTS.get(type);
     }
 
     private static Layout inspect(Class<?> type) {
@@ -54,24 +70,31 @@ final class ObjectParts {
                 }
             }
         }
+        if (isOpaque) {
+            fields.clear();
+        }
         fields.sort(Comparator.comparing(Field::getName));
+        return new Layout(
+                type.isHidden() ? "" : type.getSimpleName(),
+                fields,
+                fields.stream()
+                        .filter(field -> !Modifier.isTransient(field.getModifiers()))
+                        .toList(),
+                fields.stream().map(LazyField::of).filter(Objects::nonNull).toList(),
+                isOpaque,
+                isOpaque && hasText(type));
+    }
+
+    private static boolean hasText(Class<?> type) {
         try {
-            return new Layout(
-                    type.isHidden() ? "" : type.getSimpleName(),
-                    isOpaque ? List.of() : fields,
-                    isOpaque,
-                    type.getMethod("toString").getDeclaringClass() != Object.class);
+            return type.getMethod("toString").getDeclaringClass() != Object.class;
         } catch (NoSuchMethodException e) {
-            throw new IllegalStateException(e);
+            return false; // an interface
         }
     }
 
     private static boolean isOfJdk(Class<?> type) {
         return type.getClassLoader() == null || type.getName().startsWith("java.");
-    }
-
-    static boolean isTransient(Field field) {
-        return Modifier.isTransient(field.getModifiers());
     }
 
     static @Nullable Object read(Field field, Object owner) {
@@ -109,11 +132,13 @@ final class ObjectParts {
             return constant.name();
         } else if (value instanceof byte[] bytes) {
             return new String(bytes, StandardCharsets.ISO_8859_1);
+        } else if (value instanceof ByteBuffer buffer) {
+            return StandardCharsets.ISO_8859_1.decode(buffer.duplicate()).toString();
         } else if (value instanceof Calendar calendar) {
             return calendar.toInstant() + calendar.getTimeZone().getID();
         } else if (value instanceof Date date && date.getClass() == Date.class) {
             return date.toInstant().toString();
         }
-        return layoutOf(value).hasText() ? value.toString() : null;
+        return layoutOf(value.getClass()).hasText() ? value.toString() : null;
     }
 }

@@ -51,7 +51,7 @@ public final class ValueComparator {
         }
         boolean isSameClass = value.getClass() == copy.getClass();
         Collection<?> elements = ObjectParts.elementsOf(value);
-        if (elements == null && ObjectParts.layoutOf(value).isOpaque()) {
+        if (elements == null && ObjectParts.layoutOf(value.getClass()).isOpaque()) {
             return value.equals(copy) || (isSameClass && hasSameText(value, copy))
                     ? null
                     : differs(value, copy);
@@ -77,7 +77,7 @@ public final class ValueComparator {
     }
 
     private static boolean isAssignable(Object value) {
-        return ObjectParts.layoutOf(value).fields().stream()
+        return ObjectParts.layoutOf(value.getClass()).fields().stream()
                 .anyMatch(field -> !Modifier.isFinal(field.getModifiers()));
     }
 
@@ -87,13 +87,13 @@ public final class ValueComparator {
     }
 
     private @Nullable String compareFields(Object value, Object copy, boolean withTransient) {
-        for (Field field : ObjectParts.layoutOf(value).fields()) {
-            if (withTransient || !ObjectParts.isTransient(field)) {
-                String path =
-                        compare(ObjectParts.read(field, value), ObjectParts.read(field, copy));
-                if (path != null) {
-                    return "." + field.getName() + path;
-                }
+        ObjectParts.Layout layout = ObjectParts.layoutOf(value.getClass());
+        layout.fillCaches(value);
+        layout.fillCaches(copy);
+        for (Field field : withTransient ? layout.fields() : layout.lastingFields()) {
+            String path = compare(ObjectParts.read(field, value), ObjectParts.read(field, copy));
+            if (path != null) {
+                return "." + field.getName() + path;
             }
         }
         return null;

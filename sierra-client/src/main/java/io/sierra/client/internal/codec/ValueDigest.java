@@ -32,15 +32,6 @@ public final class ValueDigest {
         return hash;
     }
 
-    /** Returns true if {@code value} still has this digest. */
-    public static boolean matches(@Nullable Object value, long digest) {
-        try {
-            return of(value) == digest;
-        } catch (RuntimeException e) {
-            return false; // another thread is modifying a collection
-        }
-    }
-
     private long hash(@Nullable Object value, int depth) {
         if (value == null) {
             return 0;
@@ -50,7 +41,7 @@ public final class ValueDigest {
             return mix(1, ((Number) value).longValue());
         }
         Collection<?> elements = ObjectParts.elementsOf(value);
-        if (elements == null && ObjectParts.layoutOf(value).isOpaque()) {
+        if (elements == null && ObjectParts.layoutOf(value.getClass()).isOpaque()) {
             return hashText(String.valueOf(ObjectParts.textOf(value)));
         } else if (depth == MAX_DEPTH) {
             deferred.add(value);
@@ -80,10 +71,11 @@ public final class ValueDigest {
 
     /** Omits null fields, so that adding an optional field to a command keeps its digest. */
     private long hashFields(Object value, int depth) {
-        ObjectParts.Layout layout = ObjectParts.layoutOf(value);
+        ObjectParts.Layout layout = ObjectParts.layoutOf(value.getClass());
         long hash = hashText(layout.name());
-        for (Field field : layout.fields()) {
-            Object part = ObjectParts.isTransient(field) ? null : ObjectParts.read(field, value);
+        layout.fillCaches(value);
+        for (Field field : layout.lastingFields()) {
+            Object part = ObjectParts.read(field, value);
             if (part != null) {
                 hash = mix(mix(hash, field.getName().hashCode()), hash(part, depth + 1));
             }
