@@ -1,8 +1,11 @@
 package io.sierra.crash;
 
+import static io.sierra.crash.InvariantViolation.require;
 import static io.sierra.crash.InvariantViolation.requireWithin;
 
 import com.fasterxml.jackson.databind.JsonNode;
+import io.sierra.client.SierraClient;
+import io.sierra.crash.ShopReadModelChecker.ReadModel;
 import io.sierra.crash.StoreUnderTest.StoreLayout;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -11,20 +14,23 @@ import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.SplittableRandom;
 import java.util.concurrent.TimeUnit;
 
 /**
  * Runs two instances of {@link SampleShopApplication} and upgrades and downgrades them while
- * injecting faults. A processor's stream selection can widen only once, so every few rounds the
- * scenario restarts with a new store and database. After each such cycle, the read model must equal
- * one computed from an export.
+ * injecting faults, restoring backups and rebuilding the read model. A processor's stream selection
+ * can widen only once, so every few rounds the scenario restarts with a new store and database.
+ * After each such cycle, the read model must equal one computed from an export.
  */
 final class ApplicationUpgradeScenario implements AutoCloseable {
     private static final int INSTANCES = 2;
     private static final int MIN_PAUSE_MILLIS = 500;
     private static final int MAX_PAUSE_MILLIS = 5_000;
     private static final int LOCK_SECONDS = 15;
+    private static final int REBUILD_ATTEMPTS = 5;
+    private static final int DISCARDED_ORDERS = 30;
     private static final int FREEZE_ATTEMPTS = 30;
 
     /** Time allowed for the read model to catch up: several of the client's 30-second timeouts. */
@@ -40,7 +46,9 @@ final class ApplicationUpgradeScenario implements AutoCloseable {
         KILL_DATABASE,
         LOCK_TABLE,
         SILENCE_DATABASE,
-        SILENCE_NODES
+        SILENCE_NODES,
+        REBUILD,
+        RESTORE
     }
 
     private record Instance(ConsumerProcess process, int release) {}
@@ -57,6 +65,8 @@ final class ApplicationUpgradeScenario implements AutoCloseable {
 
     /** Instances suspended with SIGSTOP, whose connections remain open. */
     private final List<ConsumerProcess> suspended = new ArrayList<>();
+
+    private boolean hasUpgraded;
 
     private ApplicationUpgradeScenario(
             ScenarioContext run, Path directory, ClusterUnderTest cluster, PostgresServer database)
@@ -105,7 +115,7 @@ final class ApplicationUpgradeScenario implements AutoCloseable {
             run.log("%s; releases: %s", step, instances.stream().map(Instance::release).toList());
             pause();
             // If this wait is skipped, the next fault overlaps the current one.
-            if (random.nextBoolean() && instances.stream().anyMatch(one -> one.release() == 2)) {
+            if (random.nextBoolean() && canCatchUp()) {
                 awaitHandled(export());
             }
         }
@@ -119,9 +129,23 @@ final class ApplicationUpgradeScenario implements AutoCloseable {
             events = more; // appends were still in flight
             awaitHandled(events);
         }
-        model.check(events);
+        model.check(model.readModel(), events);
+        require(model.missingEvents(events).isEmpty(), "the read model has lost events");
+        for (Instance instance : instances) {
+            instance.process().requireAlive(); // an instance ends if a counter is wrong
+        }
+        try (SierraClient client = connect()) {
+            SampleCounters counters = new SampleCounters(client);
+            counters.check();
+            run.count("trimmed", counters.trimmedEvents());
+        }
         run.count("cycles", 1);
         run.count("events", events.size());
+    }
+
+    /** Release 1 alone waits at the first event of release 2. */
+    private boolean canCatchUp() {
+        return !hasUpgraded || instances.stream().anyMatch(one -> one.release() == 2);
     }
 
     private void execute(Step step) throws IOException, InterruptedException {
@@ -145,7 +169,90 @@ final class ApplicationUpgradeScenario implements AutoCloseable {
             case LOCK_TABLE -> model.lock(LOCK_SECONDS);
             case SILENCE_DATABASE -> databaseProxy.silence();
             case SILENCE_NODES -> nodeProxies.forEach(TcpProxy::silence);
+            case REBUILD -> {
+                model.check(model.readModel(), export()); // a rebuild would hide earlier errors
+                model.addStaleRow();
+                rebuild(instances.get(candidate).release());
+            }
+            case RESTORE -> restore(candidate);
         }
+    }
+
+    private void rebuild(int release) {
+        try (SierraClient client = connect()) {
+            for (int attempt = 1; ; attempt++) {
+                try {
+                    SampleShopApplication.rebuild(release, client, database.url());
+                    run.count("rebuilds", 1);
+                    return;
+                } catch (IllegalStateException e) {
+                    if (attempt == REBUILD_ATTEMPTS) {
+                        throw e;
+                    }
+                    run.log("%s", e.getMessage()); // a suspended instance may hold a lock
+                }
+            }
+        }
+    }
+
+    /**
+     * Restores a backup that lacks events of the read model. The instances must stop, and run again
+     * after a rebuild.
+     */
+    private void restore(int candidate) throws IOException, InterruptedException {
+        if (!canCatchUp()) {
+            execute(Step.UPGRADE);
+        }
+        ClusterNode first = cluster.nodes().getFirst();
+        Path backup = directory.resolve("backup");
+        Set<String> saved = export().keySet();
+        first.tool("backup", backup.toString(), "--address", NodeLocation.text(first.address()));
+        try (SierraClient client = connect()) {
+            SampleShopApplication.placeOrders(client, DISCARDED_ORDERS);
+        }
+        awaitHandled(export());
+        for (Instance instance : instances) {
+            instance.process().requireAlive();
+            instance.process().close();
+        }
+        ReadModel before = model.readModel();
+        Map<String, JsonNode> original = export();
+        model.check(before, original);
+
+        for (ClusterNode node : cluster.nodes()) {
+            node.kill();
+            DirectoryTreeUtils.delete(node.data());
+        }
+        first.tool("restore", backup.toString(), "--dir", first.data().toString());
+        DirectoryTreeUtils.delete(backup);
+        cluster.start();
+        cluster.awaitMembers();
+
+        // An instance takes orders first, so partitions often grow past the old checkpoints.
+        startInstancesAgain();
+        for (Instance instance : instances) {
+            instance.process().awaitExit(SampleShopApplication.DIVERGED, WAIT_TIMEOUT_SECONDS);
+        }
+        Map<String, JsonNode> restored = export();
+        require(restored.keySet().containsAll(saved), "the backup lacks older events");
+        try (SierraClient client = connect()) {
+            model.checkStopped(before, original, restored, new SampleCounters(client).partitions());
+        }
+        rebuild(instances.get(candidate).release());
+        startInstancesAgain();
+        run.count("restores", 1);
+    }
+
+    private void startInstancesAgain() throws IOException, InterruptedException {
+        for (int i = 0; i < INSTANCES; i++) {
+            instances.set(i, start(instances.get(i).release()));
+        }
+    }
+
+    private SierraClient connect() {
+        return SierraClient.builder()
+                .nodes(NodeLocation.text(cluster.nodes().getFirst().address()))
+                .connect();
     }
 
     /** Suspends an instance, in the middle of a database transaction unless it is a standby. */
@@ -179,6 +286,7 @@ final class ApplicationUpgradeScenario implements AutoCloseable {
         arguments.add(stopFile().toString());
         nodeProxies.forEach(node -> arguments.add("127.0.0.1:" + node.port()));
         run.count("instances", 1);
+        hasUpgraded |= release == 2;
         Instance instance =
                 new Instance(
                         new ConsumerProcess(SampleShopApplication.class, directory, arguments),

@@ -62,6 +62,16 @@ final class ConsumerProcess implements AutoCloseable {
         }
     }
 
+    /** Waits until the process ends by itself, which it must do with the given exit code. */
+    void awaitExit(int exitCode, int seconds) throws IOException, InterruptedException {
+        requireWithin(seconds, () -> !process.isAlive(), () -> "the consumer has not ended");
+        if (process.exitValue() != exitCode) {
+            throw new InvariantViolation(
+                    "the consumer has ended with %d instead of %d: %s"
+                            .formatted(process.exitValue(), exitCode, Files.readString(log)));
+        }
+    }
+
     /** Waits until the process has handled the last event of each stream. */
     void awaitAll(Map<String, Long> lastVersions, Callable<Map<String, Long>> handled, int seconds)
             throws IOException, InterruptedException {

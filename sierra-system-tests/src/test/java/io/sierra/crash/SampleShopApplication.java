@@ -3,6 +3,7 @@ package io.sierra.crash;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import com.zaxxer.hikari.HikariDataSource;
 import io.sierra.client.Codec;
+import io.sierra.client.DivergedException;
 import io.sierra.client.EventName;
 import io.sierra.client.EventTypes;
 import io.sierra.client.JacksonCodec;
@@ -29,12 +30,16 @@ import java.util.concurrent.locks.LockSupport;
 import java.util.function.Function;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
+import org.postgresql.ds.PGSimpleDataSource;
 
 /**
  * A sample application, in two releases, that takes orders and maintains customer balances. Release
  * 2 counts in cents, adds a field and an event type, and selects a shorter stream prefix.
  */
 final class SampleShopApplication {
+    /** The exit code of an instance whose processor has detected a restore. */
+    static final int DIVERGED = 3;
+
     private static final Codec CODEC = new JacksonCodec(new ObjectMapper());
     private static final int CUSTOMERS = 8;
     private static final int STREAMS = 100;
@@ -160,17 +165,47 @@ final class SampleShopApplication {
                 .daemon()
                 .uncaughtExceptionHandler((_, failure) -> {
                     System.err.println("orders have ended: " + failure);
+                    failure.printStackTrace(System.err);
                     Runtime.getRuntime().halt(1);
                 })
-                .start(() -> takeOrders(release, events, end));
+                .start(() -> takeOrders(release, events, new SampleCounters(client), end));
         TimeUnit.MILLISECONDS.sleep(HEAD_START_MILLIS + randomInt(HEAD_START_MILLIS));
-        events.processor("balances", 1)
+        try {
+            events.processor("balances", 1)
+                    .streamsWithPrefix(release.streams().getFirst())
+                    .shareBy(database)
+                    .missedEvents(MissedEvents.HANDLE)
+                    .retry(1, Duration.ofMillis(20))
+                    .intoSql(database, (transaction, batch) -> project(release, transaction, batch))
+                    .join();
+        } catch (DivergedException _) {
+            Runtime.getRuntime().halt(DIVERGED);
+        }
+    }
+
+    /** Appends orders that both releases handle. */
+    static void placeOrders(SierraClient client, int count) {
+        AppVersion<EventV1> release = first();
+        for (int i = 0; i < count; i++) {
+            placeOrder(release, client.store(release.types()));
+        }
+    }
+
+    /** Rebuilds the read model in place, as an operator's tool of this release would. */
+    static void rebuild(int releaseNumber, SierraClient client, String url) {
+        AppVersion<?> release = releaseNumber == 1 ? first() : second();
+        PGSimpleDataSource database = new PGSimpleDataSource();
+        database.setUrl(url);
+        client.store(release.types())
+                .processor("balances", 1)
                 .streamsWithPrefix(release.streams().getFirst())
-                .shareBy(database)
-                .missedEvents(MissedEvents.HANDLE)
-                .retry(1, Duration.ofMillis(20))
-                .intoSql(database, (transaction, batch) -> project(release, transaction, batch))
-                .join();
+                .rebuild(
+                        database,
+                        transaction -> {
+                            try (Statement statement = transaction.createStatement()) {
+                                statement.execute("DELETE FROM balances; DELETE FROM handled");
+                            }
+                        });
     }
 
     /** Returns the marker file that a process creates when it starts taking orders. */
@@ -178,16 +213,22 @@ final class SampleShopApplication {
         return end.resolveSibling("started-" + process);
     }
 
-    private static <E> void takeOrders(AppVersion<E> release, TypedEvents<E> events, Path end) {
+    private static <E> void takeOrders(
+            AppVersion<E> release, TypedEvents<E> events, SampleCounters counters, Path end) {
         while (!Files.exists(end)) {
-            String stream =
-                    release.streams().get(randomInt(release.streams().size())) + randomInt(STREAMS);
-            try {
-                events.append(stream, ExpectedVersion.any(), release.anyEvent().get());
-            } catch (OutcomeUnknownException | UnavailableException _) {
-                // The export will show whether the event was stored.
-            }
+            placeOrder(release, events);
+            counters.step();
             LockSupport.parkNanos(TimeUnit.MILLISECONDS.toNanos(randomInt(MAX_DELAY_MILLIS)));
+        }
+    }
+
+    private static <E> void placeOrder(AppVersion<E> release, TypedEvents<E> events) {
+        String stream =
+                release.streams().get(randomInt(release.streams().size())) + randomInt(STREAMS);
+        try {
+            events.append(stream, ExpectedVersion.any(), release.anyEvent().get());
+        } catch (OutcomeUnknownException | UnavailableException _) {
+            // The export will show whether the event was stored.
         }
     }
 

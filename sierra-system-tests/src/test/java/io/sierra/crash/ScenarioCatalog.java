@@ -112,7 +112,7 @@ final class ScenarioCatalog {
                     Scenario.of(
                             "application",
                             "two releases of an application, upgraded and downgraded amid kills,"
-                                    + " locks and silent connections",
+                                    + " locks, silent connections, trims, restores and rebuilds",
                             ApplicationUpgradeScenario::run,
                             Requirement.LINUX,
                             Requirement.POSTGRESQL),

@@ -12,14 +12,19 @@ import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.stream.Collectors;
 
 /** Reads the read model of {@link SampleShopApplication}, and checks it against an export. */
 final class ShopReadModelChecker {
     private static final ObjectMapper JSON = new ObjectMapper();
 
     private final PostgresServer database;
+
+    /** The ids of the handled events and the balances, at one moment. */
+    record ReadModel(List<String> handled, Set<String> balances) {}
 
     ShopReadModelChecker(PostgresServer database) throws IOException {
         this.database = database;
@@ -44,12 +49,14 @@ final class ShopReadModelChecker {
                 .isEmpty();
     }
 
-    /** Reads the events of an export, by their ids. */
+    /** Reads the orders in an export, by their ids. */
     static Map<String, JsonNode> read(Path export) throws IOException {
         Map<String, JsonNode> events = new HashMap<>();
         for (String line : Files.readAllLines(export)) {
             JsonNode event = JSON.readTree(line);
-            events.put(event.get("event_id").asText(), event);
+            if (event.get("stream").asText().startsWith("größe")) {
+                events.put(event.get("event_id").asText(), event);
+            }
         }
         return events;
     }
@@ -65,21 +72,73 @@ final class ShopReadModelChecker {
         return database.query("SELECT stream || ': ' || COALESCE(reason, '') FROM sierra_parked");
     }
 
-    /** Compares the read model with balances computed from all events. */
-    void check(Map<String, JsonNode> events) throws IOException {
-        List<String> handled = database.query("SELECT id FROM handled");
-        require(
-                handled.size() == events.size() && new HashSet<>(handled).equals(events.keySet()),
-                "the read model has %d events and not the %d of the export",
-                handled.size(),
-                events.size());
+    /** Adds a balance that only a rebuild removes. */
+    void addStaleRow() throws IOException {
+        database.query("INSERT INTO balances VALUES ('stale', 1)");
+    }
+
+    ReadModel readModel() throws IOException {
+        // One statement reads one snapshot, even while instances commit.
+        Map<Boolean, List<String>> rows =
+                database
+                        .query(
+                                "SELECT id FROM handled UNION ALL SELECT customer || '=' || cents"
+                                    + " FROM balances")
+                        .stream()
+                        .collect(Collectors.partitioningBy(row -> row.contains("=")));
+        return new ReadModel(
+                rows.getOrDefault(false, List.of()),
+                Set.copyOf(rows.getOrDefault(true, List.of())));
+    }
+
+    /**
+     * Checks that no new event was handled in a partition from which a restore discarded a handled
+     * event.
+     *
+     * @param trimmed partitions to ignore, because a client cannot check an expired event's hash
+     */
+    void checkStopped(
+            ReadModel before,
+            Map<String, JsonNode> original,
+            Map<String, JsonNode> restored,
+            Set<Integer> trimmed)
+            throws IOException {
+        Set<Integer> diverged = new HashSet<>();
+        for (String id : before.handled()) {
+            if (!restored.containsKey(id)) {
+                diverged.add(Objects.requireNonNull(original.get(id)).get("partition_id").asInt());
+            }
+        }
+        diverged.removeAll(trimmed);
+        require(!diverged.isEmpty(), "the restore has discarded no handled event");
+        for (String id : readModel().handled()) {
+            JsonNode event = restored.get(id);
+            require(
+                    event == null
+                            || original.containsKey(id)
+                            || !diverged.contains(event.get("partition_id").asInt()),
+                    "an event was handled in a diverged partition: %s",
+                    event);
+        }
+    }
+
+    /**
+     * Checks that each handled event is in a later export and was handled once, and that the
+     * balances are those of the handled events.
+     */
+    void check(ReadModel model, Map<String, JsonNode> events) throws IOException {
+        Set<String> seen = new HashSet<>();
         Map<String, Long> expected = new TreeMap<>();
-        for (JsonNode event : events.values()) {
+        for (String id : model.handled()) {
+            JsonNode event = events.get(id);
+            if (event == null) {
+                throw new InvariantViolation("a handled event is not in the export: " + id);
+            }
+            require(seen.add(id), "an event was handled twice: %s", event);
             JsonNode payload = contents(event.get("payload"));
             expected.merge(payload.get("customer").asText(), cents(event, payload), Long::sum);
         }
-        Set<String> balances =
-                new HashSet<>(database.query("SELECT customer || '=' || cents FROM balances"));
+        Set<String> balances = model.balances();
         require(
                 balances.equals(
                         Set.copyOf(expected.entrySet().stream().map(Object::toString).toList())),
