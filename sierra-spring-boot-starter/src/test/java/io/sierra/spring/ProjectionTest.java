@@ -180,6 +180,40 @@ class ProjectionTest extends AbstractStarterTest {
                 .containsExactlyInAnyOrder("größe", "serializable", "jOOQ");
     }
 
+    /** Reads a row and then writes it, which loses updates at a lower isolation level. */
+    static class CountingProjection {
+        private final JdbcClient jdbc;
+
+        CountingProjection(JdbcClient jdbc) {
+            this.jdbc = jdbc;
+        }
+
+        @Transactional(isolation = Isolation.SERIALIZABLE)
+        @Projection(name = "counter", parallel = 4)
+        void on(Placed placed) {
+            jdbc.sql("INSERT INTO sales VALUES (current_setting('transaction_isolation'))")
+                    .update();
+            int events = jdbc.sql("SELECT events FROM counter").query(Integer.class).single();
+            jdbc.sql("UPDATE counter SET events = ?").param(events + 1).update();
+        }
+    }
+
+    @Test
+    void isolationLevel_holdsBehindPgBouncer() throws IOException, SQLException {
+        DataSource pooler = TestDatabases.open("PgBouncer");
+        TestDatabases.run(
+                database,
+                "CREATE TABLE counter AS SELECT 0 AS events; CREATE TABLE sales (stream TEXT)");
+        List<Appended> placed = place(100);
+        withJdbc.withBean("pooler", DataSource.class, () -> pooler, bean -> bean.setPrimary(true))
+                .withUserConfiguration(CountingProjection.class)
+                .run(context ->
+                        placed.forEach(appended -> awaitPast(context, "counter", appended)));
+        assertThat(sql.sql("SELECT DISTINCT stream FROM sales").query(String.class).list())
+                .containsExactly("serializable");
+        assertThat(number("SELECT events FROM counter")).isEqualTo(100);
+    }
+
     @Test
     void twoInstances_shareTheWork() {
         var instance = withJdbc.withUserConfiguration(OrdersProjection.class);

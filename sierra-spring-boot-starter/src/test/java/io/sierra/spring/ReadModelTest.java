@@ -9,6 +9,8 @@ import io.sierra.client.Recorded;
 import io.sierra.client.SierraClient;
 import io.sierra.client.Subscription.State;
 import io.sierra.client.Subscription.Status;
+import io.sierra.spring.BeanInjectionTest.DeciderBeans;
+import io.sierra.spring.BeanInjectionTest.Shop;
 import io.sierra.spring.ShopEvent.Placed;
 import jakarta.persistence.Entity;
 import jakarta.persistence.EntityManager;
@@ -203,6 +205,22 @@ class ReadModelTest extends AbstractStarterTest {
                     for (String name : List.of("strict projection", "strict reaction")) {
                         assertThat(awaitEnd(context, name)).contains("have expired");
                     }
+                });
+    }
+
+    @Test
+    void awaitPast_acceptsTheOutcomeOfACommand() {
+        withJdbc.withBean(TotalProjection.class)
+                .withUserConfiguration(DeciderBeans.class, Shop.class)
+                .run(context -> {
+                    Processors processors = context.getBean(Processors.class);
+                    var orders = context.getBean(Shop.class).orders();
+
+                    var outcome = orders.handle("order-1", 12);
+                    boolean isVisible = processors.awaitPast("totals", outcome, TIMEOUT);
+
+                    assertThat(isVisible).isTrue();
+                    assertThat(total()).isEqualTo(12);
                 });
     }
 
