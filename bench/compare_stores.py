@@ -13,33 +13,20 @@ import time
 from collections import defaultdict
 from collections.abc import Callable, Mapping, Sequence
 from contextlib import ExitStack
-from functools import partial
 from pathlib import Path
 from typing import TypeVar
 
-from stores import ROOT, Nats, PostgreSql, Redis, RespStore, Sierra, Store, UmaDb, extract, run
+from aggregates import Aggregates, Build
+from stores import ROOT, STREAMS, Nats, PostgreSql, Redis, RespStore, Sierra, Store, UmaDb, extract, run
 
-S = TypeVar("S", bound=Store)
+S = TypeVar("S", bound=Store | Aggregates)
 
-# Takes a store and a number of operations, and returns operations per second.
-Workload = Callable[[S, int], float]
+# Measures a store once, and returns the figure of each row.
+Workload = Callable[[S], Mapping[str, float]]
 
-APPENDS: dict[str, Workload[Store]] = {
-    "1 client": lambda store, count: store.append(1, 1, count),
-    "50 clients": lambda store, count: store.append(50, 1, count),
-    "50 clients, 16 in flight each": lambda store, count: store.append(50, 16, count),
-}
-LOADS: dict[str, Workload[Store]] = {
-    "1 client": lambda store, count: store.load(1, count),
-    "50 clients": lambda store, count: store.load(50, count),
-}
-CONSUMERS: dict[str, Workload[RespStore]] = {
-    "50 consumers, 1 entry at a time": lambda store, count: store.consume(50, 1, count),
-    "50 consumers, 100 at a time": lambda store, count: store.consume(50, 100, count),
-}
-
+EVENTS_PER_STREAM = 20
 MIN_OPERATIONS = 1_600
-WARM_UP_RUNS = 3
+CALIBRATION_RUNS = 2
 
 
 def wait_until_idle() -> None:
@@ -57,41 +44,42 @@ def wait_until_idle() -> None:
     print("warning: the machine is busy, so the figures are unreliable", file=sys.stderr)
 
 
-def warm_up(workload: Callable[[int], float], seconds: float) -> int:
-    """Returns the number of operations that take the given time once the store is warm."""
-    count = MIN_OPERATIONS
-    for _ in range(WARM_UP_RUNS):
-        count = max(MIN_OPERATIONS, int(workload(count) * seconds))
-    return count
+def counted(row: str, operations: Callable[[S, int], float], seconds: float) -> Workload[S]:
+    """Adapts a load generator that takes a number of operations, so that it runs for about the given time."""
+    counts: dict[S, int] = {}
+
+    def workload(store: S) -> Mapping[str, float]:
+        if store not in counts:
+            counts[store] = MIN_OPERATIONS
+            for _ in range(CALIBRATION_RUNS):
+                counts[store] = max(MIN_OPERATIONS, int(operations(store, counts[store]) * seconds))
+        return {row: operations(store, counts[store])}
+
+    return workload
 
 
-def compare(
-    title: str,
-    stores: Sequence[S],
-    workloads: Mapping[str, Workload[S]],
-    options: argparse.Namespace,
-    *,
-    writes: bool = True,
-) -> None:
-    """Measures the stores in alternating rounds, and prints a table of medians."""
-    counts: dict[tuple[str, S], int] = {}
-    rates: dict[tuple[str, S], list[float]] = defaultdict(list)
-    for _ in range(options.rounds):
+def settle(seconds: float, options: argparse.Namespace) -> None:
+    if options.wait:
+        time.sleep(seconds)
+        wait_until_idle()
+
+
+def compare(title: str, stores: Sequence[S], workloads: Sequence[Workload[S]], options: argparse.Namespace) -> None:
+    """Measures the stores in alternating rounds, after one round of warm-up, and prints a table of medians."""
+    figures: dict[str, dict[S, list[float]]] = defaultdict(lambda: defaultdict(list))
+    for number in range(options.rounds + 1):
         for store in stores:
-            for row, workload in workloads.items():
-                if (row, store) not in counts:
-                    counts[row, store] = warm_up(partial(workload, store), options.seconds)
-                rate = workload(store, counts[row, store])
-                rates[row, store].append(rate)
-                print(f"{title}, {store.name}, {row}: {rate:,.0f}", file=sys.stderr)
-            if options.wait:
-                time.sleep(store.background_delay_seconds if writes else 0)
-                wait_until_idle()
+            for workload in workloads:
+                for row, figure in workload(store).items():
+                    print(f"{title}, round {number}, {store.name}, {row}: {figure:,.0f}", file=sys.stderr)
+                    if number > 0:
+                        figures[row][store].append(figure)
+            settle(store.background_delay_seconds, options)
 
     print(f"\n| {title} | {' | '.join(store.name for store in stores)} |")
     print("|---|" + "---:|" * len(stores))
-    for row in workloads:
-        print(f"| {row} | {' | '.join(summarize(rates[row, store]) for store in stores)} |")
+    for row, of_store in figures.items():
+        print(f"| {row} | {' | '.join(summarize(of_store[store]) for store in stores)} |")
     sys.stdout.flush()
 
 
@@ -101,33 +89,124 @@ def summarize(rates: list[float]) -> str:
     return f"{float(f'{median:.3g}'):,.0f} ±{(max(rates) - min(rates)) / 2 / median:.0%}"
 
 
-def measure(work: Path, options: argparse.Namespace) -> None:
-    port = options.port
-    with ExitStack() as cleanup:
-        sierra = Sierra(work / "sierra", port, cleanup, nodes=1)
-        redis = Redis(work / "redis", port + 10, cleanup)
-        postgres = PostgreSql(work / "postgres", port + 20, cleanup)
-        nats = Nats(work / "nats", port + 30, cleanup, nodes=1)
-        umadb = UmaDb(work / "umadb", port + 40, cleanup)
-        compare("Appends/s, one node", [sierra, redis, postgres, nats, umadb], APPENDS, options)
-        for store in sierra, redis, postgres:
-            store.fill()
-        compare("Streams loaded/s", [sierra, redis, postgres], LOADS, options, writes=False)
-        compare("Entries consumed/s", [sierra, redis], CONSUMERS, options)
-    with ExitStack() as cleanup:
-        sierra = Sierra(work / "sierra-cluster", port, cleanup, nodes=3)
-        nats = Nats(work / "nats-cluster", port + 30, cleanup, nodes=3)
-        compare("Appends/s, three nodes", [sierra, nats], APPENDS, options)
+def appends(seconds: float) -> list[Workload[Store]]:
+    return [
+        counted("1 client", lambda store, count: store.append(1, 1, count), seconds),
+        counted("50 clients", lambda store, count: store.append(50, 1, count), seconds),
+        counted("50 clients, 16 in flight each", lambda store, count: store.append(50, 16, count), seconds),
+    ]
 
 
-def prepare(peers: Path) -> None:
-    """Installs the other stores, builds the load generator, and sets PATH and JAVA_HOME."""
-    if not (peers / "installed").exists():
-        subprocess.run([ROOT / "bench/install-peers", peers], stdout=sys.stderr, check=True)
-    os.environ["PATH"] = f"{peers}/bin:{peers}/conda/bin:{os.environ['PATH']}"
+def measure_appends(work: Path, cleanup: ExitStack, options: argparse.Namespace) -> None:
+    stores = [
+        Sierra(work / "sierra", options.port, cleanup, options.launcher),
+        Redis(work / "redis", options.port + 10, cleanup),
+        PostgreSql(work / "postgres", options.port + 20, cleanup),
+        Nats(work / "nats", options.port + 30, cleanup, nodes=1),
+        UmaDb(work / "umadb", options.port + 40, cleanup),
+    ]
+    compare("Appends/s, one node", stores, appends(options.seconds), options)
+
+
+def measure_loads(work: Path, cleanup: ExitStack, options: argparse.Namespace) -> None:
+    stores = [
+        Sierra(work / "sierra", options.port, cleanup, options.launcher),
+        Redis(work / "redis", options.port + 10, cleanup),
+        PostgreSql(work / "postgres", options.port + 20, cleanup),
+    ]
+    for store in stores:
+        store.fill(STREAMS, EVENTS_PER_STREAM)
+    settle(0, options)
+    sierra, redis, postgres = (Aggregates(store, STREAMS, EVENTS_PER_STREAM, options.seconds) for store in stores)
+    loads: list[Workload[Aggregates]] = [
+        lambda streams: {"1 client": streams.load(1).rate},
+        lambda streams: {"50 clients": streams.load(50).rate},
+        lambda streams: {"1 Python client": streams.load_in_python()},
+    ]
+    compare("Streams loaded/s", [sierra.with_fields(), sierra, redis, postgres], loads, options)
+    commands: list[Workload[Aggregates]] = [lambda streams: {"50 clients": streams.load_and_append(50).rate}]
+    compare("Commands/s", [sierra.with_fields(), redis, postgres], commands, options)
+
+
+def measure_consumers(work: Path, cleanup: ExitStack, options: argparse.Namespace) -> None:
     run(ROOT / "mvnw", "-f", ROOT / "pom.xml", "-Dquick", "-pl", "sierra-bench", "package")
     find_jdk = '. "$0" && find_jdk java && printf %s "$JAVA_HOME"'
     os.environ["JAVA_HOME"] = run("sh", "-c", find_jdk, ROOT / "bin/find-jdk.sh")
+    stores = [
+        Sierra(work / "sierra", options.port, cleanup, options.launcher),
+        Redis(work / "redis", options.port + 10, cleanup),
+    ]
+    consumers: list[Workload[RespStore]] = [
+        counted("50 consumers, 1 entry at a time", lambda store, count: store.consume(50, 1, count), options.seconds),
+        counted("50 consumers, 100 at a time", lambda store, count: store.consume(50, 100, count), options.seconds),
+    ]
+    compare("Entries consumed/s", stores, consumers, options)
+
+
+def measure_cluster(work: Path, cleanup: ExitStack, options: argparse.Namespace) -> None:
+    stores = [
+        Sierra(work / "sierra", options.port, cleanup, options.launcher, nodes=3),
+        Nats(work / "nats", options.port + 30, cleanup, nodes=3),
+    ]
+    compare("Appends/s, three nodes", stores, appends(options.seconds), options)
+
+
+def start_builds(work: Path, cleanup: ExitStack, options: argparse.Namespace, streams: int, events: int) -> list[Build]:
+    """Starts this build and the baseline on copies of the same data."""
+    sizes = (streams, events, options.seconds)
+    this = Build(Sierra(work / "this", options.port, cleanup, options.launcher), *sizes)
+    baseline = Build(Sierra(work / "baseline", options.port + 10, cleanup, options.baseline), *sizes)
+    this.name, baseline.name = "This build", "Baseline"
+    baseline.store.fill(streams, events)
+    this.copy_from(baseline)
+    return [this, baseline]
+
+
+def measure_flood(work: Path, cleanup: ExitStack, options: argparse.Namespace) -> None:
+    def alone(build: Build) -> Mapping[str, float]:
+        one, many = build.append(1), build.append(50)
+        return {"Appends/s, 1 client": one.rate, "p99 in µs": one.p99_micros, "Appends/s, 50 clients": many.rate}
+
+    def beside_loads(build: Build) -> Mapping[str, float]:
+        one, loads = build.append_beside_loads()
+        return {
+            "Appends/s, 1 client beside 50 that load": one.rate,
+            "p99 in µs beside the loads": one.p99_micros,
+            "Loads/s meanwhile": loads.rate,
+        }
+
+    builds = start_builds(work, cleanup, options, STREAMS, EVENTS_PER_STREAM)
+    compare("Appends with an expected version", builds, [alone, beside_loads], options)
+
+
+def measure_million(work: Path, cleanup: ExitStack, options: argparse.Namespace) -> None:
+    builds = start_builds(work, cleanup, options, streams=1_000_000, events=4)
+    settle(Sierra.background_delay_seconds, options)
+    warm: list[Workload[Build]] = [
+        lambda build: {"1 client": build.load(1).rate, "50 clients": build.load(50).rate}
+    ]
+    compare("Loads/s from a million streams", builds, warm, options)
+    cold: list[Workload[Build]] = [lambda build: {"50 clients": build.load_cold(50).rate}]
+    compare("Loads/s with a cold page cache", builds, cold, options)
+
+
+PEER_SECTIONS = {
+    "appends": measure_appends,
+    "loads": measure_loads,
+    "consumers": measure_consumers,
+    "cluster": measure_cluster,
+}
+BASELINE_SECTIONS = {"flood": measure_flood, "million": measure_million}
+SECTIONS = PEER_SECTIONS | BASELINE_SECTIONS
+
+
+def prepare(peers: Path, sections: Sequence[str]) -> None:
+    """Installs the stores that the sections need, builds the load generator, and sets PATH."""
+    for group in ["loads", "appends"] if {"appends", "cluster"} & set(sections) else ["loads"]:
+        if not (peers / f"installed-{group}").exists():
+            subprocess.run([ROOT / "bench/install-peers", peers, group], stdout=sys.stderr, check=True)
+    run("cc", "-O2", "-o", peers / "bin/aggregate-client", ROOT / "bench/aggregate-client.c")
+    os.environ["PATH"] = f"{peers}/bin:{peers}/python/bin:{peers}/conda/bin:{os.environ['PATH']}"
 
 
 def describe_machine(work: Path) -> str:
@@ -136,11 +215,18 @@ def describe_machine(work: Path) -> str:
     return f"{cpu}, {os.cpu_count()} cores, Linux {platform.release()}, {disk}"
 
 
+def absolute(path: str) -> Path:
+    return Path(path).absolute()
+
+
 def main() -> None:
     parser = argparse.ArgumentParser(
         prog="bench/run", description=__doc__, formatter_class=argparse.ArgumentDefaultsHelpFormatter
     )
     add = parser.add_argument
+    add("--only", nargs="+", choices=SECTIONS, metavar="SECTION", help=f"any of {', '.join(SECTIONS)}")
+    add("--launcher", type=absolute, default=ROOT / "bin/sierradb", help="the build to measure")
+    add("--baseline", type=absolute, help="the launcher of an earlier build, for the sections flood and million")
     add("--rounds", type=int, default=5, help="measurements of each figure")
     add("--seconds", type=float, default=3, help="length of one measurement")
     add("--dir", type=Path, default=ROOT / "target", help="a directory on the disk to measure")
@@ -151,14 +237,19 @@ def main() -> None:
     if options.rounds < 1 or options.seconds <= 0:
         parser.error("--rounds and --seconds must be positive")
 
-    prepare(options.peers.resolve())
+    sections = options.only or list(SECTIONS if options.baseline else PEER_SECTIONS)
+    if not options.baseline and BASELINE_SECTIONS.keys() & sections:
+        parser.error(f"the sections {' and '.join(BASELINE_SECTIONS)} need --baseline")
+
+    prepare(options.peers.resolve(), sections)
     started = time.monotonic()
     options.dir.mkdir(parents=True, exist_ok=True)
-    with tempfile.TemporaryDirectory(prefix="bench.", dir=options.dir.resolve()) as name:
-        work = Path(name)
-        work.chmod(0o755)  # PostgreSQL may run as another user
-        print(describe_machine(work))
-        measure(work, options)
+    print(describe_machine(options.dir))
+    for section in sections:
+        with tempfile.TemporaryDirectory(prefix="bench.", dir=options.dir.resolve()) as name, ExitStack() as cleanup:
+            work = Path(name)
+            work.chmod(0o755)  # PostgreSQL may run as another user
+            SECTIONS[section](work, cleanup, options)
     print(f"\n{(time.monotonic() - started) / 60:.0f} minutes")
 
 

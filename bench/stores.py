@@ -5,14 +5,14 @@ import re
 import socket
 import subprocess
 import time
-from collections.abc import Callable
-from contextlib import ExitStack
+from collections.abc import Callable, Iterator
+from contextlib import ExitStack, contextmanager
 from pathlib import Path
 
 ROOT = Path(__file__).resolve().parent.parent
 STREAMS = 10_000
-EVENTS_PER_STREAM = 20
 PAYLOAD = "0" * 128
+EVENT_PAYLOAD = "0" * 135  # of the streams that fill() creates
 HOST = "127.0.0.1"
 
 
@@ -78,35 +78,36 @@ class Store:
         """Appends events to random streams, and returns the rate."""
         raise NotImplementedError
 
-    def fill(self) -> None:
-        """Creates the streams that load() reads."""
+
+class AggregateStore(Store):
+    """A store that can load a stream and append with an expected version."""
+
+    # The arguments of aggregate-client.c.
+    protocol = ""
+    load_statement = ""
+    append_statement = ""
+
+    def fill(self, streams: int, events: int) -> None:
+        """Appends to all streams in turn, so that the events of one stream are scattered."""
         raise NotImplementedError
 
-    def load(self, clients: int, count: int) -> float:
-        """Reads random streams whole, and returns the rate."""
-        raise NotImplementedError
 
+class RespStore(AggregateStore):
+    """A store that redis-benchmark can drive. The command has a placeholder for the stream."""
 
-class RespStore(Store):
-    """A store that redis-benchmark can drive. The commands have a placeholder for the stream."""
-
+    protocol = "resp"
     append_command = ""
-    load_command = ""
 
     def append(self, clients: int, in_flight: int, count: int) -> float:
         command = self.append_command.format("a-__rand_int__")
         return self.benchmark(command, clients, in_flight, count)
 
-    def fill(self) -> None:
-        one_each = "".join(self.append_command.format(f"l-{n:012}") + "\r\n" for n in range(STREAMS))
-        for _ in range(EVENTS_PER_STREAM):
+    def fill(self, streams: int, events: int) -> None:
+        for version in range(events):
+            command = self.append_statement.replace("$3", str(version - 1) if version else "EMPTY")
+            command = command.replace("$4", str(version)) + "\r\n"
+            one_each = "".join(command.replace("$1", f"order-{n}") for n in range(streams))
             run("redis-cli", "-p", self.port, "--pipe", stdin=one_each)
-        events = self.call(self.load_command.format(f"l-{STREAMS - 1:012}")).count(PAYLOAD)
-        if events != EVENTS_PER_STREAM:
-            raise RuntimeError(f"{self.name} returns {events} events, not {EVENTS_PER_STREAM}")
-
-    def load(self, clients: int, count: int) -> float:
-        return self.benchmark(self.load_command.format("l-__rand_int__"), clients, 1, count)
 
     def consume(self, consumers: int, batch: int, count: int) -> float:
         """Reads and acknowledges a new stream in a consumer group, and returns the rate."""
@@ -129,40 +130,67 @@ class RespStore(Store):
 class Sierra(RespStore):
     background_delay_seconds = 21  # index merges start up to 20 s after a segment is sealed
     append_command = "EAPPEND {} UserCreated PAYLOAD " + PAYLOAD
-    load_command = "ESCAN {} - +"
+    load_statement = "ESCAN $1 $2 +"
+    append_statement = "EAPPEND $1 ItemAdded EXPECTED_VERSION $3 PAYLOAD " + EVENT_PAYLOAD
 
-    def __init__(self, directory: Path, port: int, cleanup: ExitStack, nodes: int) -> None:
-        super().__init__(directory, port, cleanup)
-        launcher = ROOT / "bin/sierradb"
+    def __init__(self, directory: Path, port: int, cleanup: ExitStack, launcher: Path, nodes: int = 1) -> None:
+        super().__init__(directory, port, cleanup.enter_context(ExitStack()))
         self.name = "SierraDB " + extract(r"(\d+\.\d+\.\d+)", run(launcher, "--version"))
-        peers = [f"{HOST}:{port + 5 + index}" for index in range(nodes)]
-        for index in range(nodes):
-            flags = f"--dir node{index} --client-address {HOST}:{port + index}"
-            if nodes > 1:
-                flags += f" --node-index {index} --node-count {nodes}"
-                flags += f" --cluster-address {peers[index]} --peers {','.join(peers)}"
-            self.launch(port + index, launcher, *flags.split())
+        self.launcher = launcher
+        self.nodes = nodes
+        self.data = directory / "node0"
+        self.start()
         retry(lambda: self.append(1, 1, 1_000))
+
+    def start(self) -> None:
+        peers = [f"{HOST}:{self.port + 5 + index}" for index in range(self.nodes)]
+        for index in range(self.nodes):
+            flags = f"--dir node{index} --client-address {HOST}:{self.port + index}"
+            if self.nodes > 1:
+                flags += f" --node-index {index} --node-count {self.nodes}"
+                flags += f" --cluster-address {peers[index]} --peers {','.join(peers)}"
+            self.launch(self.port + index, self.launcher, *flags.split())
+        retry(lambda: self.call("ESVER a-0"))
+
+    @contextmanager
+    def stopped(self) -> Iterator[None]:
+        self.cleanup.close()
+        yield
+        self.start()
 
 
 class Redis(RespStore):
     append_command = "XADD {} * name UserCreated payload " + PAYLOAD
-    load_command = "XRANGE {} - +"
+    load_statement = "XRANGE $1 $2 +"
+    # Redis refuses an id that is not above the last one, which has the effect of an expected version.
+    append_statement = "XADD $1 $4-1 name ItemAdded payload " + EVENT_PAYLOAD
 
     def __init__(self, directory: Path, port: int, cleanup: ExitStack) -> None:
         super().__init__(directory, port, cleanup)
         self.name = "Redis " + extract(r"v=(\S+)", run("redis-server", "--version"))
         # Rewriting the append-only file would only slow Redis down here.
         flags = "--appendonly yes --appendfsync always --auto-aof-rewrite-percentage 0".split()
+        cores = os.cpu_count() or 1
+        if cores >= 4:  # as redis.conf recommends
+            flags += ["--io-threads", str(min(cores - 1, 8))]
         self.launch(port, "redis-server", "--bind", HOST, "--port", port, "--save", "", *flags)
         retry(lambda: self.call("PING"))
 
 
-class PostgreSql(Store):
+class PostgreSql(AggregateStore):
     SCHEMA = """
         CREATE TABLE appended (stream int, position bigserial, name text, payload bytea,
                                PRIMARY KEY (stream, position));
-        CREATE TABLE loaded (LIKE appended INCLUDING ALL);"""
+        CREATE TABLE events (position bigserial PRIMARY KEY, event_id uuid UNIQUE DEFAULT uuidv7(),
+                             stream text COLLATE "C", version int, name text, payload bytea,
+                             UNIQUE (stream, version));"""
+    SETTINGS = "shared_buffers=512MB max_wal_size=4GB random_page_cost=1.1 plan_cache_mode=force_generic_plan"
+
+    protocol = "postgres"
+    load_statement = "SELECT version, name, payload FROM events WHERE stream = $1 AND version >= $2 ORDER BY version"
+    append_statement = (
+        f"INSERT INTO events (stream, version, name, payload) VALUES ($1, $4, 'ItemAdded', '{EVENT_PAYLOAD}')"
+    )
 
     def __init__(self, directory: Path, port: int, cleanup: ExitStack) -> None:
         super().__init__(directory, port, cleanup)
@@ -171,7 +199,8 @@ class PostgreSql(Store):
         user = "nobody" if os.geteuid() == 0 else None  # PostgreSQL does not run as root
         directory.chmod(0o777)
         run("initdb", "--username=bench", "--no-locale", directory / "data", user=user)
-        flags = f"-D data -h {HOST} -p {port} -c shared_buffers=512MB -c unix_socket_directories="
+        flags = f"-D data -h {HOST} -p {port} -c unix_socket_directories="
+        flags += "".join(f" -c {setting}" for setting in self.SETTINGS.split())
         self.launch(port, "postgres", *flags.split(), user=user)
         retry(lambda: self.execute(self.SCHEMA))
 
@@ -179,16 +208,13 @@ class PostgreSql(Store):
         script = f"INSERT INTO appended VALUES (:stream, DEFAULT, 'UserCreated', '{PAYLOAD}');\n"
         return self.benchmark(script, clients, in_flight, count)
 
-    def fill(self) -> None:
+    def fill(self, streams: int, events: int) -> None:
         self.execute(f"""
-            INSERT INTO loaded (stream, name, payload)
-            SELECT n % {STREAMS} + 1, 'UserCreated', '{PAYLOAD}'
-            FROM generate_series(1, {STREAMS * EVENTS_PER_STREAM}) n;
-            VACUUM ANALYZE loaded;""")
-
-    def load(self, clients: int, count: int) -> float:
-        script = "SELECT position, name, encode(payload, 'escape') FROM loaded"
-        return self.benchmark(script + " WHERE stream = :stream ORDER BY 1;\n", clients, 1, count)
+            INSERT INTO events (stream, version, name, payload)
+            SELECT 'order-' || n % {streams}, n / {streams}, 'ItemAdded', '{EVENT_PAYLOAD}'
+            FROM generate_series(0, {streams * events - 1}) n;
+            VACUUM ANALYZE events;
+            CHECKPOINT;""")
 
     def execute(self, sql: str) -> None:
         run("psql", "--no-psqlrc", "--set=ON_ERROR_STOP=1", self.address, stdin=sql)

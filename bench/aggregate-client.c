@@ -1,0 +1,271 @@
+// The load generator of bench/run for loads and commands. It speaks RESP3 and PostgreSQL's extended
+// query protocol, and walks through each reply without copying it, so it costs every store the same.
+//
+//   aggregate-client resp|postgres PORT CLIENTS SECONDS VERSIONS EVENTS PAYLOAD_BYTES LOAD APPEND
+//
+// Each client repeats one operation on random streams that no other client uses: the statement LOAD,
+// which must return EVENTS payloads, and then APPEND. Either may be empty. In a statement, $1 is the
+// stream, $2 the first version to load, $3 the last version and $4 the next version. The file VERSIONS
+// has the next version of each stream as a 32-bit integer, and is updated after each append.
+//
+// Prints the operations per second and their 99th percentile in microseconds. Any error is fatal.
+#include <arpa/inet.h>
+#include <err.h>
+#include <fcntl.h>
+#include <netinet/tcp.h>
+#include <stdbool.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/epoll.h>
+#include <sys/mman.h>
+#include <time.h>
+#include <unistd.h>
+
+enum { PARAMETERS = 4, MAX_CLIENTS = 256, MAX_STATEMENT = 512, MAX_MICROS = 1000000 };
+enum step { LOAD, APPEND };
+
+struct client {
+  int socket, stream;
+  enum step step;
+  double started;
+  int unread_values, payloads; // of the current reply
+  size_t length, parsed;
+  char in[1 << 16];
+};
+
+static bool postgres;
+static int client_count, stream_count, events, payload_bytes, *versions;
+static const char *statements[2];
+static struct client clients[MAX_CLIENTS];
+static int histogram[MAX_MICROS + 1];
+static char out[32 * MAX_STATEMENT], *end = out;
+
+static double now(void) {
+  struct timespec time;
+  clock_gettime(CLOCK_MONOTONIC, &time);
+  return time.tv_sec + time.tv_nsec / 1e9;
+}
+
+static void put(const void *bytes, size_t length) { end = (char *)memcpy(end, bytes, length) + length; }
+static void put32(uint32_t number) { put(&(uint32_t){htonl(number)}, 4); }
+static void put_string(const char *text) { put(text, strlen(text) + 1); }
+#define PUT(literal) put(literal, sizeof(literal) - 1)
+
+static char *decimal(char *to, unsigned number) {
+  if (number >= 10) to = decimal(to, number / 10);
+  to[0] = '0' + number % 10;
+  to[1] = 0;
+  return to + 1;
+}
+
+static void put_header(char type, unsigned number) {
+  *end++ = type;
+  end = decimal(end, number);
+  PUT("\r\n");
+}
+
+static void put_resp(const char *statement, char values[][16]) {
+  int words = 1;
+  for (const char *at = statement; (at = strchr(at, ' ')); at++) words++;
+  put_header('*', words);
+  for (const char *at = statement; words-- > 0; at++) {
+    char word[8 * MAX_STATEMENT], *to = word;
+    for (; *at && *at != ' '; at++) {
+      if (*at == '$') to = stpcpy(to, values[*++at - '1']);
+      else *to++ = *at;
+    }
+    put_header('$', to - word);
+    put(word, to - word);
+    PUT("\r\n");
+  }
+}
+
+// Reserves the length of a PostgreSQL message, which end_message() fills in.
+static char *begin_message(const char *type) {
+  put(type, strlen(type));
+  end += 4;
+  return end - 4;
+}
+
+static void end_message(char *length) { memcpy(length, &(uint32_t){htonl(end - length)}, 4); }
+static const char *name_of(enum step step) { return step == LOAD ? "load" : "append"; }
+
+static void put_postgres(enum step step, char values[][16]) {
+  char *bind = begin_message("B");
+  put_string("");
+  put_string(name_of(step));
+  PUT("\0\0\0\4"); // four parameters as text
+  for (int i = 0; i < PARAMETERS; i++) {
+    put32(strlen(values[i]));
+    put(values[i], strlen(values[i]));
+  }
+  PUT("\0\1\0\1"); // binary results
+  end_message(bind);
+  PUT("E\0\0\0\x09\0\0\0\0\0S\0\0\0\4"); // Execute and Sync
+}
+
+static void flush(struct client *client) {
+  if (write(client->socket, out, end - out) != end - out) err(1, "write");
+  end = out;
+  client->unread_values = 1;
+  client->length = client->parsed = client->payloads = 0;
+}
+
+// Each parser consumes one element and returns its length, or 0 if the element is incomplete.
+static size_t parse_resp(struct client *client, char *at, size_t available) {
+  char *line_end = memchr(at, '\n', available);
+  if (!line_end) return 0;
+  size_t length = line_end + 1 - at;
+  if (*at == '-') errx(1, "%.*s", (int)length, at);
+  if (*at == '$' || *at == '*' || *at == '%') {
+    int number = 0;
+    for (char *digit = at + 1; *digit != '\r'; digit++) number = 10 * number + *digit - '0';
+    if (*at == '$') {
+      length += number + 2;
+      if (length > available) return 0;
+      client->payloads += number == payload_bytes;
+    } else {
+      client->unread_values += *at == '%' ? 2 * number : number;
+    }
+  }
+  client->unread_values--;
+  return length;
+}
+
+static size_t parse_postgres(struct client *client, char *at, size_t available) {
+  uint32_t length;
+  if (available < 5) return 0;
+  memcpy(&length, at + 1, 4);
+  length = 1 + ntohl(length);
+  if (length > available) return 0;
+  if (*at == 'E') {
+    for (at += 5; *at && *at != 'M'; at += strlen(at) + 1) {}
+    errx(1, "%s", at + 1);
+  }
+  client->payloads += *at == 'D';
+  client->unread_values -= *at == 'Z';
+  return length;
+}
+
+// Reads once, and returns true if the reply is complete.
+static bool receive(struct client *client) {
+  ssize_t count = read(client->socket, client->in + client->length, sizeof client->in - client->length);
+  if (count <= 0) errx(1, "the connection is closed, or a reply is too long");
+  client->length += count;
+  for (size_t length = 1; length > 0 && client->unread_values > 0; client->parsed += length) {
+    char *at = client->in + client->parsed;
+    length = (postgres ? parse_postgres : parse_resp)(client, at, client->length - client->parsed);
+  }
+  return client->unread_values == 0;
+}
+
+static void call(struct client *client) {
+  flush(client);
+  while (!receive(client)) {}
+}
+
+static void open_client(struct client *client, int port) {
+  struct sockaddr_in address = {AF_INET, htons(port), {htonl(INADDR_LOOPBACK)}, {0}};
+  client->socket = socket(AF_INET, SOCK_STREAM, 0);
+  if (connect(client->socket, (struct sockaddr *)&address, sizeof address)) err(1, "connect");
+  setsockopt(client->socket, IPPROTO_TCP, TCP_NODELAY, &(int){1}, sizeof(int));
+  if (!postgres) {
+    put_resp("HELLO 3", NULL);
+    call(client);
+    return;
+  }
+  char *startup = begin_message("");
+  PUT("\0\3\0\0user\0bench\0database\0postgres\0\0");
+  end_message(startup);
+  call(client);
+  for (enum step step = LOAD; step <= APPEND; step++) {
+    char *parse = begin_message("P");
+    put_string(name_of(step));
+    put_string(statements[step]);
+    PUT("\0\4");
+    for (int i = 0; i < PARAMETERS; i++) put32(i == 0 ? 25 : 23); // the types text and integer
+    end_message(parse);
+  }
+  PUT("S\0\0\0\4");
+  call(client);
+}
+
+static void send_step(struct client *client, enum step step) {
+  char values[PARAMETERS][16] = {"order-"};
+  int next = versions[client->stream];
+  decimal(values[0] + strlen(values[0]), client->stream);
+  decimal(values[1], next - events);
+  decimal(values[2], next - 1);
+  decimal(values[3], next);
+  if (postgres) put_postgres(step, values);
+  else put_resp(statements[step], values);
+  client->step = step;
+  flush(client);
+}
+
+static void begin_operation(struct client *client, double time) {
+  client->stream = random() % (stream_count / client_count) * client_count + (client - clients);
+  client->started = time;
+  send_step(client, *statements[LOAD] ? LOAD : APPEND);
+}
+
+// Handles a complete reply, and returns true if it ends the operation.
+static bool end_step(struct client *client) {
+  if (client->step == APPEND) {
+    versions[client->stream]++;
+    return true;
+  }
+  if (client->payloads != events) errx(1, "loaded %d events, not %d", client->payloads, events);
+  if (*statements[APPEND]) send_step(client, APPEND);
+  return !*statements[APPEND];
+}
+
+static void map_versions(const char *path) {
+  int file = open(path, O_RDWR);
+  off_t size = lseek(file, 0, SEEK_END);
+  versions = mmap(NULL, size, PROT_READ | PROT_WRITE, MAP_SHARED | MAP_POPULATE, file, 0);
+  if (versions == MAP_FAILED) err(1, "%s", path);
+  stream_count = size / sizeof *versions;
+}
+
+int main(int count, char **arguments) {
+  if (count != 10) errx(2, "expected the 9 arguments that aggregate-client.c describes");
+  postgres = strcmp(arguments[1], "postgres") == 0;
+  client_count = atoi(arguments[3]);
+  map_versions(arguments[5]);
+  events = atoi(arguments[6]);
+  payload_bytes = atoi(arguments[7]);
+  statements[LOAD] = arguments[8];
+  statements[APPEND] = arguments[9];
+  if (client_count < 1 || client_count > MAX_CLIENTS || client_count > stream_count) errx(2, "invalid CLIENTS");
+  if (strlen(arguments[8]) > MAX_STATEMENT || strlen(arguments[9]) > MAX_STATEMENT) errx(2, "statement too long");
+
+  int poller = epoll_create1(0);
+  for (struct client *client = clients; client < clients + client_count; client++) {
+    open_client(client, atoi(arguments[2]));
+    epoll_ctl(poller, EPOLL_CTL_ADD, client->socket, &(struct epoll_event){EPOLLIN, {.ptr = client}});
+  }
+  srandom(getpid());
+  double started = now(), deadline = started + atof(arguments[4]);
+  for (int i = 0; i < client_count; i++) begin_operation(clients + i, now());
+  long operations = 0;
+  for (int active = client_count; active > 0;) {
+    struct epoll_event ready[MAX_CLIENTS];
+    int ready_count = epoll_wait(poller, ready, MAX_CLIENTS, 60000);
+    if (ready_count == 0) errx(1, "no reply for a minute");
+    for (int i = 0; i < ready_count; i++) {
+      struct client *client = ready[i].data.ptr;
+      if (!receive(client) || !end_step(client)) continue;
+      double time = now(), micros = (time - client->started) * 1e6;
+      histogram[micros < MAX_MICROS ? (int)micros : MAX_MICROS]++;
+      operations++;
+      if (time < deadline) begin_operation(client, time);
+      else active--;
+    }
+  }
+  double rate = operations / (now() - started);
+  int p99 = 0;
+  for (long seen = histogram[0]; seen < operations * 0.99; seen += histogram[++p99]) {}
+  printf("%.1f %d\n", rate, p99);
+}
