@@ -229,7 +229,7 @@ public final class Boundary<E> {
         List<E> produced = decision.events();
         Appended appended;
         try {
-            appended = store(call, view, produced);
+            appended = store(call, view, decision);
         } catch (IdConflictException e) {
             Outcome<S, E> earlier = findEarlierOutcome(decider, streams, call);
             if (earlier == null) {
@@ -263,7 +263,7 @@ public final class Boundary<E> {
                 /* repeated= */ true);
     }
 
-    private Appended store(CommandCall<?> call, CombinedState<?, E> view, List<E> produced) {
+    private Appended store(CommandCall<?> call, CombinedState<?, E> view, Decision<?, E> decision) {
         Transaction<E> transaction = events.transaction(call.id);
         ExpectedVersion expected = ExpectedVersion.any();
         for (Map.Entry<String, Long> read : view.versions().entrySet()) {
@@ -277,6 +277,6 @@ public final class Boundary<E> {
                 transaction.check(read.getKey(), same);
             }
         }
-        return transaction.append(call.stream, expected, produced, call.metadata).commit();
+        return decision.addTo(transaction, call, expected).commit();
     }
 }

@@ -348,7 +348,7 @@ public final class CommandHandler<C, S, E> {
         IdConflictException conflict = null;
         long epoch = dispatcher.connectionEpoch();
         try {
-            Appended appended = store(stream, known, decided, call.id, call.metadata);
+            Appended appended = store(call, known, decision);
             long version = appended.lastVersion();
             // A stream that was read as empty may have been written and deleted after that read.
             if (version == known.version() + decided.size()
@@ -379,16 +379,10 @@ public final class CommandHandler<C, S, E> {
      * Appends the events. A deleted stream keeps its last version, so the append also requires that
      * the stream still has events. Otherwise the state could be of an earlier generation.
      */
-    private Appended store(
-            String stream,
-            VersionedState<S> known,
-            List<E> decided,
-            @Nullable CommandId id,
-            Metadata metadata) {
+    private Appended store(CommandCall<C> call, VersionedState<S> known, Decision<S, E> decision) {
         ExpectedVersion expected =
                 known.version() < 0 ? ExpectedVersion.empty() : ExpectedVersion.at(known.version());
-        Transaction<E> transaction =
-                events.transaction(id).append(stream, expected, decided, metadata);
+        Transaction<E> transaction = decision.addTo(events.transaction(call.id), call, expected);
         if (known.isEmpty() || System.nanoTime() - omitIfExistsUntilNanos < 0) {
             return transaction.commit();
         }

@@ -3,6 +3,8 @@ package io.sierra.client;
 import io.sierra.client.internal.aggregate.MutationCheck;
 import java.util.List;
 import java.util.function.BiFunction;
+import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The business logic of an aggregate, as functions without I/O. They may modify a state in place
@@ -25,6 +27,40 @@ public interface Decider<C, S, E> {
 
     /** Returns the state that results from applying an event to {@code state}. */
     S evolve(S state, E event);
+
+    /**
+     * Returns the deadline of a stream in this state, or null for none. A handler calls this method
+     * with the state after a command's events, and stores the deadline with those events. The
+     * server appends a deadline's event itself, so this method is not called for that event.
+     */
+    default @Nullable Later<E> laterOf(S state) {
+        return null;
+    }
+
+    /** Returns this decider with {@code deadlineOf} as its {@link #laterOf}. */
+    default Decider<C, S, E> later(Function<S, @Nullable Later<E>> deadlineOf) {
+        return new Decider<>() {
+            @Override
+            public S initial() {
+                return Decider.this.initial();
+            }
+
+            @Override
+            public List<E> decide(S state, C command) {
+                return Decider.this.decide(state, command);
+            }
+
+            @Override
+            public S evolve(S state, E event) {
+                return Decider.this.evolve(state, event);
+            }
+
+            @Override
+            public @Nullable Later<E> laterOf(S state) {
+                return deadlineOf.apply(state);
+            }
+        };
+    }
 
     /**
      * Creates a decider from an initial state and two functions. All streams share {@code initial},

@@ -1,6 +1,7 @@
 package io.sierra.client;
 
 import io.sierra.client.internal.aggregate.VersionedState;
+import io.sierra.protocol.version.ExpectedVersion;
 import java.util.List;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -10,10 +11,21 @@ import org.jspecify.annotations.Nullable;
  *
  * @param events empty if there is nothing to do or the command is rejected
  * @param next the state after the events, still with the version before them
- * @param rejection what {@code decide} or {@code evolve} threw
+ * @param later the deadline to store with the events
+ * @param rejection what the decider threw
  */
 record Decision<S, E>(
-        List<E> events, VersionedState<S> next, @Nullable RuntimeException rejection) {
+        List<E> events,
+        VersionedState<S> next,
+        @Nullable Later<E> later,
+        @Nullable RuntimeException rejection) {
+    /** Adds the events and the deadline to a transaction. */
+    Transaction<E> addTo(
+            Transaction<E> transaction, CommandCall<?> call, ExpectedVersion expected) {
+        transaction.append(call.stream, expected, events, call.metadata);
+        return later == null ? transaction : transaction.later(call.stream, later, call.metadata);
+    }
+
     /**
      * Calls {@link Decider#decide}, and applies the events as a later read would return them.
      *
@@ -29,10 +41,10 @@ record Decision<S, E>(
         try {
             events = decider.decide(known.state(), command);
         } catch (RuntimeException e) {
-            return new Decision<>(List.of(), known, e);
+            return new Decision<>(List.of(), known, /* later= */ null, e);
         }
         if (events.isEmpty()) {
-            return new Decision<>(events, known, /* rejection= */ null);
+            return new Decision<>(events, known, /* later= */ null, /* rejection= */ null);
         }
         VersionedState<S> before = beforeEvolve.get();
         try {
@@ -40,9 +52,13 @@ record Decision<S, E>(
             for (E event : events.stream().map(types::storedAndRead).toList()) {
                 state = decider.evolve(state, event);
             }
-            return new Decision<>(events, before.evolvedTo(state), /* rejection= */ null);
+            Later<E> later = decider.laterOf(state);
+            if (later != null) {
+                var unused = types.storedAndRead(later.event()); // fails now, not when it is due
+            }
+            return new Decision<>(events, before.evolvedTo(state), later, /* rejection= */ null);
         } catch (RuntimeException e) {
-            return new Decision<>(List.of(), known, e);
+            return new Decision<>(List.of(), known, /* later= */ null, e);
         }
     }
 }

@@ -8,6 +8,7 @@ import io.sierra.protocol.id.KeyRule;
 import io.sierra.protocol.id.PartitionKey;
 import io.sierra.protocol.id.StreamId;
 import io.sierra.protocol.version.ExpectedVersion;
+import java.time.Duration;
 import java.time.Instant;
 import java.util.Arrays;
 import java.util.List;
@@ -126,6 +127,36 @@ public final class Transaction<E> {
                             + " needs a version: an expected version of 'any' checks nothing");
         }
         appendTo(stream).check(stream, expected);
+        return this;
+    }
+
+    /** Adds a deadline without metadata that is due {@code delay} after the commit. */
+    public Transaction<E> later(String stream, Duration delay, E event) {
+        return later(stream, Later.in(delay, event), Metadata.NONE);
+    }
+
+    /**
+     * Adds a deadline, which replaces the stream's earlier deadline. The server appends the
+     * deadline's event when it is due, unless the stream gets an event after this transaction.
+     * Requires a server that supports {@code ELATER}.
+     *
+     * @param metadata the metadata of the deadline's event
+     * @throws IllegalArgumentException if no event was added before this call, or the stream shares
+     *     no tag with the other streams
+     */
+    public Transaction<E> later(String stream, Later<? extends E> deadline, Metadata metadata) {
+        if (append == null || append.writes().isEmpty()) {
+            throw new IllegalArgumentException(
+                    "a deadline is stored with an event: call append before later");
+        }
+        E event = deadline.event();
+        appendTo(stream)
+                .later(
+                        stream,
+                        deadline.time(),
+                        types.nameOf(event),
+                        types.payloadOf(event),
+                        types.metadataOf(event, metadataEnricher.apply(metadata)).toBytes());
         return this;
     }
 

@@ -1,6 +1,7 @@
 package com.example.orders;
 
 import com.example.orders.ShopEvent.OrderPlaced;
+import com.example.orders.ShopEvent.PaymentExpired;
 import com.example.orders.ShopEvent.PaymentReceived;
 import io.sierra.client.Recorded;
 import java.math.BigDecimal;
@@ -20,6 +21,8 @@ final class OpenOrders {
             open.put(number, placed.total());
         } else if (stored.event() instanceof PaymentReceived received) {
             open.merge(number, received.amount(), BigDecimal::subtract);
+        } else if (stored.event() instanceof PaymentExpired) {
+            open.remove(number);
         }
         changes++;
         notifyAll();

@@ -3,6 +3,7 @@ package com.example.orders;
 import com.example.orders.Payment.Pay;
 import com.example.orders.ShopEvent.OrderPlaced;
 import com.example.orders.ShopEvent.PaymentAsked;
+import com.example.orders.ShopEvent.PaymentExpired;
 import io.sierra.client.CommandHandler;
 import io.sierra.client.CommandId;
 import io.sierra.client.Metadata;
@@ -20,7 +21,7 @@ final class Orders {
         payments = events.handler(Payment.RULES);
     }
 
-    /** Stores the order and its payment request atomically, and only once per request id. */
+    /** Stores the order, its payment request and its deadline atomically, once per request id. */
     void place(String number, OrderPlaced order, CommandId request) {
         events.transaction(request)
                 .append("{" + number + "}", ExpectedVersion.empty(), order)
@@ -28,6 +29,10 @@ final class Orders {
                         "{" + number + "}:payment",
                         ExpectedVersion.empty(),
                         new PaymentAsked(order.total()))
+                .later(
+                        "{" + number + "}:payment",
+                        Payment.TIME_TO_PAY,
+                        new PaymentExpired(order.total()))
                 .commit();
     }
 

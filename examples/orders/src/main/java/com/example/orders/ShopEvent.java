@@ -20,4 +20,7 @@ sealed interface ShopEvent {
 
     @EventName("PaymentReceived")
     record PaymentReceived(String reference, BigDecimal amount) implements ShopEvent {}
+
+    @EventName("PaymentExpired")
+    record PaymentExpired(BigDecimal unpaid) implements ShopEvent {}
 }

@@ -1,10 +1,12 @@
 package com.example.orders;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertThrows;
 
 import com.example.orders.Payment.Pay;
 import com.example.orders.ShopEvent.OrderPlaced;
 import com.example.orders.ShopEvent.PaymentAsked;
+import com.example.orders.ShopEvent.PaymentExpired;
 import com.example.orders.ShopEvent.PaymentReceived;
 import io.sierra.client.CommandId;
 import io.sierra.client.SierraClient;
@@ -30,6 +32,27 @@ class PaymentTest {
     }
 
     @Test
+    void partialPayment_setsANewDeadline() {
+        payment.given(new PaymentAsked(TEN))
+                .when(new Pay("p-1", BigDecimal.ONE))
+                .thenLater(Payment.TIME_TO_PAY, new PaymentExpired(BigDecimal.valueOf(9)));
+    }
+
+    @Test
+    void unpaidOrder_expires() {
+        try (SierraClient client = TestStore.open()) {
+            Orders orders = new Orders(client);
+            orders.place("18", new OrderPlaced("c-9", TEN), CommandId.of("place"));
+            TestStore.advance(client, Payment.TIME_TO_PAY);
+            Exception rejection =
+                    assertThrows(
+                            IllegalStateException.class,
+                            () -> orders.pay("18", new Pay("p-1", TEN), CommandId.of("pay")));
+            assertEquals("the order has expired", rejection.getMessage());
+        }
+    }
+
+    @Test
     void sameRequestTwice_paysOnce() {
         try (SierraClient client = TestStore.open()) { // an in-memory store
             Orders orders = new Orders(client);
@@ -37,7 +60,7 @@ class PaymentTest {
             for (int i = 0; i < 2; i++) {
                 Pay pay = new Pay("p-1", BigDecimal.ONE);
                 Payment left = orders.pay("größe-17", pay, CommandId.of("pay"));
-                assertEquals(new Payment(BigDecimal.valueOf(9)), left);
+                assertEquals(new Payment(BigDecimal.valueOf(9), false), left);
             }
         }
     }

@@ -33,6 +33,7 @@ final class MemoryConnection {
     private static final class Transaction {
         private final List<Check> checks = new ArrayList<>();
         private final List<ParsedAppendCommand> appends = new ArrayList<>();
+        private final List<MemoryDeadline> deadlines = new ArrayList<>();
         private @Nullable CommandException firstError;
     }
 
@@ -90,6 +91,10 @@ final class MemoryConnection {
                 execute(begun == null ? new Transaction() : begun, out);
             }
             case "HELLO" -> out.map(1).bulk("num_partitions").number(MemoryStore.PARTITIONS);
+            case TestStore.ADVANCE -> {
+                long millis = words.number("milliseconds");
+                out.number(store.call(() -> store.advance(millis)));
+            }
             case "PING" -> out.simple("PONG");
             case "EAPPEND", "EMAPPEND" -> {
                 ParsedAppendCommand append = ParsedAppendCommand.of(command, words);
@@ -123,9 +128,12 @@ final class MemoryConnection {
         }
     }
 
-    private static void queue(String command, ArgumentParser words, Transaction transaction)
+    private void queue(String command, ArgumentParser words, Transaction transaction)
             throws CommandException {
         switch (command) {
+            case "ELATER" ->
+                    transaction.deadlines.add(
+                            MemoryDeadline.of(words, store.call(store::nowMillis)));
             case "ECHECK" -> {
                 String stream = words.next("stream id");
                 transaction.checks.add(new Check(stream, ParsedAppendCommand.expectedIn(words)));
@@ -160,8 +168,14 @@ final class MemoryConnection {
                         "ERR the in-memory store requires at least one append before EXEC");
             }
             PartitionKey key = transaction.appends.get(0).key();
-            List<MemoryEvent> stored = store.append(key, transaction.checks, events);
-            out.array(transaction.checks.size() + transaction.appends.size());
+            List<MemoryEvent> stored =
+                    store.call(() ->
+                            store.appendAlone(
+                                    key, transaction.checks, events, transaction.deadlines));
+            out.array(
+                    transaction.checks.size()
+                            + transaction.appends.size()
+                            + transaction.deadlines.size());
             transaction.checks.forEach(check -> out.simple("OK"));
             int next = 0;
             for (ParsedAppendCommand append : transaction.appends) {
@@ -169,6 +183,7 @@ final class MemoryConnection {
                 append.answer(stored.subList(next, end), out);
                 next = end;
             }
+            transaction.deadlines.forEach(deadline -> out.simple("OK")); // the client skips these
         } catch (CommandException e) {
             throw new CommandException("EXECABORT " + e.getMessage());
         }

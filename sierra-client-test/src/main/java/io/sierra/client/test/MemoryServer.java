@@ -6,9 +6,12 @@ import java.net.ServerSocket;
 import java.net.Socket;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.locks.LockSupport;
 
 /** Serves an in-memory store on a loopback port, so that tests can run the real client. */
 final class MemoryServer implements AutoCloseable {
+    private static final long TICK_NANOS = 100_000_000;
+
     private final MemoryStore store;
     private final Set<Socket> clients = ConcurrentHashMap.newKeySet();
     private final ServerSocket socket;
@@ -21,6 +24,15 @@ final class MemoryServer implements AutoCloseable {
         this.store = store;
         socket = new ServerSocket(0, 0, InetAddress.getLoopbackAddress());
         start(this::accept);
+        start(this::tick);
+    }
+
+    /** Fires deadlines while no client sends a command. */
+    private void tick() {
+        while (!socket.isClosed()) {
+            store.submit(store::fireDeadlines);
+            LockSupport.parkNanos(TICK_NANOS);
+        }
     }
 
     private static void start(Runnable task) {

@@ -8,7 +8,9 @@ import io.sierra.protocol.id.StreamId;
 import io.sierra.protocol.version.CurrentVersion;
 import io.sierra.protocol.version.ExpectedVersion;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.HashMap;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -54,6 +56,12 @@ class MemoryStore {
 
     /** True once any stream has been trimmed. */
     private boolean canExpire;
+
+    /** The pending deadline of each stream that has one. */
+    private final Map<StreamKey, MemoryDeadline> deadlines = new LinkedHashMap<>();
+
+    /** How far tests have moved the store's clock ahead. */
+    private long advancedMillis;
 
     @FunctionalInterface
     interface StoreTask<T> {
@@ -110,6 +118,7 @@ class MemoryStore {
         CompletableFuture<T> answer = new CompletableFuture<>();
         submit(() -> {
             try {
+                fireDeadlines();
                 answer.complete(question.answer());
             } catch (Throwable e) { // rethrown in the calling thread
                 answer.completeExceptionally(e);
@@ -146,11 +155,38 @@ class MemoryStore {
     /** Stores events atomically. A retry with the same ids and contents returns the originals. */
     List<MemoryEvent> append(PartitionKey key, List<Check> checks, List<NewEvent> events)
             throws CommandException {
-        return call(() -> appendAlone(key, checks, events));
+        return call(() -> appendAlone(key, checks, events, List.of()));
     }
 
-    private List<MemoryEvent> appendAlone(
-            PartitionKey key, List<Check> checks, List<NewEvent> events) throws CommandException {
+    long nowMillis() {
+        return System.currentTimeMillis() + advancedMillis;
+    }
+
+    /** Moves the clock ahead, and returns the new time. */
+    long advance(long millis) {
+        advancedMillis += millis;
+        fireDeadlines();
+        return nowMillis();
+    }
+
+    /** Appends the events of the deadlines that are due, the earliest first. */
+    void fireDeadlines() {
+        long now = nowMillis();
+        List<MemoryDeadline> due =
+                deadlines.values().stream()
+                        .filter(deadline -> deadline.dueMillis() <= now)
+                        .sorted(Comparator.comparingLong(MemoryDeadline::dueMillis))
+                        .toList();
+        for (MemoryDeadline deadline : due) {
+            var unused = store(deadline.key(), deadline.event(), UUID.randomUUID(), now);
+            signalAppend();
+        }
+    }
+
+    /** Like {@link #append}, but also sets deadlines. Runs on the owner thread. */
+    List<MemoryEvent> appendAlone(
+            PartitionKey key, List<Check> checks, List<NewEvent> events, List<MemoryDeadline> later)
+            throws CommandException {
         List<MemoryEvent> known = new ArrayList<>();
         for (NewEvent event : events) {
             MemoryEvent stored = byId.get(new PartitionScoped<>(partitionOf(key), event.id()));
@@ -172,11 +208,23 @@ class MemoryStore {
         }
         requireKey(key, events);
         requireVersions(key, events);
+        for (MemoryDeadline deadline : later) {
+            String stream = deadline.event().stream();
+            if (log(stream, key).isEmpty()
+                    && events.stream().noneMatch(event -> event.stream().equals(stream))) {
+                throw new CommandException(
+                        "INVALIDARG stream "
+                                + stream
+                                + " has no events, so it cannot have a deadline");
+            }
+        }
         UUID transaction = UUID.randomUUID();
-        long now = System.currentTimeMillis();
+        long now = nowMillis();
         for (NewEvent event : events) {
             known.add(store(key, event, transaction, now));
         }
+        later.forEach(
+                deadline -> deadlines.put(new StreamKey(deadline.event().stream(), key), deadline));
         signalAppend();
         return known;
     }
@@ -249,6 +297,7 @@ class MemoryStore {
                         event.payload(),
                         /* formerName= */ null);
         put(stored);
+        deadlines.remove(new StreamKey(event.stream(), key));
         ranks.put(new PartitionScoped<>(partition, stored.sequence()), ranks.size());
         keys.put(new PartitionScoped<>(partition, stored.stream()), key);
 
@@ -284,6 +333,9 @@ class MemoryStore {
         events.forEach(event -> put(event.erased()));
         MemoryEvent first = events.get(0);
         MemoryEvent last = events.get(events.size() - 1);
+        if (last.version() == lastVersion(stream, key)) {
+            deadlines.remove(new StreamKey(stream, key));
+        }
         MemoryEvent tombstone =
                 storeTombstone(
                         key, id, MemoryTombstone.EVENT_NAME, MemoryTombstone.payload(first, last));
@@ -320,6 +372,7 @@ class MemoryStore {
         snapshots.forEach(this::remove);
         if (isAll) {
             log.endGeneration();
+            deadlines.remove(new StreamKey(stream, key));
         }
         canExpire = true;
         long watermark = partitions.get(partitionOf(key)).end();
@@ -372,7 +425,7 @@ class MemoryStore {
                         payload,
                         new byte[0]);
         PartitionKey keyOfOrders = OwnStreams.keyOfOrders(partitionOf(key));
-        return store(keyOfOrders, tombstone, UUID.randomUUID(), System.currentTimeMillis());
+        return store(keyOfOrders, tombstone, UUID.randomUUID(), nowMillis());
     }
 
     private MemoryTombstone note(MemoryTombstone erasure) {
@@ -395,7 +448,7 @@ class MemoryStore {
 
     /** Counts the tombstones not yet reported as compacted, for one stream or (null) for all. */
     long pendingErasures(@Nullable String stream) {
-        long end = System.currentTimeMillis() - ERASE_MILLIS;
+        long end = nowMillis() - ERASE_MILLIS;
         return erasures.values().stream()
                 .filter(erasure -> stream == null || erasure.stream().equals(stream))
                 .filter(erasure -> erasure.tombstone().timestampMillis() > end)

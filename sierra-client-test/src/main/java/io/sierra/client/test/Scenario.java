@@ -2,8 +2,12 @@ package io.sierra.client.test;
 
 import io.sierra.client.Decider;
 import io.sierra.client.EventTypes;
+import io.sierra.client.Later;
+import java.time.Duration;
 import java.util.Arrays;
 import java.util.List;
+import java.util.Objects;
+import java.util.function.Supplier;
 import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 
@@ -46,23 +50,39 @@ public final class Scenario<C, S, E> {
             state = decider.evolve(state, roundTrip.apply(event));
         }
         try {
-            List<E> events = decider.decide(state, command);
-            return new When<>(
-                    command, events.stream().map(roundTrip).toList(), /* rejection= */ null);
+            List<E> events = decider.decide(state, command).stream().map(roundTrip).toList();
+            return new When<>(command, events, deadlineAfter(state, events), /* rejection= */ null);
         } catch (RuntimeException rejection) {
-            return new When<>(command, List.of(), rejection);
+            return new When<>(command, List.of(), () -> null, rejection);
         }
+    }
+
+    private Supplier<@Nullable Later<E>> deadlineAfter(S before, List<E> events) {
+        return () -> {
+            S state = before;
+            for (E event : events) {
+                state = decider.evolve(state, event);
+            }
+            Later<E> later = events.isEmpty() ? null : decider.laterOf(state);
+            return later == null ? null : new Later<>(later.time(), roundTrip.apply(later.event()));
+        };
     }
 
     /** Assertions on the result of the command. */
     public static final class When<E> {
         private final Object command;
         private final List<E> events;
+        private final Supplier<@Nullable Later<E>> deadline;
         private final @Nullable RuntimeException rejection;
 
-        private When(Object command, List<E> events, @Nullable RuntimeException rejection) {
+        private When(
+                Object command,
+                List<E> events,
+                Supplier<@Nullable Later<E>> deadline,
+                @Nullable RuntimeException rejection) {
             this.command = command;
             this.events = events;
+            this.deadline = deadline;
             this.rejection = rejection;
         }
 
@@ -79,6 +99,27 @@ public final class Scenario<C, S, E> {
                 throw new AssertionError(
                         "expected %s because of %s, but got %s"
                                 .formatted(Arrays.asList(expected), command, events));
+            }
+        }
+
+        /** Asserts that the command sets a deadline with this delay and event. */
+        public void thenLater(Duration delay, E event) {
+            thenLater(Later.in(delay, event));
+        }
+
+        /** Asserts that the command sets this deadline or, if it is null, sets no deadline. */
+        public void thenLater(@Nullable Later<E> expected) {
+            if (rejection != null) {
+                throw new AssertionError(
+                        "expected the deadline %s, but %s was rejected"
+                                .formatted(expected, command),
+                        rejection);
+            }
+            Later<E> actual = deadline.get();
+            if (!Objects.equals(actual, expected)) {
+                throw new AssertionError(
+                        "expected the deadline %s because of %s, but got %s"
+                                .formatted(expected, command, actual));
             }
         }
 

@@ -369,10 +369,15 @@ public final class RetryingDispatcher implements AutoCloseable {
         if (code.equals("IDCONFLICT")) {
             return exceptions.idConflict(rejection);
         }
+        String reason =
+                rejection.startsWith("ERR unknown command 'ELATER'")
+                        ? "ERR unknown command 'ELATER': this server does not support deadlines;"
+                                + " upgrade all nodes"
+                        : rejection;
         return call.mayHaveStored()
                 ? exceptions.outcomeUnknown(
-                        "the first attempt got no reply, and the retry was rejected: " + rejection)
-                : exceptions.refused(rejection);
+                        "the first attempt got no reply, and the retry was rejected: " + reason)
+                : exceptions.refused(reason);
     }
 
     /** Fails a call whose reply cannot be decoded, which a retry would not fix. */

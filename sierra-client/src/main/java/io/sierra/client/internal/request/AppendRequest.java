@@ -49,11 +49,18 @@ public final class AppendRequest {
 
     private static final Pattern LOWER_CASE = Pattern.compile("[a-z]");
 
+    /** Keeps the event of a deadline from being taken for one of the command's own events. */
+    private static final int DEADLINE_INDEX = -1;
+
     private final PartitionKey key;
     private final boolean sendsKey;
     private final @Nullable CommandId command;
     private final List<Write> writes = new ArrayList<>();
     private final List<Check> checks = new ArrayList<>();
+
+    /** The encoded {@code ELATER} command of each stream that gets a deadline. */
+    private final Map<String, byte[]> deadlines = new LinkedHashMap<>();
+
     private @Nullable RemoteCall<Result> call;
 
     /** True if the stream of the first event must already have events. */
@@ -98,15 +105,35 @@ public final class AppendRequest {
 
     public void add(
             String stream, String name, ExpectedVersion expected, byte[] payload, byte[] metadata) {
-        UUID id =
-                command == null
-                        ? EventId.generate(
-                                        System.currentTimeMillis(),
-                                        key.hash(),
-                                        ThreadLocalRandom.current())
-                                .toUuid()
-                        : EventIds.derive(command.id(), stream, key.hash(), writes.size());
+        UUID id = newId(stream, writes.size());
         add(new Write(stream, id, /* time= */ null, name, expected, payload, metadata));
+    }
+
+    private UUID newId(String stream, int index) {
+        return command == null
+                ? EventId.generate(
+                                System.currentTimeMillis(), key.hash(), ThreadLocalRandom.current())
+                        .toUuid()
+                : EventIds.derive(command.id(), stream, key.hash(), index);
+    }
+
+    /** Sets the deadline of a stream. */
+    public void later(String stream, String time, String name, byte[] payload, byte[] metadata) {
+        UUID id = newId(stream, DEADLINE_INDEX);
+        List<Object> words =
+                new ArrayList<>(
+                        List.of(
+                                "ELATER",
+                                time,
+                                stream,
+                                name,
+                                "EVENT_ID",
+                                id,
+                                "PARTITION_KEY",
+                                key));
+        addOption(words, "PAYLOAD", payload);
+        addOption(words, "METADATA", metadata);
+        deadlines.put(stream, RespConnection.encode(words));
     }
 
     public void add(Write write) {
@@ -133,6 +160,7 @@ public final class AppendRequest {
         String rejection = String.valueOf(conflict.getMessage());
         AppendRequest copy = new AppendRequest(key, sendsKey, command);
         copy.checks.addAll(checks);
+        copy.deadlines.putAll(deadlines);
         String stream = null;
         long next = conflict.currentVersion();
         boolean hasChanged = false;
@@ -162,12 +190,13 @@ public final class AppendRequest {
     public RemoteCall<Result> toCall() {
         List<byte[]> commands = commands();
         List<Check> all = checks;
-        if (ifExists && commands.size() > 1) {
+        boolean isOneCommand = commands.size() == 1 && deadlines.isEmpty();
+        if (ifExists && !isOneCommand) {
             all = new ArrayList<>(checks);
             all.add(new Check(writes.get(0).stream(), ExpectedVersion.exists()));
         }
         RemoteCall<Result> created =
-                all.isEmpty() && commands.size() == 1
+                all.isEmpty() && isOneCommand
                         ? new RemoteCall<>(commands.get(0), key.hash(), this::read)
                         : inTransaction(all, commands);
         call = created;
@@ -176,7 +205,8 @@ public final class AppendRequest {
 
     /** Encodes one command, or one per event if a stream id could be mistaken for an option. */
     private List<byte[]> commands() {
-        if ((writes.size() == 1 && !ifExists)
+        boolean sendsIfExists = ifExists && deadlines.isEmpty(); // not allowed inside MULTI
+        if ((writes.size() == 1 && !sendsIfExists)
                 || writes.stream().skip(1).anyMatch(AppendRequest::looksLikeOption)) {
             return writes.stream().map(this::commandOf).toList();
         }
@@ -185,7 +215,7 @@ public final class AppendRequest {
             words.addAll(List.of(write.stream(), write.name()));
             addOptions(words, write);
         }
-        if (ifExists) {
+        if (sendsIfExists) {
             words.add(
                     "IF_EXISTS"); // an older server rejects this as a stream without an event name
         }
@@ -237,6 +267,7 @@ public final class AppendRequest {
     public List<byte[]> queued() {
         List<byte[]> queued = new ArrayList<>(encoded(checks));
         queued.addAll(commands());
+        queued.addAll(deadlines.values());
         return queued;
     }
 
@@ -246,24 +277,30 @@ public final class AppendRequest {
         commands.writeBytes(RespConnection.encode(List.of("MULTI")));
         encoded(conditions).forEach(commands::writeBytes);
         appends.forEach(commands::writeBytes);
+        deadlines.values().forEach(commands::writeBytes);
+        int deadlineCount = deadlines.size();
         commands.writeBytes(RespConnection.encode(List.of("EXEC")));
         return new RemoteCall<>(
                 commands.toByteArray(),
                 key.hash(),
-                conditions.size() + appends.size() + 1,
-                in -> readAll(in, appends.size()));
+                conditions.size() + appends.size() + deadlineCount + 1,
+                in -> readAll(in, appends.size(), deadlineCount));
     }
 
-    /** Reads the reply to {@code EXEC}, whose last elements are the replies to the appends. */
-    private Result readAll(RespReader in, int appends) throws IOException {
-        for (long left = in.number(); left > appends; left--) {
+    /** Reads the reply to {@code EXEC}, which answers preconditions, appends and deadlines. */
+    private Result readAll(RespReader in, int appends, int deadlineCount) throws IOException {
+        for (long left = in.number(); left > appends + deadlineCount; left--) {
             in.skip();
         }
         List<Long> versions = new ArrayList<>(writes.size());
         for (int left = appends; left > 1; left--) {
             var unused = read(in, versions);
         }
-        return read(in, versions);
+        Result result = read(in, versions);
+        for (int left = deadlineCount; left > 0; left--) {
+            in.skip();
+        }
+        return result;
     }
 
     private static void addOption(List<Object> words, String option, byte[] value) {

@@ -1,0 +1,35 @@
+package io.sierra.client.test;
+
+import io.sierra.client.test.MemoryStore.CommandException;
+import io.sierra.client.test.MemoryStore.NewEvent;
+import io.sierra.protocol.id.PartitionKey;
+import io.sierra.protocol.id.StreamId;
+import java.time.Duration;
+import java.time.Instant;
+
+/** A deadline in the in-memory store. */
+record MemoryDeadline(PartitionKey key, NewEvent event, long dueMillis) {
+    private static final int MAX_STREAM_BYTES = 245;
+    private static final Duration MAX_DELAY = Duration.ofDays(3653);
+
+    /** Parses {@code ELATER} in the form that the client sends. */
+    static MemoryDeadline of(ArgumentParser words, long nowMillis) throws CommandException {
+        String time = words.next("time");
+        Duration delay =
+                time.startsWith("+P")
+                        ? Duration.parse(time)
+                        : Duration.between(Instant.ofEpochMilli(nowMillis), Instant.parse(time));
+        ParsedAppendCommand append = ParsedAppendCommand.of("EAPPEND", words);
+        NewEvent event = append.events().get(0);
+        if (delay.compareTo(MAX_DELAY) > 0) {
+            throw new CommandException("INVALIDARG a deadline must be at most ten years ahead");
+        }
+        if (event.stream().startsWith("$")
+                || StreamId.of(event.stream()).lengthBytes() > MAX_STREAM_BYTES) {
+            throw new CommandException(
+                    "INVALIDARG the id of a stream with a deadline must have at most %d bytes and not start with $"
+                            .formatted(MAX_STREAM_BYTES));
+        }
+        return new MemoryDeadline(append.key(), event, nowMillis + delay.toMillis());
+    }
+}

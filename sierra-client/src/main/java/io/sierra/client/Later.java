@@ -1,0 +1,25 @@
+package io.sierra.client;
+
+import java.time.Duration;
+import java.time.Instant;
+
+/**
+ * A deadline: an event that the server appends to a stream at a later time, unless the stream gets
+ * another event first. Create one with {@link #in} or {@link #at}.
+ *
+ * @param time the due time as {@code ELATER} takes it
+ */
+public record Later<E>(String time, E event) {
+    /** Creates a deadline that is due {@code delay} after it is stored, by the server's clock. */
+    public static <E> Later<E> in(Duration delay, E event) {
+        if (delay.isNegative()) {
+            throw new IllegalArgumentException("delay must not be negative, but got " + delay);
+        }
+        return new Later<>("+" + delay, event);
+    }
+
+    /** Creates a deadline that is due at a given time, or at once if that time has passed. */
+    public static <E> Later<E> at(Instant time, E event) {
+        return new Later<>(time.toString(), event);
+    }
+}
