@@ -21,11 +21,15 @@ def as_dict(reply: Any) -> dict[str, Any]:
     return reply if isinstance(reply, dict) else dict(zip(reply[::2], reply[1::2], strict=True))
 
 
+FIELDS = ("stream_version", "event_id", "event_name", "payload")
+
+
 def read_stream(stream: str) -> Iterator[dict[str, Any]]:
     start = 0
     while True:
-        page = as_dict(client.execute_command("ESCAN", stream, start, "+"))
-        for event in map(as_dict, page["events"]):
+        page = as_dict(client.execute_command("ESCAN", stream, start, "+", "FIELDS", len(FIELDS), *FIELDS))
+        for values in page["events"]:
+            event = dict(zip(FIELDS, values, strict=True))
             yield event
             start = event["stream_version"] + 1
         if not page["has_more"]:

@@ -1,12 +1,11 @@
 package io.sierra.client;
 
 import io.sierra.client.internal.aggregate.EventCursor;
-import io.sierra.client.internal.connection.RemoteCall;
 import io.sierra.client.internal.connection.RetryingDispatcher;
 import io.sierra.client.internal.history.Checkpoint;
 import io.sierra.client.internal.request.EventLookup;
+import io.sierra.client.internal.request.ScanFields;
 import io.sierra.client.internal.request.ScanTarget;
-import io.sierra.client.resp.RespConnection;
 import io.sierra.client.resp.RespReader;
 import io.sierra.client.resp.RespValue;
 import io.sierra.client.resp.StoredEvent;
@@ -236,8 +235,7 @@ public final class EventQuery<E> implements Iterable<Recorded<E>> {
             words.addAll(List.of("NAMES", names.size()));
             words.addAll(names);
         }
-        return dispatcher.start(
-                new RemoteCall<>(RespConnection.encode(words), RemoteCall.READ, this::readPage));
+        return dispatcher.startScan(words, ScanFields.OPTION, this::readPage);
     }
 
     /** Converts to epoch milliseconds, clamped to the range from 0 to {@code Long.MAX_VALUE}. */
@@ -262,7 +260,7 @@ public final class EventQuery<E> implements Iterable<Recorded<E>> {
                 case "has_more" -> hasMore = in.read().equals(new RespValue.Bool(true));
                 case "events" -> {
                     for (long remaining = in.number(); remaining > 0; remaining--) {
-                        StoredEvent event = StoredEvent.read(in);
+                        StoredEvent event = ScanFields.read(in);
                         last = range.numberOf(event);
                         lastId = event.id();
                         count++;

@@ -2,7 +2,11 @@ package io.sierra.client.test;
 
 import io.sierra.protocol.id.PartitionKey;
 import java.util.Arrays;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
 import java.util.UUID;
+import java.util.function.BiConsumer;
 import org.jspecify.annotations.Nullable;
 
 /** An event in the in-memory store. {@code formerName} is null unless the event is erased. */
@@ -19,6 +23,25 @@ record MemoryEvent(
         byte[] metadata,
         byte[] payload,
         @Nullable String formerName) {
+    /** Writes the value of each field that the option {@code FIELDS} can select. */
+    static final Map<String, BiConsumer<MemoryEvent, RespWriter>> FIELDS =
+            Map.ofEntries(
+                    Map.entry("event_id", (event, out) -> out.simple(event.id)),
+                    Map.entry("partition_key", (event, out) -> out.simple(event.key)),
+                    Map.entry("partition_id", (event, out) -> out.number(event.partition)),
+                    Map.entry("transaction_id", (event, out) -> out.simple(event.transaction)),
+                    Map.entry("partition_sequence", (event, out) -> out.number(event.sequence)),
+                    Map.entry("stream_version", (event, out) -> out.number(event.version)),
+                    Map.entry("timestamp", (event, out) -> out.number(event.timestampMillis)),
+                    Map.entry("stream_id", (event, out) -> out.bulk(event.stream)),
+                    Map.entry("event_name", (event, out) -> out.bulk(event.name)),
+                    Map.entry(
+                            "metadata",
+                            (event, out) -> event.writeUnlessErased(event.metadata, out)),
+                    Map.entry(
+                            "payload", (event, out) -> event.writeUnlessErased(event.payload, out)),
+                    Map.entry("erased", MemoryEvent::writeFormerName));
+
     private static final byte[] NOTHING = {};
 
     /** Returns a copy without payload and metadata. */
@@ -79,6 +102,28 @@ record MemoryEvent(
         }
         if (formerName != null) {
             out.simple("erased").bulk(formerName);
+        }
+    }
+
+    /** Writes the event as an array of the given {@link #FIELDS}. */
+    void writeFields(RespWriter out, List<String> fields) {
+        out.array(fields.size());
+        fields.forEach(field -> Objects.requireNonNull(FIELDS.get(field)).accept(this, out));
+    }
+
+    private void writeUnlessErased(byte[] data, RespWriter out) {
+        if (formerName == null) {
+            out.bulk(data);
+        } else {
+            out.nothing();
+        }
+    }
+
+    private void writeFormerName(RespWriter out) {
+        if (formerName == null) {
+            out.nothing();
+        } else {
+            out.bulk(formerName);
         }
     }
 

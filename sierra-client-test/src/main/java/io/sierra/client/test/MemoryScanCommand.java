@@ -4,6 +4,7 @@ import io.sierra.client.test.MemoryStore.CommandException;
 import io.sierra.protocol.id.PartitionKey;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Locale;
 import org.jspecify.annotations.Nullable;
 
 /** Parses and executes an {@code ESCAN} or {@code EPSCAN}, in either direction. */
@@ -24,6 +25,7 @@ final class MemoryScanCommand {
     private long toMillis = Long.MAX_VALUE;
     private List<String> names = List.of();
     private int previewBytes = -1;
+    private List<String> fields = List.of();
     private boolean isSelective;
 
     MemoryScanCommand(ArgumentParser words, boolean ofStream) throws CommandException {
@@ -53,6 +55,9 @@ final class MemoryScanCommand {
         if (count == 0 && isSelective) {
             throw new CommandException("INVALIDARG number 0 must not be less than 1");
         }
+        if (previewBytes >= 0 && !fields.isEmpty()) {
+            throw new CommandException("INVALIDARG FIELDS cannot be combined with PREVIEW");
+        }
         first = isBackwards ? end : start;
         last = isBackwards ? start : end;
     }
@@ -69,6 +74,8 @@ final class MemoryScanCommand {
             count = words.number("number after COUNT");
         } else if (ofStream && words.skipIf("PARTITION_KEY")) {
             key = words.key();
+        } else if (words.skipIf("FIELDS")) {
+            fields = readFields(words);
         } else if (words.skipIf("PREVIEW")) {
             previewBytes =
                     (int)
@@ -89,6 +96,20 @@ final class MemoryScanCommand {
         }
     }
 
+    private static List<String> readFields(ArgumentParser words) throws CommandException {
+        long wanted = words.number("number of fields after FIELDS");
+        List<String> selected = new ArrayList<>();
+        do {
+            String field = words.next("field after FIELDS").toLowerCase(Locale.ROOT);
+            if (wanted == 0 || !MemoryEvent.FIELDS.containsKey(field) || selected.contains(field)) {
+                throw new CommandException(
+                        "INVALIDARG FIELDS needs one or more distinct fields of an event");
+            }
+            selected.add(field);
+        } while (selected.size() < wanted);
+        return selected;
+    }
+
     /** Returns the value of the {@code PARTITION_KEY} option, or null. */
     @Nullable PartitionKey key() {
         return key;
@@ -100,7 +121,11 @@ final class MemoryScanCommand {
         long next = read(events, page);
         out.map(isSelective ? 3 : 2).simple("has_more").bool(next != NO_MORE);
         out.simple("events").array(page.size());
-        page.forEach(event -> event.writeTo(out, previewBytes));
+        if (fields.isEmpty()) {
+            page.forEach(event -> event.writeTo(out, previewBytes));
+        } else {
+            page.forEach(event -> event.writeFields(out, fields));
+        }
         if (isSelective) {
             out.simple("next");
             if (next == NO_MORE) {

@@ -88,6 +88,34 @@ class ClientConnectionsTest {
     }
 
     @Test
+    void reads_selectFields_unlessTheConnectedNodeRejectsThem() {
+        try (SierraClient client = builder().timeout(TIMEOUT).connect()) {
+            TypedEvents<OrderFixture.Event> orders = client.store(OrderFixture.TYPES);
+            orders.append("s", ExpectedVersion.any(), PLACED);
+            List<Recorded<OrderFixture.Event>> selected = orders.read("s").stream().toList();
+            assertThat(selected).hasSize(1);
+
+            // A rejection for another reason does not turn the option off.
+            assertThatThrownBy(() -> orders.readPartition(60_000).stream().toList())
+                    .isInstanceOf(RefusedException.class);
+            assertThat(orders.read("s")).hasSize(1);
+            assertThat(proxy.requestsWithFields).hasValue(3);
+
+            proxy.hidesFields = true;
+            assertThat(orders.read("s").listAsync().join()).isEqualTo(selected);
+            assertThat(orders.read("s")).containsExactlyElementsOf(selected);
+            assertThat(proxy.requestsWithFields).hasValue(4);
+
+            proxy.hidesFields = false;
+            proxy.cut();
+            assertThat(orders.read("s")).hasSize(1); // may be sent before the cut is noticed
+            proxy.requestsWithFields.set(0);
+            assertThat(orders.read("s")).containsExactlyElementsOf(selected);
+            assertThat(proxy.requestsWithFields).hasValue(1);
+        }
+    }
+
+    @Test
     void silentConnections_areReplacedWellBeforeTimeout() {
         try (SierraClient client = builder().timeout(TIMEOUT).connect()) {
             TypedEvents<OrderFixture.Event> orders = client.store(OrderFixture.TYPES);

@@ -33,6 +33,11 @@ final class FaultyProxy implements AutoCloseable {
     /** If true, {@code EFEED} is renamed, so that the server appears not to have it. */
     volatile boolean hidesFeed;
 
+    /** Like {@link #hidesFeed}, for the option {@code FIELDS}. */
+    volatile boolean hidesFields;
+
+    final AtomicInteger requestsWithFields = new AtomicInteger();
+
     FaultyProxy(InetSocketAddress server) throws IOException {
         this.server = server;
         Thread.ofVirtual().start(this::accept);
@@ -82,6 +87,13 @@ final class FaultyProxy implements AutoCloseable {
                         hidesFeed ? new String(buffer, 0, length, ISO_8859_1).indexOf("EFEED") : -1;
                 if (feed >= 0) {
                     buffer[feed] = '_';
+                }
+                int fields = new String(buffer, 0, length, ISO_8859_1).indexOf("\nFIELDS\r");
+                if (fields >= 0) {
+                    requestsWithFields.incrementAndGet();
+                    if (hidesFields) {
+                        buffer[fields + 1] = '_';
+                    }
                 }
                 if (!silent.contains(from)) {
                     out.write(buffer, 0, length);

@@ -30,6 +30,9 @@ final class NodeSession {
     /** Completes with the reason for closing, which closes all connections. */
     private final CompletableFuture<IOException> end = new CompletableFuture<>();
 
+    /** Completes when the node proves to be of a release without the option {@code FIELDS}. */
+    final CompletableFuture<Void> lacksFields = new CompletableFuture<>();
+
     private final List<PipelinedConnection> pipelines = new CopyOnWriteArrayList<>();
 
     // Guarded by this. Callers choose a connection on their own threads, which saves a hand-over.

@@ -1,5 +1,6 @@
 package io.sierra.client.internal.connection;
 
+import io.sierra.client.RefusedException;
 import io.sierra.client.SierraException;
 import io.sierra.client.internal.Published;
 import io.sierra.client.internal.connection.NodeConnector.LoginRejectedException;
@@ -9,6 +10,7 @@ import io.sierra.client.resp.RespReader;
 import io.sierra.client.resp.RespValue;
 import java.io.IOException;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
@@ -228,6 +230,40 @@ public final class RetryingDispatcher implements AutoCloseable {
     public <T> CompletableFuture<T> start(RemoteCall<T> call) {
         send(call);
         return call.result;
+    }
+
+    /**
+     * Starts a scan with the option {@code FIELDS}, and repeats it without the option if the node
+     * rejects it. The session remembers that, so a node is asked again only after a reconnection.
+     *
+     * @param decoder must accept the reply to either form
+     */
+    public <T> CompletableFuture<T> startScan(
+            List<Object> scan, List<Object> fields, RemoteCall.Decoder<T> decoder) {
+        NodeSession session = route.current();
+        if (session.lacksFields.isDone()) {
+            return startRead(scan, decoder);
+        }
+        List<Object> withFields = new ArrayList<>(scan);
+        withFields.addAll(fields);
+        return startRead(withFields, decoder)
+                .exceptionallyCompose(failure -> {
+                    if (!(failure instanceof RefusedException refused
+                            && refused.code().equals("INVALIDARG"))) {
+                        return CompletableFuture.failedFuture(failure);
+                    }
+                    RemoteCall<T> plain =
+                            new RemoteCall<>(RespConnection.encode(scan), RemoteCall.READ, decoder);
+                    send(plain, /* bufferWaitNanos= */ 0); // on an I/O thread, which must not wait
+                    return plain.result.thenApply(page -> {
+                        session.lacksFields.complete(null); // no other argument was at fault
+                        return page;
+                    });
+                });
+    }
+
+    private <T> CompletableFuture<T> startRead(List<Object> words, RemoteCall.Decoder<T> decoder) {
+        return start(new RemoteCall<>(RespConnection.encode(words), RemoteCall.READ, decoder));
     }
 
     /** Sends a call and waits for its reply. */
