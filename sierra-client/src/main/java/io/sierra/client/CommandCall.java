@@ -1,5 +1,7 @@
 package io.sierra.client;
 
+import io.sierra.client.internal.Utf8;
+import io.sierra.client.internal.codec.MetadataJsonCodec;
 import io.sierra.client.internal.codec.ValueDigest;
 import io.sierra.client.internal.request.AppendRequest;
 import io.sierra.client.internal.request.EventIds;
@@ -15,9 +17,6 @@ import org.jspecify.annotations.Nullable;
 
 /** A request to execute a command, which finds an earlier execution with the same id. */
 final class CommandCall<C> {
-    /** The metadata key whose value tells a retry from another command with the same id. */
-    private static final String DIGEST = "command_digest";
-
     private static final int DIGEST_BYTES = 4;
 
     final String stream;
@@ -44,7 +43,11 @@ final class CommandCall<C> {
         this.stream = stream;
         this.command = command;
         this.id = id;
-        this.metadata = id == null ? metadata : metadata.with(DIGEST, digestOf(id.id(), command));
+        this.metadata =
+                id == null
+                        ? metadata
+                        : metadata.with(
+                                MetadataJsonCodec.COMMAND_DIGEST, digestOf(id.id(), command));
     }
 
     /** The id is not stored, so as a salt it keeps readers from guessing the command's fields. */
@@ -86,7 +89,8 @@ final class CommandCall<C> {
                 first.version(),
                 first.sequence(),
                 new Appended(stream, version, first.partition(), sequence, ids),
-                Metadata.ofStored(first.metadata()).entries().get(DIGEST));
+                MetadataJsonCodec.read(Utf8.of(first.metadata()))
+                        .get(MetadataJsonCodec.COMMAND_DIGEST));
     }
 
     /**
@@ -97,7 +101,9 @@ final class CommandCall<C> {
      */
     <S, E> void requireRepeats(
             Earlier<E> earlier, Decider<C, S, E> decider, EventTypes<E> types, Supplier<S> before) {
-        if (earlier.digest() == null || earlier.digest().equals(metadata.entries().get(DIGEST))) {
+        if (earlier.digest() == null
+                || earlier.digest()
+                        .equals(metadata.entries().get(MetadataJsonCodec.COMMAND_DIGEST))) {
             return;
         }
         S state = before.get();

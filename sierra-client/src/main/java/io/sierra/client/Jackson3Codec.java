@@ -72,7 +72,7 @@ public final class Jackson3Codec implements Codec {
         try {
             builder = mapper.rebuild();
         } catch (UnsupportedOperationException e) {
-            return mapper; // a subclass that cannot be copied; an append checks for lost zones
+            return mapper; // a subclass that cannot be copied; an append warns of lost zones
         }
         builder.enable(DateTimeFeature.WRITE_DATES_WITH_ZONE_ID)
                 .disable(

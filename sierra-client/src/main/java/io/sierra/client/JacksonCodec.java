@@ -71,7 +71,7 @@ public final class JacksonCodec implements Codec {
         try {
             copy = mapper.copy();
         } catch (IllegalStateException e) {
-            return mapper; // a subclass that cannot be copied; an append checks for lost zones
+            return mapper; // a subclass that cannot be copied; an append warns of lost zones
         }
         JsonFormat.Value text = JsonFormat.Value.forShape(JsonFormat.Shape.STRING);
         for (Class<?> type : List.of(ZonedDateTime.class, OffsetDateTime.class)) {

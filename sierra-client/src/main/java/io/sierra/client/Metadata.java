@@ -32,7 +32,13 @@ public final class Metadata {
     }
 
     private Metadata(byte[] stored) {
-        this.source = () -> Collections.unmodifiableMap(MetadataJsonCodec.read(Utf8.of(stored)));
+        this.source =
+                () -> {
+                    Map<String, String> read =
+                            new LinkedHashMap<>(MetadataJsonCodec.read(Utf8.of(stored)));
+                    read.remove(MetadataJsonCodec.COMMAND_DIGEST); // not written by the application
+                    return Collections.unmodifiableMap(read);
+                };
     }
 
     /** Wraps stored metadata, which is parsed lazily because few handlers read it. */

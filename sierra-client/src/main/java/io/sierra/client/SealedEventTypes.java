@@ -6,8 +6,6 @@ import io.sierra.client.internal.codec.MetadataJsonCodec;
 import io.sierra.client.internal.codec.ValueComparator;
 import io.sierra.client.resp.StoredEvent;
 import java.lang.System.Logger.Level;
-import java.time.OffsetDateTime;
-import java.time.ZonedDateTime;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.HashMap;
@@ -191,27 +189,14 @@ final class SealedEventTypes<E> extends EventTypes<E> {
         }
     }
 
-    /** Rejects a lost time zone. Only logs other changes, which a mapper may make on purpose. */
+    /** Only logs a changed value, because a mapper may change it on purpose, for example to UTC. */
     private void checkValues(Object event, Object read) {
-        String zoned = ValueComparator.difference(event, read, SealedEventTypes::losesZone);
-        if (zoned != null) {
-            throw new IllegalArgumentException("serialization loses the time zone of " + zoned);
-        }
         if (!reportedClasses.contains(event.getClass())) {
             String changed = ValueComparator.difference(event, read);
             if (changed != null && reportedClasses.add(event.getClass())) {
                 LOG.log(Level.WARNING, "{0} does not read back as it was written", changed);
             }
         }
-    }
-
-    private static boolean losesZone(@Nullable Object value, @Nullable Object read) {
-        if (value instanceof ZonedDateTime time && read instanceof ZonedDateTime copy) {
-            return !time.getZone().normalized().equals(copy.getZone().normalized());
-        }
-        return value instanceof OffsetDateTime time
-                && read instanceof OffsetDateTime copy
-                && !time.getOffset().equals(copy.getOffset());
     }
 
     private void requireNoLostField(byte[] payload, byte[] afterReading) {

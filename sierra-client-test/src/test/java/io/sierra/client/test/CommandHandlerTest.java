@@ -12,6 +12,7 @@ import io.sierra.client.EventTypes;
 import io.sierra.client.IdConflictException;
 import io.sierra.client.Jackson3Codec;
 import io.sierra.client.Metadata;
+import io.sierra.client.Recorded;
 import io.sierra.client.SierraClient;
 import io.sierra.client.Subscription;
 import io.sierra.client.TypedEvents;
@@ -261,6 +262,14 @@ class CommandHandlerTest {
         assertThat(handler.handle(GUEST, 1, ID, Metadata.NONE).repeated())
                 .as("events of an older client have no digest")
                 .isTrue();
+    }
+
+    @Test
+    void metadataOfACommand_readsBackAsItWasWritten() {
+        Metadata written = Metadata.correlation("checkout");
+        events.handler(sum).handle(BILL, 1, ID, written);
+
+        assertThat(events.read(BILL).stream().map(Recorded::metadata)).containsExactly(written);
     }
 
     @Test

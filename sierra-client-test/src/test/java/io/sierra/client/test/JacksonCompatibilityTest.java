@@ -190,7 +190,7 @@ class JacksonCompatibilityTest {
     record Formatted(@JsonFormat(pattern = "yyyy-MM-dd'T'HH:mmXXX") ZonedDateTime arrival) {}
 
     @Test
-    void zonesAndSetOrder_surviveEveryMapper_orTheEventIsRejected() {
+    void zonesAndSetOrder_surviveEveryMapper_unlessAFormatDropsThem() {
         ZonedDateTime arrival = ZonedDateTime.parse("2027-03-27T11:00+01:00[Europe/Berlin]");
         Booked booked =
                 new Booked(
@@ -208,11 +208,9 @@ class JacksonCompatibilityTest {
             assertThat(codec.decode(old, Booked.class).arrival().toInstant())
                     .isEqualTo(arrival.toInstant());
         }
-        assertThatIllegalArgumentException()
-                .isThrownBy(() ->
-                        EventTypes.of(Formatted.class, JACKSON_3)
-                                .storedAndRead(new Formatted(arrival)))
-                .withMessageEndingWith("loses the time zone of Formatted.arrival");
+        Formatted formatted =
+                EventTypes.of(Formatted.class, JACKSON_3).storedAndRead(new Formatted(arrival));
+        assertThat(formatted.arrival().toOffsetDateTime()).isEqualTo(arrival.toOffsetDateTime());
     }
 
     private static Line read(Codec codec, String json) {

@@ -8,6 +8,9 @@ public final class MetadataJsonCodec {
     /** Metadata key for the schema version of an event or snapshot. */
     public static final String EVENT_VERSION = "event_version";
 
+    /** The key whose value tells a retry from another command with the same id. */
+    public static final String COMMAND_DIGEST = "command_digest";
+
     private static final int HEX_DIGITS = 4;
 
     private final String text;

@@ -14,7 +14,6 @@ import java.util.Map;
 import java.util.Set;
 import java.util.SortedMap;
 import java.util.SortedSet;
-import java.util.function.BiPredicate;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -22,24 +21,16 @@ import org.jspecify.annotations.Nullable;
  * classes are not used, because they may be missing or compare only an id.
  */
 public final class ValueComparator {
-    private final BiPredicate<@Nullable Object, @Nullable Object> isRelevant;
+    /** The path of a difference in the compared value itself. */
+    private static final String HERE = "";
+
     private final IdentityHashMap<Object, Object> compared = new IdentityHashMap<>();
 
-    private ValueComparator(BiPredicate<@Nullable Object, @Nullable Object> isRelevant) {
-        this.isRelevant = isRelevant;
-    }
+    private ValueComparator() {}
 
     /** Returns the path of a field that differs, such as {@code Room.taken}, or null. */
     public static @Nullable String difference(Object original, @Nullable Object copy) {
-        return difference(original, copy, (value, copied) -> true);
-    }
-
-    /** Like {@link #difference(Object, Object)}, but only for pairs of values that are relevant. */
-    public static @Nullable String difference(
-            Object original,
-            @Nullable Object copy,
-            BiPredicate<@Nullable Object, @Nullable Object> isRelevant) {
-        String path = new ValueComparator(isRelevant).compare(original, copy);
+        String path = new ValueComparator().compare(original, copy);
         return path == null ? null : original.getClass().getSimpleName() + path;
     }
 
@@ -47,33 +38,25 @@ public final class ValueComparator {
     @SuppressWarnings("ReferenceEquality") // detects cycles
     private @Nullable String compare(@Nullable Object value, @Nullable Object copy) {
         if (value == null || copy == null) {
-            return value == null && copy == null ? null : differs(value, copy);
+            return value == null && copy == null ? null : HERE;
         }
         boolean isSameClass = value.getClass() == copy.getClass();
         Collection<?> elements = ObjectParts.elementsOf(value);
         if (elements == null && ObjectParts.layoutOf(value.getClass()).isOpaque()) {
-            return value.equals(copy) || (isSameClass && hasSameText(value, copy))
-                    ? null
-                    : differs(value, copy);
+            return value.equals(copy) || (isSameClass && hasSameText(value, copy)) ? null : HERE;
         }
         Object earlierCopy = value instanceof Map.Entry ? null : compared.put(value, copy);
         if (earlierCopy == copy) {
             return null;
         } else if (earlierCopy != null && elements == null && isAssignable(value)) {
-            return differs(value, copy); // a change would no longer show through both references
+            return HERE; // a change would no longer show through both references
         } else if (elements == null) {
-            return isSameClass
-                    ? compareFields(value, copy, /* withTransient= */ true)
-                    : differs(value, copy);
+            return isSameClass ? compareFields(value, copy, /* withTransient= */ true) : HERE;
         }
         String path = compareElements(value, elements, copy);
         return path == null && isSameClass
                 ? compareFields(value, copy, /* withTransient= */ false)
                 : path;
-    }
-
-    private @Nullable String differs(@Nullable Object value, @Nullable Object copy) {
-        return isRelevant.test(value, copy) ? "" : null;
     }
 
     private static boolean isAssignable(Object value) {
@@ -105,7 +88,7 @@ public final class ValueComparator {
                 || copies.size() != elements.size()
                 || (value instanceof Set) != (copy instanceof Set)
                 || (value instanceof Map) != (copy instanceof Map)) {
-            return differs(value, copy);
+            return HERE;
         }
         if (value instanceof Set || value instanceof Map) {
             List<?> sorted = byDigest(elements);
@@ -114,7 +97,7 @@ public final class ValueComparator {
                     orderOf(value) == null
                             || (orderOf(value) == orderOf(copy)
                                     && digests(elements).equals(digests(copies)));
-            return path != null || keepsOrder ? path : differs(value, copy);
+            return path != null || keepsOrder ? path : HERE;
         }
         return comparePairs(elements, copies);
     }
