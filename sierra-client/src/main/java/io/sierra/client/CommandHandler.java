@@ -347,6 +347,7 @@ public final class CommandHandler<C, S, E> {
         List<E> decided = decision.events();
         IdConflictException conflict = null;
         long epoch = dispatcher.connectionEpoch();
+        var unused = verifiedState(stream); // the client may have reconnected during the decision
         try {
             Appended appended = store(call, known, decision);
             long version = appended.lastVersion();
@@ -546,7 +547,7 @@ public final class CommandHandler<C, S, E> {
             states.merge(
                     stream,
                     new CachedState<>(known.at(known.version(), known.checkpoint()), epoch),
-                    (old, now) -> old.known().version() > now.known().version() ? old : now);
+                    this::newer);
         }
         if (snapshots != null && !known.isEmpty()) {
             snapshots.store(
@@ -555,6 +556,21 @@ public final class CommandHandler<C, S, E> {
                     known.version(),
                     () -> rebuild(stream, start(stream), /* version= */ -1, known.version()));
         }
+    }
+
+    /**
+     * A call during which the client reconnected may have mixed two histories, so it keeps the old
+     * anchor.
+     */
+    private CachedState<S> newer(CachedState<S> old, CachedState<S> now) {
+        VersionedState<S> known = now.known();
+        if (old.known().version() > known.version()) {
+            return old;
+        }
+        return now.epoch() == dispatcher.connectionEpoch()
+                ? now
+                : new CachedState<>(
+                        known.at(known.version(), old.known().checkpoint()), now.epoch());
     }
 
     /**

@@ -1,13 +1,18 @@
 package io.sierra.client.test;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatNoException;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.junit.jupiter.api.Assertions.assertTimeoutPreemptively;
 
 import io.sierra.client.Appended;
+import io.sierra.client.Codec;
 import io.sierra.client.CommandId;
+import io.sierra.client.Decider;
 import io.sierra.client.DivergedException;
+import io.sierra.client.EventName;
 import io.sierra.client.EventTypes;
+import io.sierra.client.Jackson3Codec;
 import io.sierra.client.Positions;
 import io.sierra.client.Processor;
 import io.sierra.client.RawEvent;
@@ -40,6 +45,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Tests that consumers stop when the store's history is replaced, and only then. */
 @ScaledTest
@@ -57,6 +63,9 @@ class DivergenceTest {
     private final TypedEvents<OrderFixture.Event> orders = client.store(OrderFixture.TYPES);
     private final Processor<OrderFixture.Event> totals = orders.processor("totals", 1);
     private final AtomicInteger handled = new AtomicInteger();
+
+    @EventName(value = "OrderPlaced", version = 2)
+    record Noted() {}
 
     DivergenceTest() throws IOException {}
 
@@ -291,6 +300,49 @@ class DivergenceTest {
         assertThatThrownBy(() -> reader.state(STREAM)).isInstanceOf(DivergedException.class);
         assertThat(orders.read(STREAM)).hasSize(2);
         assertThat(client.divergence()).isPresent();
+    }
+
+    /** A command encodes its event twice: before and after the last check of the cached state. */
+    @ParameterizedTest
+    @ValueSource(ints = {1, 2})
+    void commandHandler_noticesARestoreDuringACommand(int encodingsBeforeRestore) {
+        Appended backup = place(1);
+        place(1);
+        AtomicInteger left = new AtomicInteger();
+        Codec json = new Jackson3Codec();
+        Codec restoring =
+                new Codec() {
+                    @Override
+                    public byte[] encode(Object value) {
+                        if (left.decrementAndGet() == 0) {
+                            assertThatNoException().isThrownBy(() -> restore(backup, 1));
+                        }
+                        return json.encode(value);
+                    }
+
+                    @Override
+                    public <T> T decode(byte[] bytes, Class<T> type) {
+                        return type.cast(new Noted());
+                    }
+                };
+        EventTypes<Noted> types = EventTypes.of(Noted.class, restoring).unchanged("OrderPlaced", 1);
+        var _ = types.storedAndRead(new Noted()); // the first event of a class is encoded once more
+        var handler =
+                client.store(types)
+                        .handler(
+                                Decider.<String, Integer, Noted>of(
+                                        0,
+                                        (_, _) -> List.of(new Noted()),
+                                        (count, _) -> count + 1));
+        left.set(encodingsBeforeRestore);
+
+        assertThatThrownBy(
+                        () -> {
+                            handler.handle(STREAM, "note");
+                            var _ = handler.state(STREAM);
+                        })
+                .isInstanceOf(DivergedException.class);
+        assertThat(client.store(EventTypes.raw()).read(STREAM)).hasSize(1 + encodingsBeforeRestore);
     }
 
     @Test
