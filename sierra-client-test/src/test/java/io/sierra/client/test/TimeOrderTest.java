@@ -16,6 +16,7 @@ import io.sierra.client.SierraClient;
 import io.sierra.client.Subscription;
 import io.sierra.client.TypedEvents;
 import io.sierra.client.resp.RespValue;
+import io.sierra.protocol.id.PartitionKey;
 import io.sierra.protocol.version.ExpectedVersion;
 import io.sierra.server.testing.RealServer;
 import io.sierra.testing.IntegrationTest;
@@ -31,7 +32,10 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Random;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicInteger;
 import javax.sql.DataSource;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
@@ -186,6 +190,55 @@ class TimeOrderTest {
             }
         }
         assertThat(seen()).containsExactlyInAnyOrderElementsOf(streams);
+    }
+
+    @Test
+    void partitionThatIsReopened_keepsItsPlaceInTheOrder() throws Exception {
+        CompletableFuture<Boolean> isReopened = new CompletableFuture<>();
+        AtomicBoolean isSlow = new AtomicBoolean();
+        AtomicInteger lookups = new AtomicInteger();
+        MemoryStore store =
+                new MemoryStore() {
+                    @Override
+                    MemoryLog log(String stream, PartitionKey key) {
+                        if (stream.equals("$erased") && isSlow.get()) {
+                            if (lookups.incrementAndGet() == 1) { // outlasts the client's timeout
+                                new CompletableFuture<Boolean>()
+                                        .completeOnTimeout(true, 1200, TimeUnit.MILLISECONDS)
+                                        .join();
+                            } else {
+                                isReopened.complete(true);
+                            }
+                        }
+                        return super.log(stream, key);
+                    }
+                };
+        try (MemoryServer server = new MemoryServer(store)) {
+            connect(server.address());
+            CompletableFuture<Boolean> isBusy = new CompletableFuture<>();
+            try (Subscription running =
+                    ordered()
+                            .failOnExpiredEvents()
+                            .intoSql(
+                                    database,
+                                    (transaction, events) -> {
+                                        isBusy.complete(true);
+                                        var _ = isReopened.get(30, TimeUnit.SECONDS);
+                                        insert(transaction, events);
+                                    })) {
+                place(1);
+                isBusy.join();
+                place(3);
+                isSlow.set(true);
+                client.store(EventTypes.raw())
+                        .append(
+                                "order-1",
+                                ExpectedVersion.any(),
+                                new RawEvent("Other", new byte[0]));
+                awaitAll(running);
+            }
+        }
+        assertThat(seen()).isEqualTo(streams);
     }
 
     @Test

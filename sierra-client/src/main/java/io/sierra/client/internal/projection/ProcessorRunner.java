@@ -378,6 +378,10 @@ public final class ProcessorRunner extends SubscriptionTask {
             return view.runner() == null
                     || partitions.values().stream().anyMatch(PartitionQueue::needsResubscribe);
         }
+        if (worker.isInTimeOrder()) { // or queued events would overtake those that are read again
+            lost.addAll(partitions.keySet());
+            added.addAll(own);
+        }
         unsubscribe();
         release(lost, HANDOVER_MILLIS, /* saves= */ true);
         if (!added.isEmpty()) {
