@@ -280,6 +280,25 @@ class ReplayTest {
     }
 
     @Test
+    void awaitPast_isFalse_ifAnyStreamOfATransactionIsParked() {
+        Subscription running =
+                processor.intoSql(
+                        database,
+                        (_, events) ->
+                                assertThat(events)
+                                        .noneMatch(one -> one.stream().equals("{t}:bad")));
+        Appended both =
+                orders.transaction()
+                        .append("{t}:good", ExpectedVersion.any(), PLACED)
+                        .append("{t}:bad", ExpectedVersion.any(), PLACED)
+                        .append("{t}:good", ExpectedVersion.any(), PAID)
+                        .commit();
+
+        assertThat(running.awaitPast(both, TIMEOUT)).isFalse();
+        assertThat(running.awaitPast(append("{t}:good", PAID), TIMEOUT)).isTrue();
+    }
+
+    @Test
     void awaitPast_ofStreamSubscription_isTrueForDeletedEvent() {
         Appended deleted = append("cart-1", PLACED);
         client.trimAll("cart-1", CommandId.of("delete"));

@@ -1,7 +1,11 @@
 package io.sierra.client.internal.projection;
 
 import io.sierra.client.Appended;
+import io.sierra.client.ParkedEvents;
 import io.sierra.client.internal.history.Checkpoint;
+import java.util.HashSet;
+import java.util.Set;
+import java.util.UUID;
 import org.jspecify.annotations.Nullable;
 
 /** Determines, for one call of {@code awaitPast}, whether any instance has handled an append. */
@@ -45,16 +49,35 @@ final class EventWait {
                 return Result.WAITING;
             }
             selected = -1;
-            if (queue != null && !queue.parked.contains(appended.stream())) {
-                return Result.HANDLED;
+            Result result = Result.HANDLED;
+            for (String stream : possiblyParkedStreams(queue)) {
+                ParkedEvents.Entry first = worker.firstParked(partition, stream).orElse(null);
+                if (first != null && first.sequence() < end) {
+                    if (first.reason() != null) {
+                        return Result.PARKED;
+                    }
+                    result = Result.WAITING; // marked for retry
+                }
             }
-            return worker.firstParked(partition, appended.stream())
-                    .filter(first -> first.sequence() < end)
-                    .map(first -> first.reason() == null ? Result.WAITING : Result.PARKED)
-                    .orElse(Result.HANDLED);
+            return result;
         } catch (Exception e) {
             return Result.WAITING; // the database or the store is unavailable
         }
+    }
+
+    /** An append names only its last stream, so a transaction's other streams are found by id. */
+    private Set<String> possiblyParkedStreams(@Nullable PartitionQueue queue) throws Exception {
+        Set<String> streams = new HashSet<>();
+        if (queue == null || queue.parked.contains(appended.stream())) {
+            streams.add(appended.stream());
+        }
+        if (appended.ids().size() > 1 && (queue == null || !queue.parked.isEmpty())) {
+            Set<UUID> ids = Set.copyOf(appended.ids());
+            worker.parked().stream()
+                    .filter(entry -> ids.contains(entry.id()))
+                    .forEach(entry -> streams.add(entry.stream()));
+        }
+        return streams;
     }
 
     /** Returns the checkpoint on which the latest result is based. */

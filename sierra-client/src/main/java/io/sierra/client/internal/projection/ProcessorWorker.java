@@ -417,6 +417,10 @@ public abstract class ProcessorWorker<E> {
         return store.poll();
     }
 
+    List<ParkedEvents.Entry> parked() throws Exception {
+        return store.transact(CheckpointStore.Operations::parked);
+    }
+
     /** Returns the first parked event of a stream. */
     Optional<ParkedEvents.Entry> firstParked(int partition, String stream) throws Exception {
         return store.transact(changes -> changes.firstOf(partition, stream));
