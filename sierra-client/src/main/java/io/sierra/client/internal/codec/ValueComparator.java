@@ -11,9 +11,11 @@ import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.PriorityQueue;
 import java.util.Set;
 import java.util.SortedMap;
 import java.util.SortedSet;
+import java.util.concurrent.PriorityBlockingQueue;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -64,9 +66,12 @@ public final class ValueComparator {
                 .anyMatch(field -> !Modifier.isFinal(field.getModifiers()));
     }
 
+    /** Compares objects whose equals method may compare only identities. */
     private static boolean hasSameText(Object value, Object copy) {
         String text = ObjectParts.textOf(value);
-        return text != null && text.equals(ObjectParts.textOf(copy));
+        return !ImmutableTypes.isValue(value.getClass())
+                && text != null
+                && text.equals(ObjectParts.textOf(copy));
     }
 
     private @Nullable String compareFields(Object value, Object copy, boolean withTransient) {
@@ -86,8 +91,7 @@ public final class ValueComparator {
         Collection<?> copies = ObjectParts.elementsOf(copy);
         if (copies == null
                 || copies.size() != elements.size()
-                || (value instanceof Set) != (copy instanceof Set)
-                || (value instanceof Map) != (copy instanceof Map)) {
+                || !behaviorOf(value).equals(behaviorOf(copy))) {
             return HERE;
         }
         if (value instanceof Set || value instanceof Map) {
@@ -100,6 +104,41 @@ public final class ValueComparator {
             return path != null || keepsOrder ? path : HERE;
         }
         return comparePairs(elements, copies);
+    }
+
+    /** Returns what, apart from its elements, a container must have in common with its copy. */
+    private static Object behaviorOf(Object container) {
+        Class<?> type = container.getClass();
+        if (container instanceof PriorityQueue<?> queue) {
+            return List.of(type, classOf(queue.comparator()));
+        } else if (container instanceof PriorityBlockingQueue<?> queue) {
+            return List.of(type, classOf(queue.comparator()));
+        } else if (container instanceof LinkedHashMap<?, ?> map && type == LinkedHashMap.class) {
+            return isInAccessOrder(map) ? type : Map.class;
+        } else if (container instanceof LinkedHashMap || container instanceof IdentityHashMap) {
+            return type; // a subclass may evict entries
+        } else if (container instanceof Map) {
+            return Map.class;
+        } else if (container instanceof Set) {
+            return Set.class;
+        }
+        return container instanceof Collection
+                ? Collection.class
+                : container instanceof Map.Entry ? Map.Entry.class : type;
+    }
+
+    @SuppressWarnings("unchecked") // the clone is emptied first
+    private static boolean isInAccessOrder(LinkedHashMap<?, ?> map) {
+        Map<Object, Object> probe = (Map<Object, Object>) map.clone();
+        probe.clear();
+        probe.put(1, 1);
+        probe.put(2, 2);
+        probe.put(1, 1);
+        return probe.keySet().iterator().next().equals(2);
+    }
+
+    private static Class<?> classOf(@Nullable Comparator<?> comparator) {
+        return comparator == null ? Comparable.class : comparator.getClass();
     }
 
     private @Nullable String comparePairs(Collection<?> elements, Collection<?> copies) {
@@ -115,17 +154,14 @@ public final class ValueComparator {
 
     /** Returns a class that stands for the order of a set or map, or null if it has no order. */
     private static @Nullable Class<?> orderOf(Object container) {
-        Comparator<?> comparator;
         if (container instanceof SortedSet<?> set) {
-            comparator = set.comparator();
+            return classOf(set.comparator());
         } else if (container instanceof SortedMap<?, ?> map) {
-            comparator = map.comparator();
-        } else {
-            return container instanceof LinkedHashSet || container instanceof LinkedHashMap
-                    ? List.class
-                    : null;
+            return classOf(map.comparator());
         }
-        return comparator == null ? Comparable.class : comparator.getClass();
+        return container instanceof LinkedHashSet || container instanceof LinkedHashMap
+                ? List.class
+                : null;
     }
 
     private static List<Long> digests(Collection<?> elements) {

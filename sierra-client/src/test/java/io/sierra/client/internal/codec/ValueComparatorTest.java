@@ -2,13 +2,18 @@ package io.sierra.client.internal.codec;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import java.util.ArrayDeque;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.HashMap;
 import java.util.HashSet;
+import java.util.IdentityHashMap;
+import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.PriorityQueue;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.concurrent.TimeUnit;
@@ -53,6 +58,24 @@ class ValueComparatorTest {
                 .isNotNull();
         assertThat(difference(List.of(shared, shared), List.of(new Node(), new Node())))
                 .isNotNull();
+    }
+
+    @Test
+    void containerThatBehavesDifferently_isADifference() {
+        Map<Integer, Integer> recentlyUsed = new LinkedHashMap<>(1, 1, /* accessOrder= */ true);
+
+        assertThat(difference(new PriorityQueue<>(List.of(1)), new ArrayDeque<>(List.of(1))))
+                .isNotNull();
+        assertThat(
+                        difference(
+                                new PriorityQueue<Integer>(Comparator.reverseOrder()),
+                                new PriorityQueue<>()))
+                .isNotNull();
+        assertThat(difference(new PriorityQueue<>(), new PriorityQueue<>())).isNull();
+        assertThat(difference(recentlyUsed, new LinkedHashMap<>())).isNotNull();
+        assertThat(difference(new IdentityHashMap<>(), new LinkedHashMap<>())).isNotNull();
+        assertThat(difference(new int[] {1}, List.of(1))).isNotNull();
+        assertThat(difference(Optional.of(1), List.of(1))).isNotNull();
     }
 
     @Test
