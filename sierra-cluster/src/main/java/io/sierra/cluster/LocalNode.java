@@ -32,6 +32,8 @@ import io.sierra.storage.bucket.EraseStatus;
 import io.sierra.storage.bucket.internal.ArchiveTiming;
 import io.sierra.storage.concurrent.DurationCounts;
 import io.sierra.storage.concurrent.Published;
+import io.sierra.storage.deadline.internal.DeadlineOptions;
+import io.sierra.storage.deadline.internal.DeadlineService;
 import io.sierra.storage.index.IndexStatus;
 import io.sierra.storage.internal.BackPressureCounts;
 import io.sierra.storage.io.Device;
@@ -86,6 +88,7 @@ public final class LocalNode implements Node {
             EventStore store,
             Device device,
             InstantSource clock,
+            DeadlineOptions deadlines,
             long recoveryMillis)
             throws IOException {
         this.options = options;
@@ -110,7 +113,8 @@ public final class LocalNode implements Node {
                         this::connectivity,
                         options.subscriptionThreads());
         store.onDamage(new CorruptionHandler());
-        this.writers = Writers.start(options, store, device, context, subscriptions::onBatch);
+        this.writers =
+                Writers.start(options, store, device, context, subscriptions::onBatch, deadlines);
         for (Bucket bucket : buckets) {
             bucket.onChange(() -> subscriptions.onLoaded(bucket.bucketId()));
         }
@@ -152,11 +156,18 @@ public final class LocalNode implements Node {
     /** Opens the store with a custom clock for the ages of segments and tombstones. */
     public static LocalNode open(NodeOptions options, Device device, InstantSource clock)
             throws IOException {
+        return open(options, device, clock, DeadlineOptions.DEFAULT);
+    }
+
+    /** Opens the store with the given options for deadlines. Not public API. */
+    public static LocalNode open(
+            NodeOptions options, Device device, InstantSource clock, DeadlineOptions deadlines)
+            throws IOException {
         long start = System.nanoTime();
         EventStore store = openStore(options, device, clock);
         long millis = TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - start);
         try {
-            return new LocalNode(options, store, device, clock, millis);
+            return new LocalNode(options, store, device, clock, deadlines, millis);
         } catch (IOException | RuntimeException e) {
             store.close();
             throw e;
@@ -333,6 +344,11 @@ public final class LocalNode implements Node {
         return buckets.get(partitioning().bucketOf(partitionId)).state()
                         instanceof Bucket.Open(BucketStore open)
                 && open.hasTooManyOrders();
+    }
+
+    @Override
+    public @Nullable DeadlineService deadlines() {
+        return writers.deadlines();
     }
 
     @Override

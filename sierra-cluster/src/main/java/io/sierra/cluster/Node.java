@@ -11,6 +11,7 @@ import io.sierra.storage.agent.AppendRequest;
 import io.sierra.storage.archive.ArchiveStatus;
 import io.sierra.storage.bucket.EraseStatus;
 import io.sierra.storage.concurrent.DurationCounts;
+import io.sierra.storage.deadline.internal.DeadlineService;
 import io.sierra.storage.internal.BackPressureCounts;
 import io.sierra.storage.read.EventReader;
 import java.io.IOException;
@@ -181,6 +182,11 @@ public interface Node extends AutoCloseable {
      */
     default Map<Integer, Long> clockJumps() {
         return Map.of();
+    }
+
+    /** Returns the service that fires deadlines; null if there is none. Not public API. */
+    default @Nullable DeadlineService deadlines() {
+        return null;
     }
 
     /** Returns true if this node believes that it leads the partition. */

@@ -55,7 +55,7 @@ final class ArchitectureTest {
                     "sierra-client",
                     42,
                     "sierra-storage",
-                    168,
+                    171,
                     "sierra-cluster",
                     105,
                     "sierra-server",

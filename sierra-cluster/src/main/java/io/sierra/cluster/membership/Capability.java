@@ -16,7 +16,8 @@ public enum Capability {
     SET_ASIDE(Protocol.WITH_SET_ASIDE, "EGROUP MAXDELIVERIES"),
     STREAM_GROUPS(Protocol.WITH_STREAM_GROUPS, "consumer groups on a stream"),
     TRIM_TIMES(Protocol.WITH_TRIM_TIMES, "exact placement of the ids of trimmed entries"),
-    CLOCK_JUMPS(Protocol.WITH_CLOCK_JUMPS, "clock warnings of other nodes in ERETAIN");
+    CLOCK_JUMPS(Protocol.WITH_CLOCK_JUMPS, "clock warnings of other nodes in ERETAIN"),
+    DEADLINES(Protocol.WITH_DEADLINES, "ELATER");
 
     private final int protocol;
     private final String title;

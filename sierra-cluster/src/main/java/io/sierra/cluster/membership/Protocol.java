@@ -18,7 +18,8 @@ import java.util.Set;
  *         erasures and user changes are visible on all nodes before the reply
  *       6 leader-assigned entry times; stream consumer groups; parked events;
  *         remote lookup of the start of a stream generation
- *       7 remote lookup of a stream's latest trimmed time and of unconfirmed clock jumps
+ *       7 remote lookup of a stream's latest trimmed time and of unconfirmed clock jumps;
+ *         deadlines
  * </pre>
  *
  * <p>A message or replicated record newer than version 1 must wait until {@link
@@ -76,6 +77,9 @@ public record Protocol(int newest, int oldest) {
 
     /** First version in which nodes report an unconfirmed jump of their clock. */
     static final int WITH_CLOCK_JUMPS = 7;
+
+    /** First version in which leaders store and fire deadlines. */
+    static final int WITH_DEADLINES = 7;
 
     /** The range that this release supports. */
     public static final Protocol OWN = new Protocol(7, 1);

@@ -289,14 +289,10 @@ final class LocalReplica implements ReplicaActions {
     }
 
     private void validateAndStage(AppendRequest request, long nowMillis) {
-        if (cachedTerm != protocol.term()) {
-            store.forgetAppends(partitionId);
-            cachedTerm = protocol.term();
-        }
         long before = store.lastLogIndex(partitionId);
-        Failure diskFull = protocol.isMajorityFull() ? fullDisk() : null;
-        AppendResult result =
-                store.stage(request, new BucketStore.Leader(protocol.term(), nowMillis, diskFull));
+        AppendResult result = store.stage(request, asLeader(nowMillis));
+        long index = store.lastLogIndex(partitionId);
+        hasAppended |= index > before; // even a rejected append may have fired a deadline
         waitsForArchive = BucketStore.waitsForArchive(result);
         if (waitsForArchive) {
             held.addFirst(request);
@@ -310,12 +306,25 @@ final class LocalReplica implements ReplicaActions {
                     isRetriable || isRetriableElsewhere(result) ? noLeaderResult() : result);
             return; // the rejection depends on no log entry
         }
-        long index = store.lastLogIndex(partitionId);
         long length = index > before ? log.lastLengthBytes() : 0;
-        hasAppended |= index > before;
         pendingBytes += length;
         long round = needsCheck ? protocol.nextRound() : 0;
         pendingReplies.addLast(new PendingReply(index, round, length, request, result));
+    }
+
+    /** Prepares the store for appends in the current term. Requires {@link #isServing}. */
+    BucketStore.Leader asLeader(long nowMillis) {
+        if (cachedTerm != protocol.term()) {
+            store.forgetAppends(partitionId);
+            cachedTerm = protocol.term();
+        }
+        Failure diskFull = protocol.isMajorityFull() ? fullDisk() : null;
+        return new BucketStore.Leader(protocol.term(), nowMillis, diskFull);
+    }
+
+    /** Records that the store has staged entries for this leader without a request. */
+    void onAppended() {
+        hasAppended = true;
     }
 
     /** Returns the failure for a quorum without disk space, citing the fullest disk (rule S4). */

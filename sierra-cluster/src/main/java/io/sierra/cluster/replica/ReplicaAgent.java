@@ -117,6 +117,12 @@ public final class ReplicaAgent implements Runnable {
             this.bucket = bucket;
         }
 
+        long nanosUntilDeadlines(long nowNanos) {
+            return replicas.isEmpty()
+                    ? Long.MAX_VALUE
+                    : bucket.deadlines().nanosUntilRound(nowNanos);
+        }
+
         boolean hasFailed() {
             return !replicas.isEmpty() && bucket.store().failure() != null;
         }
@@ -347,7 +353,11 @@ public final class ReplicaAgent implements Runnable {
                 SendRound.flush();
             }
             if (work == 0) {
-                mailbox.await(TimeUnit.MILLISECONDS.toNanos(nextTick) - now);
+                long timeout = TimeUnit.MILLISECONDS.toNanos(nextTick) - now;
+                for (OwnedBucket owned : buckets) {
+                    timeout = Math.min(timeout, owned.nanosUntilDeadlines(now));
+                }
+                mailbox.await(timeout);
             }
         }
         failAllPending();
@@ -402,6 +412,11 @@ public final class ReplicaAgent implements Runnable {
         time = clockMillis(nowNanos);
         nowMillis = context.clock().millis();
         int work = mailbox.runTasks(TASK_LIMIT);
+        for (OwnedBucket owned : buckets) {
+            if (owned.nanosUntilDeadlines(nowNanos) <= 0) {
+                fireDeadlines(owned, nowNanos);
+            }
+        }
         work += mailbox.drain(this::onRequest, APPEND_LIMIT);
         if (time >= nextTick) {
             tick();
@@ -416,6 +431,28 @@ public final class ReplicaAgent implements Runnable {
         outgoing.flush();
         sinks.flush();
         return work;
+    }
+
+    private void fireDeadlines(OwnedBucket owned, long nowNanos) {
+        BucketStore store = owned.bucket.store();
+        long[] before =
+                owned.replicas.stream()
+                        .mapToLong(replica -> store.lastLogIndex(replica.partitionId()))
+                        .toArray();
+        boolean mayHaveFired =
+                store.fireDeadlines(
+                        nowNanos,
+                        id -> {
+                            LocalReplica replica = owned.replicas.get(positionOf(id));
+                            return replica.isServing() ? replica.asLeader(nowMillis) : null;
+                        });
+        for (int i = 0; mayHaveFired && i < before.length; i++) {
+            LocalReplica replica = owned.replicas.get(i);
+            if (store.lastLogIndex(replica.partitionId()) > before[i]) {
+                replica.onAppended();
+                markDirty(replica);
+            }
+        }
     }
 
     private static boolean isSearching(OwnedBucket owned) {

@@ -86,6 +86,14 @@ final class ClockSkewEstimator {
         return leastMillis > 0 ? leastMillis : Math.min(mostMillis, 0);
     }
 
+    /** Like {@link #aheadMillis}, but null unless the node's last heartbeat is recent. */
+    @Nullable Long recentAheadMillis(int node, long maxAgeMillis) {
+        ReceivedHeartbeat last = lastHeartbeats.get(node);
+        return last == null || stopwatch() - last.at > TimeUnit.MILLISECONDS.toNanos(maxAgeMillis)
+                ? null
+                : last.aheadMillis;
+    }
+
     /** Returns how far a node's clock is at least ahead (negative: behind); null if unknown. */
     @Nullable Long aheadMillis(int node) {
         ReceivedHeartbeat last = lastHeartbeats.get(node);

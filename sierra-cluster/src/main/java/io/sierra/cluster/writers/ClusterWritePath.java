@@ -30,6 +30,7 @@ import io.sierra.cluster.subscription.Connectivity;
 import io.sierra.cluster.transport.PeerTransport;
 import io.sierra.protocol.event.NewEvent;
 import io.sierra.protocol.event.OrderedTime;
+import io.sierra.protocol.event.internal.Deadline;
 import io.sierra.protocol.id.KeyRule;
 import io.sierra.protocol.id.Partitioning;
 import io.sierra.protocol.id.StreamId;
@@ -38,6 +39,10 @@ import io.sierra.storage.EventStore;
 import io.sierra.storage.Features;
 import io.sierra.storage.MetaFile;
 import io.sierra.storage.agent.AppendRequest;
+import io.sierra.storage.bucket.Bucket;
+import io.sierra.storage.deadline.internal.DeadlineClock;
+import io.sierra.storage.deadline.internal.DeadlineOptions;
+import io.sierra.storage.deadline.internal.DeadlineService;
 import io.sierra.storage.internal.BackPressureCounts.Cause;
 import io.sierra.storage.io.Device;
 import java.io.IOException;
@@ -80,13 +85,9 @@ final class ClusterWritePath implements Writers, PeerTransport.Listener {
     private final HeartbeatMonitor heartbeats;
     private final ClusterConnectivity connectivity;
     private final ReplicationLagTracker lags = new ReplicationLagTracker(Terms.MAX_NODES);
-    private final ClockSkewEstimator clocks =
-            new ClockSkewEstimator(
-                    Terms.MAX_NODES,
-                    InstantSource.system(),
-                    System::nanoTime,
-                    ThreadLocalRandom.current().nextLong());
+    private final ClockSkewEstimator clocks;
     private final ClusterManager manager;
+    private final DeadlineService deadlines;
     private final FailFastThreadGroup threads;
 
     ClusterWritePath(
@@ -94,8 +95,15 @@ final class ClusterWritePath implements Writers, PeerTransport.Listener {
             EventStore store,
             Device device,
             Surroundings context,
-            IntConsumer onBatch)
+            IntConsumer onBatch,
+            DeadlineOptions deadlineOptions)
             throws IOException {
+        this.clocks =
+                new ClockSkewEstimator(
+                        Terms.MAX_NODES,
+                        deadlineOptions.clock(),
+                        System::nanoTime,
+                        ThreadLocalRandom.current().nextLong());
         this.options = context.options();
         this.store = store;
         this.partitioning = store.partitioning();
@@ -116,7 +124,7 @@ final class ClusterWritePath implements Writers, PeerTransport.Listener {
                         partitioning,
                         store.buckets(),
                         node.writerThreads(),
-                        replicaContext(context, node.writerThreads()));
+                        replicaContext(context, node.writerThreads(), deadlineOptions.clock()));
         this.router =
                 new AppendRouter(
                         partitioning,
@@ -175,6 +183,14 @@ final class ClusterWritePath implements Writers, PeerTransport.Listener {
                                 lags,
                                 clocks));
         context.table().onLeaderChanged(this::onLeaderChanged);
+        this.deadlines =
+                new DeadlineService(
+                        store.buckets().stream().map(Bucket::deadlines).toList(),
+                        partitioning,
+                        store.reader(),
+                        device,
+                        deadlineOptions,
+                        this::peerClocks);
         this.threads = new FailFastThreadGroup("sierra-bucket", replicas.agents());
         remote.listen(new RemoteListener());
         manager.resumeFounding();
@@ -183,7 +199,8 @@ final class ClusterWritePath implements Writers, PeerTransport.Listener {
         manager.startTicks();
     }
 
-    private ReplicaContext replicaContext(Surroundings context, int writerThreads) {
+    private ReplicaContext replicaContext(
+            Surroundings context, int writerThreads, InstantSource clock) {
         Identity identity = context.identity();
         return new ReplicaContext(
                 new Member(identity.nodeIndex(), identity.incarnation()),
@@ -191,7 +208,7 @@ final class ClusterWritePath implements Writers, PeerTransport.Listener {
                 context.table(),
                 this::onCommitted,
                 this::onLostData,
-                InstantSource.system(),
+                clock,
                 () -> ThreadLocalRandom.current().nextLong(),
                 ReplicaLimits.of(partitioning.partitionCount(), writerThreads, segmentSizeBytes),
                 new CopyLimits(PARTITIONS_MOVED_AT_ONCE, options.moveBytesPerSecond()),
@@ -201,6 +218,25 @@ final class ClusterWritePath implements Writers, PeerTransport.Listener {
     private boolean sendHeartbeat(int node, byte[] heartbeat) {
         return transport.send(
                 node, clocks.withTimes(node, lags.withLag(options.nodeIndex(), heartbeat)));
+    }
+
+    /** See {@link DeadlineClock.Peers}. */
+    private @Nullable List<Long> peerClocks() {
+        MembershipSnapshot nodes = manager.nodes();
+        List<Long> offsets = new ArrayList<>();
+        boolean hasPeers = nodes.replicationFactor() > 1 && nodes.voters().size() > 1;
+        for (ClusterStatus.Member node : nodes.members()) {
+            if (node.index() != options.nodeIndex()) {
+                Long ahead =
+                        clocks.recentAheadMillis(
+                                node.index(), DeadlineClock.MAX_MEASUREMENT_AGE_MILLIS);
+                hasPeers |= heartbeats.isHeard(node.index());
+                if (ahead != null) {
+                    offsets.add(ahead);
+                }
+            }
+        }
+        return hasPeers && offsets.isEmpty() ? null : offsets;
     }
 
     private Set<Integer> voters() {
@@ -231,12 +267,16 @@ final class ClusterWritePath implements Writers, PeerTransport.Listener {
     /** Returns the newest capability that the leader needs for an append; null if none. */
     private static @Nullable Capability neededBy(AppendRequest request) {
         List<NewEvent> events = request.events();
+        Capability needed = request.checks().isEmpty() ? null : Capability.CHECKS;
         for (int i = 0; i < events.size(); i++) {
+            if (Deadline.isRecordStream(events.get(i).streamId())) {
+                return Capability.DEADLINES;
+            }
             if (OrderedTime.is(events.get(i).timestampMillis())) {
-                return Capability.ENTRY_TIMES;
+                needed = Capability.ENTRY_TIMES;
             }
         }
-        return request.checks().isEmpty() ? null : Capability.CHECKS;
+        return needed;
     }
 
     // ---- Visibility of committed events
@@ -350,6 +390,11 @@ final class ClusterWritePath implements Writers, PeerTransport.Listener {
             store.buckets().get(bucketId).backPressure().increment(Cause.ROUTER_QUEUE);
         }
         return failure;
+    }
+
+    @Override
+    public DeadlineService deadlines() {
+        return deadlines;
     }
 
     @Override
@@ -501,6 +546,7 @@ final class ClusterWritePath implements Writers, PeerTransport.Listener {
     public void close() {
         replicas.agents().forEach(agent -> agent.close());
         threads.join();
+        deadlines.close();
         router.close();
         readIndex.close();
         remote.close();

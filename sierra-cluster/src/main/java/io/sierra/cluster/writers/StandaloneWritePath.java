@@ -15,9 +15,13 @@ import io.sierra.storage.MetaFile;
 import io.sierra.storage.agent.AppendRequest;
 import io.sierra.storage.agent.BucketAgent;
 import io.sierra.storage.agent.BucketAgents;
+import io.sierra.storage.bucket.Bucket;
+import io.sierra.storage.deadline.internal.DeadlineClock;
+import io.sierra.storage.deadline.internal.DeadlineOptions;
+import io.sierra.storage.deadline.internal.DeadlineService;
+import io.sierra.storage.io.Device;
 import io.sierra.storage.read.EventReader;
 import java.io.IOException;
-import java.time.InstantSource;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.TimeUnit;
@@ -35,9 +39,15 @@ final class StandaloneWritePath implements Writers {
     private final EventStore store;
     private final EventReader reader;
     private final BucketAgents agents;
+    private final DeadlineService deadlines;
     private final FailFastThreadGroup threads;
 
-    StandaloneWritePath(NodeOptions options, EventStore store, IntConsumer onBatch) {
+    StandaloneWritePath(
+            NodeOptions options,
+            EventStore store,
+            Device device,
+            IntConsumer onBatch,
+            DeadlineOptions deadlineOptions) {
         this.partitioning = store.partitioning();
         this.store = store;
         this.reader = store.reader();
@@ -50,15 +60,28 @@ final class StandaloneWritePath implements Writers {
                                 options.syncPolicy(),
                                 options.syncInterval().toNanos(),
                                 /* isEmbedded= */ false),
-                        InstantSource.system(),
+                        deadlineOptions.clock(),
                         onBatch,
                         FailFastThreadGroup::onBug);
+        this.deadlines =
+                new DeadlineService(
+                        store.buckets().stream().map(Bucket::deadlines).toList(),
+                        partitioning,
+                        store.reader(),
+                        device,
+                        deadlineOptions,
+                        DeadlineClock.Peers.NONE);
         this.threads = new FailFastThreadGroup("sierra-bucket", agents.all());
     }
 
     @Override
     public @Nullable Failure offer(AppendRequest request) {
         return agents.offer(request);
+    }
+
+    @Override
+    public DeadlineService deadlines() {
+        return deadlines;
     }
 
     @Override
@@ -142,5 +165,6 @@ final class StandaloneWritePath implements Writers {
     public void close() {
         agents.close();
         threads.join();
+        deadlines.close();
     }
 }

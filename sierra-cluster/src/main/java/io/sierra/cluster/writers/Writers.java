@@ -18,6 +18,8 @@ import io.sierra.protocol.id.StreamId;
 import io.sierra.protocol.reply.Failure;
 import io.sierra.storage.EventStore;
 import io.sierra.storage.agent.AppendRequest;
+import io.sierra.storage.deadline.internal.DeadlineOptions;
+import io.sierra.storage.deadline.internal.DeadlineService;
 import io.sierra.storage.io.Device;
 import java.io.IOException;
 import java.util.List;
@@ -53,9 +55,26 @@ public interface Writers extends AutoCloseable {
             @Nullable Surroundings context,
             IntConsumer onBatch)
             throws IOException {
+        return start(options, store, device, context, onBatch, DeadlineOptions.DEFAULT);
+    }
+
+    /** Starts the writer threads with the given options for deadlines. Not public API. */
+    static Writers start(
+            NodeOptions options,
+            EventStore store,
+            Device device,
+            @Nullable Surroundings context,
+            IntConsumer onBatch,
+            DeadlineOptions deadlines)
+            throws IOException {
         return context == null
-                ? new StandaloneWritePath(options, store, onBatch)
-                : new ClusterWritePath(options, store, device, context, onBatch);
+                ? new StandaloneWritePath(options, store, device, onBatch, deadlines)
+                : new ClusterWritePath(options, store, device, context, onBatch, deadlines);
+    }
+
+    /** See {@link Node#deadlines}. Not public API. */
+    default @Nullable DeadlineService deadlines() {
+        return null;
     }
 
     /** See {@link Node#offer}. */

@@ -73,6 +73,7 @@ final class MetricsEndpoint {
         FrontEndStatus status = frontEnd.get();
         TrafficMetrics.addTo(families, status, node);
         StoreMetrics.addTo(families, node, events);
+        DeadlineMetrics.addTo(families, node);
         GroupMetrics.addTo(families, groups);
         PollerMetrics.addTo(families, status.metrics().pollers(), node);
         StreamGroupMetrics.addTo(families, workers.get());

@@ -21,6 +21,8 @@ import io.sierra.server.retention.RetentionOptions;
 import io.sierra.storage.EventStore;
 import io.sierra.storage.StoreOptions;
 import io.sierra.storage.archive.ArchiveOptions;
+import io.sierra.storage.deadline.internal.DeadlineOptions;
+import io.sierra.storage.io.FileDevice;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.net.StandardSocketOptions;
@@ -29,6 +31,7 @@ import java.nio.channels.SocketChannel;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.time.InstantSource;
 import java.util.Locale;
 import java.util.UUID;
 import org.jspecify.annotations.Nullable;
@@ -72,7 +75,8 @@ final class NodeLauncher implements ServerLauncher {
         logReducedLimits(settings.limits(), frontEnd);
         TlsEntrance tls = TlsSetup.of(settings.tls());
         requireAdminAndTlsFree(settings);
-        LocalNode node = open(settings);
+        LocalNode node =
+                open(settings, DeadlineOptions.DEFAULT.withEnabled(config.firesDeadlines()));
         try {
             AccessOptions access = accessOptions(settings);
             RetentionOptions retention =
@@ -194,17 +198,22 @@ final class NodeLauncher implements ServerLauncher {
         }
     }
 
-    private static LocalNode open(Settings settings) {
+    private static LocalNode open(Settings settings, DeadlineOptions deadlines) {
         try {
             if (EventStore.meta(settings.directory()).isEmpty()) {
                 requireFree(settings.network().clientAddress(), clientSetting(settings));
             }
             NodeOptions options = nodeOptions(settings);
             Settings.Cluster cluster = settings.cluster();
-            return cluster == null
-                    ? LocalNode.open(options)
-                    : openClusterNode(
-                            options.withCluster(clusterOptions(settings, cluster)), cluster);
+            if (cluster != null) {
+                options = options.withCluster(clusterOptions(settings, cluster));
+                requireClusterPortsFree(cluster);
+            }
+            return LocalNode.open(
+                    options,
+                    FileDevice.open(options.directory()),
+                    InstantSource.system(),
+                    deadlines);
         } catch (IOException e) {
             throw new CommandFailedException(
                     "cannot open the data directory "
@@ -215,8 +224,7 @@ final class NodeLauncher implements ServerLauncher {
         }
     }
 
-    private static LocalNode openClusterNode(NodeOptions options, Settings.Cluster cluster)
-            throws IOException {
+    private static void requireClusterPortsFree(Settings.Cluster cluster) {
         HostAndPort address = cluster.address();
         requireFree(address, "network.cluster_address");
         int secondPort = address.port() + ClusterOptions.SECOND_PORT_OFFSET;
@@ -225,7 +233,6 @@ final class NodeLauncher implements ServerLauncher {
                     new HostAndPort(address.host(), secondPort),
                     "the port of network.cluster_address plus " + (secondPort - address.port()));
         }
-        return LocalNode.open(options);
     }
 
     /** Checks that the explicitly configured admin and TLS addresses are free. */

@@ -185,6 +185,8 @@ final class ConfigOptions {
     static final ConfigOption<Integer> REPLICATION_CATCHUP_TIMEOUT_MS =
             unused("replication.catchup_timeout_ms", millis(1), "2000", CATCH_UP);
 
+    static final ConfigOption<Boolean> DEADLINES_ENABLED =
+            option("deadlines.enabled", bool(), "true");
     static final ConfigOption<Boolean> RETENTION_ENABLED =
             option("retention.enabled", bool(), "false");
 

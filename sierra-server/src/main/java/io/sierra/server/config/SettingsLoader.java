@@ -70,6 +70,7 @@ public final class SettingsLoader {
                 settings,
                 loader.warnings,
                 Duration.ofSeconds(parsed.get(ConfigOptions.ARCHIVE_GRACE_SECONDS)),
+                parsed.get(ConfigOptions.DEADLINES_ENABLED),
                 EffectiveValueFormatter.of(parsed, settings));
     }
 

@@ -6,6 +6,7 @@ import io.sierra.protocol.command.Command.Poll;
 import io.sierra.protocol.command.Command.Subscribe;
 import io.sierra.protocol.event.NewEvent;
 import io.sierra.protocol.event.StreamCheck;
+import io.sierra.protocol.event.internal.Deadline;
 import io.sierra.protocol.id.OwnEvents;
 import io.sierra.protocol.id.PartitionKey;
 import io.sierra.protocol.id.StreamId;
@@ -208,12 +209,13 @@ public final class ClientAccess {
         User limits = limits();
         if (limits != null) {
             for (NewEvent event : write.events()) {
-                if (!limits.mayAppendTo(event.streamId())) {
+                if (!limits.mayAppendTo(Deadline.streamOf(event.streamId()))) {
                     return NO_STREAM_PERMISSION;
                 }
             }
             for (StreamCheck check : write.checks()) {
-                if (!limits.sees(check.streamId())) {
+                // The only check that comes with events is the expected version of ELATER.
+                if (write.events().isEmpty() && !limits.sees(check.streamId())) {
                     return NO_STREAM_PERMISSION;
                 }
             }
@@ -229,6 +231,10 @@ public final class ClientAccess {
                             /* isCopy= */ event.id() != null && event.timestampMillis() >= 0);
             if (problem != null) {
                 return "INVALIDARG " + problem;
+            }
+            if (Deadline.isRecordStream(event.streamId()) && !Deadline.isCreatedHere(event)) {
+                return "INVALIDARG stream %s is a system stream: use ELATER"
+                        .formatted(event.streamId());
             }
             if (access.isTakenForRules(event.streamId())) {
                 return "INVALIDARG " + OwnEvents.USE_ERETAIN;

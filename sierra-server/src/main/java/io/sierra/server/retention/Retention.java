@@ -10,6 +10,7 @@ import io.sierra.server.streams.StreamGroups;
 import io.sierra.storage.Features;
 import io.sierra.storage.age.ClockWatch;
 import io.sierra.storage.age.SegmentAges;
+import io.sierra.storage.deadline.internal.DeadlineService;
 import io.sierra.storage.internal.PeriodicTask;
 import java.io.IOException;
 import java.time.Duration;
@@ -53,6 +54,7 @@ public final class Retention implements AutoCloseable {
     private final CountRetention countRetention;
     private final GroupStreamTrimmer groupTrimmer;
     private final DeferredTrimQueue deferredTrims;
+    private final DeadlineRecordCleaner deadlineCleaner;
     private final PeriodicTask mainTask;
 
     /** Enforces the {@code DAYS} policies. Null if the node has no segments. */
@@ -104,6 +106,7 @@ public final class Retention implements AutoCloseable {
         this.deferredTrims = new DeferredTrimQueue(node, policyStore, tombstoneWriter, trimPlanner);
         this.timeTask =
                 newTask("sierra-retention-days", options.pause(), this::stepDays, () -> false);
+        this.deadlineCleaner = new DeadlineRecordCleaner(node, options.pause(), timeTask::throttle);
         SegmentAges ages = node.ages();
         this.timeRetention =
                 ages == null
@@ -291,6 +294,10 @@ public final class Retention implements AutoCloseable {
             if (ages != null) {
                 ages.watch().confirm(operatorMillis, wasWrong);
             }
+            DeadlineService deadlines = node.deadlines();
+            if (deadlines != null) {
+                deadlines.confirmClock();
+            }
         } catch (IllegalArgumentException e) {
             throw new RetentionException(
                     new Failure.InvalidArgument(String.valueOf(e.getMessage())));
@@ -333,6 +340,7 @@ public final class Retention implements AutoCloseable {
     }
 
     private boolean stepDays() throws IOException, RetentionException {
+        deadlineCleaner.step();
         if (timeRetention == null || !hasFeature()) {
             return false;
         }

@@ -17,6 +17,7 @@ final class TestLauncher {
                                 settings,
                                 List.of(),
                                 /* archiveGrace= */ Duration.ZERO,
+                                /* firesDeadlines= */ true,
                                 SettingValues.NONE));
     }
 }

@@ -25,6 +25,7 @@ class CommandsTest {
             Set.of(
                     "eappend",
                     "emappend",
+                    "elater",
                     "xadd",
                     "xgroup",
                     "xreadgroup",

@@ -153,6 +153,7 @@ class AccessControlTest extends AbstractServerTest<RealServer> {
                 .containsExactly(
                         "eappend",
                         "emappend",
+                        "elater",
                         "xadd",
                         "xgroup|create",
                         "xgroup|createconsumer",

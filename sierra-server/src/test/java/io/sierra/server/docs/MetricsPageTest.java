@@ -75,6 +75,13 @@ final class MetricsPageTest {
                             See [GDPR](../operate/gdpr.md), [Retention](../operate/retention.md) and [Cold storage](../operate/cold-storage.md).
                             """),
                     new Section(
+                            "Deadlines",
+                            "deadlines_",
+                            """
+                            Each node reports the partitions that it leads, so aggregate the counts with `sum`.
+                            A deadline that stays overdue means a full disk, a clock in doubt, or `deadlines.enabled = false`. See [ELATER](commands/elater.md).
+                            """),
+                    new Section(
                             "Subscriptions and consumer groups",
                             "subscriptions|polls_|poller_|pushed_|group_",
                             """

@@ -4,8 +4,8 @@ import io.sierra.protocol.event.EventGrouping;
 import io.sierra.protocol.id.EventId;
 import io.sierra.protocol.id.PartitionKey;
 import io.sierra.protocol.id.Partitioning;
-import io.sierra.protocol.id.PendingStreams;
 import io.sierra.protocol.id.StreamId;
+import io.sierra.server.commands.internal.RecordStreams;
 import io.sierra.storage.read.EventCounts;
 import io.sierra.storage.read.EventReader;
 import io.sierra.storage.read.EventVisitor;
@@ -96,7 +96,7 @@ final class FakeReader implements EventReader {
     @Override
     public StreamPage listStreams(StreamRange range, int count, long[] watermarks)
             throws IOException {
-        return PendingStreams.hasPrefix(range.prefix(), range.prefix().length)
+        return RecordStreams.hasPrefix(range.prefix(), range.prefix().length)
                 ? StreamPage.EMPTY
                 : EventReader.super.listStreams(range, count, watermarks);
     }

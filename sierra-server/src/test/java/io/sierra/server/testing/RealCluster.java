@@ -7,6 +7,7 @@ import io.sierra.cluster.NodeOptions;
 import io.sierra.server.SierraServer;
 import io.sierra.storage.StoreOptions;
 import io.sierra.storage.TestPorts;
+import io.sierra.storage.deadline.internal.DeadlineOptions;
 import io.sierra.storage.io.FileDevice;
 import java.io.IOException;
 import java.net.InetSocketAddress;
@@ -16,6 +17,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
+import java.util.function.IntFunction;
 import org.jspecify.annotations.Nullable;
 
 /** An in-process cluster of real nodes, each with its own server. */
@@ -28,6 +30,9 @@ public final class RealCluster implements AutoCloseable {
     private final @Nullable Running[] running;
 
     private final List<ShiftedClock> clocks = new ArrayList<>();
+
+    /** The options for deadlines, by node index. */
+    public IntFunction<DeadlineOptions> deadlines = _ -> DeadlineOptions.DEFAULT;
 
     private record Running(LocalNode node, SierraServer server) {}
 
@@ -73,7 +78,8 @@ public final class RealCluster implements AutoCloseable {
                 LocalNode.open(
                         NodeOptions.in(data(index)).withStore(store).withCluster(cluster),
                         FileDevice.open(data(index)),
-                        clocks.get(index));
+                        clocks.get(index),
+                        deadlines.apply(index));
         TestServer.Settings settings = new TestServer.Settings();
         running[index] =
                 new Running(

@@ -71,7 +71,8 @@ public final class RealServer implements ServerUnderTest {
                 LocalNode.open(
                         NodeOptions.in(directory).withStore(store),
                         FileDevice.open(directory),
-                        settings.clock);
+                        settings.clock,
+                        settings.deadlines);
         server =
                 SierraServer.start(
                         node,

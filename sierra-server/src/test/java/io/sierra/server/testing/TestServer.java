@@ -6,6 +6,7 @@ import io.sierra.server.connection.DefaultProtocol;
 import io.sierra.server.connection.FrontEndOptions;
 import io.sierra.server.resp.RespLimits;
 import io.sierra.server.retention.RetentionOptions;
+import io.sierra.storage.deadline.internal.DeadlineOptions;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
@@ -65,6 +66,8 @@ public final class TestServer implements ServerUnderTest {
 
         /** Clock of a real node's store. */
         public ShiftedClock clock = new ShiftedClock();
+
+        public DeadlineOptions deadlines = DeadlineOptions.DEFAULT;
 
         public int maxInFlight = 4096;
 

@@ -193,11 +193,13 @@ public final class BucketAgent implements Runnable {
     public int doWork(long nowNanos) {
         nowMillis = clock.millis();
         int tasks = mailbox.runTasks(TASK_LIMIT);
-        int appends = archiveWaits.isEmpty() ? 0 : retryArchiveWaits();
+        int appends = fireDeadlines(nowNanos);
+        appends += archiveWaits.isEmpty() ? 0 : retryArchiveWaits();
         appends += drainMailbox();
         for (int i = 0; i < batches.size(); i++) { // an iterator would allocate
             BucketWriteBatch batch = batches.get(i);
-            if (!batch.isEmpty()) {
+            if (!batch.isEmpty() || batch.hasFired) {
+                batch.hasFired = false;
                 commit(batch);
                 batch.answer(sinks); // reply before the next bucket's sync
                 onBatch.accept(batch.bucket().bucketId());
@@ -205,6 +207,29 @@ public final class BucketAgent implements Runnable {
         }
         runTimers(nowNanos, appends > 0);
         return tasks + appends;
+    }
+
+    /** Stages the due deadlines. Returns the number of buckets that have any to commit. */
+    private int fireDeadlines(long nowNanos) {
+        int buckets = 0;
+        for (int i = 0; i < batches.size(); i++) {
+            BucketWriteBatch batch = batches.get(i);
+            if (nanosUntilDeadlines(batch.bucket(), nowNanos) <= 0) {
+                try {
+                    batch.hasFired = batch.store().fireDeadlines(nowNanos, _ -> leader());
+                } catch (RuntimeException | Error e) {
+                    fail(batch.store(), e);
+                }
+                buckets += batch.hasFired ? 1 : 0;
+            }
+        }
+        return buckets;
+    }
+
+    private static long nanosUntilDeadlines(Bucket bucket, long nowNanos) {
+        return bucket.state() instanceof Bucket.Open
+                ? bucket.deadlines().nanosUntilRound(nowNanos)
+                : Long.MAX_VALUE;
     }
 
     /** Drains and stages requests in small groups, prefetching for each group. */
@@ -386,14 +411,18 @@ public final class BucketAgent implements Runnable {
         }
     }
 
-    /** Returns how long to sleep when idle, which is short if a sync or a retry is pending. */
+    /** Returns how long to sleep when idle, which is short if a sync, retry or deadline is near. */
     long idleTimeoutNanos(long nowNanos) {
         if (!archiveWaits.isEmpty()) {
             return ARCHIVE_RETRY_NANOS;
         }
+        long timeout = IDLE_NANOS;
+        for (int i = 0; i < batches.size(); i++) {
+            timeout = Math.min(timeout, nanosUntilDeadlines(batches.get(i).bucket(), nowNanos));
+        }
         return options.syncPolicy == SyncPolicy.INTERVAL && !durableEndNoted
-                ? Math.min(lastSyncNanos + options.syncIntervalNanos - nowNanos, IDLE_NANOS)
-                : IDLE_NANOS;
+                ? Math.min(lastSyncNanos + options.syncIntervalNanos - nowNanos, timeout)
+                : timeout;
     }
 
     private BucketWriteBatch batchOf(AppendRequest request) {

@@ -18,6 +18,9 @@ final class BucketWriteBatch {
     private @Nullable AppendRequest first;
     private @Nullable AppendRequest last;
 
+    /** True if the batch must be committed for the events of deadlines, even without requests. */
+    boolean hasFired;
+
     BucketWriteBatch(Bucket bucket) {
         this.bucket = bucket;
         this.unfinished =

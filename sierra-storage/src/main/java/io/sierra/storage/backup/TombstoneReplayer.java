@@ -1,6 +1,7 @@
 package io.sierra.storage.backup;
 
 import io.sierra.protocol.event.NewEvent;
+import io.sierra.protocol.event.internal.Deadline;
 import io.sierra.protocol.id.PartitionKey;
 import io.sierra.protocol.reply.AppendResult;
 import io.sierra.protocol.reply.Failure;
@@ -92,6 +93,11 @@ final class TombstoneReplayer {
     /** Adds a tombstone. Each partition's tombstones must be added oldest first. */
     void add(Tombstone tombstone) {
         Erasure erasure = tombstone.erasure;
+        if (Deadline.isRecordStream(erasure.streamId())
+                || (erasure.expiry() instanceof Expiry.Prefix(String prefix, _)
+                        && prefix.equals(Deadline.PREFIX))) {
+            return; // a deadline that finished later may be pending in the restored store
+        }
         switch (erasure.expiry()) {
             case null -> erasures.add(tombstone);
             case Expiry.Prefix _ -> prefixes.add(tombstone);

@@ -1,6 +1,7 @@
 package io.sierra.storage.bucket;
 
 import io.sierra.protocol.event.NewEvent;
+import io.sierra.protocol.event.internal.Deadline;
 import io.sierra.protocol.id.EventId;
 import io.sierra.protocol.reply.AppendResult;
 import io.sierra.protocol.reply.AppendedEvent;
@@ -159,7 +160,8 @@ final class AppendDeduplicator {
         return (event.id() == null || event.id().equals(firstId))
                 && event.streamId().equals(first.streamId())
                 && Arrays.equals(event.name(), first.name())
-                && Arrays.equals(event.metadata(), first.metadata())
+                && (Arrays.equals(event.metadata(), first.metadata())
+                        || Deadline.isRecordStream(event.streamId()))
                 && Arrays.equals(event.payload(), first.payload());
     }
 
@@ -200,7 +202,18 @@ final class AppendDeduplicator {
                 && frame.hasStreamId(event.streamId().utf8())
                 && (cursor.isErased()
                         ? Arrays.equals(event.name(), cursor.storedName())
-                        : frame.hasContent(event.name(), event.metadata(), event.payload()));
+                        : frame.hasContent(
+                                event.name(), metadataOf(event, frame), event.payload()));
+    }
+
+    /** The leader sets the metadata of a deadline record, so a retry matches any metadata. */
+    private static byte[] metadataOf(NewEvent event, FrameReader stored) {
+        if (!Deadline.isRecordStream(event.streamId())) {
+            return event.metadata();
+        }
+        byte[] metadata = new byte[stored.metadataLengthBytes()];
+        stored.copyMetadata(metadata, 0);
+        return metadata;
     }
 
     private static AppendedEvent storedEvent(FrameReader frame) {

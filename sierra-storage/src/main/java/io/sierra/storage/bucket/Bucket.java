@@ -3,6 +3,7 @@ package io.sierra.storage.bucket;
 import io.sierra.protocol.reply.Failure;
 import io.sierra.storage.concurrent.Counter;
 import io.sierra.storage.concurrent.Published;
+import io.sierra.storage.deadline.internal.DeadlineScheduler;
 import io.sierra.storage.index.BackgroundTask;
 import io.sierra.storage.index.IndexOptions;
 import io.sierra.storage.internal.BackPressureCounts;
@@ -44,6 +45,7 @@ public final class Bucket implements AutoCloseable {
     private final BackgroundTask loading;
     private final Loading progress;
     private final BackPressureCounts backPressure = new BackPressureCounts();
+    private final DeadlineScheduler deadlines = new DeadlineScheduler();
     @Published private volatile State state;
     @Published private volatile List<String> findings;
     @Published private volatile Runnable onChange = () -> {};
@@ -232,6 +234,11 @@ public final class Bucket implements AutoCloseable {
         return backPressure;
     }
 
+    /** Returns the scheduler of this bucket's deadlines. Not public API. */
+    public DeadlineScheduler deadlines() {
+        return deadlines;
+    }
+
     /** Returns the persistent record of corruption in this bucket. */
     public DamageNotes notes() {
         return notes;
@@ -286,7 +293,7 @@ public final class Bucket implements AutoCloseable {
     }
 
     private void load(RecoveredBucket recovered) throws IOException {
-        BucketStore store = recovered.open(progress.readBytes::add, backPressure);
+        BucketStore store = recovered.open(progress.readBytes::add, backPressure, deadlines);
         findings = recovered.findings();
         progress.onDone();
         state = new Open(store); // all corruption has been reported by now

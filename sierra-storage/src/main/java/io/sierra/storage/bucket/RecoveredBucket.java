@@ -1,6 +1,7 @@
 package io.sierra.storage.bucket;
 
 import io.sierra.protocol.id.Partitioning;
+import io.sierra.storage.deadline.internal.DeadlineScheduler;
 import io.sierra.storage.index.BucketIndex;
 import io.sierra.storage.index.IndexRecovery;
 import io.sierra.storage.index.OpenIndex;
@@ -112,7 +113,9 @@ final class RecoveredBucket implements AutoCloseable {
      * @param readBytes progress callback; receives the bytes read since its previous call
      * @throws IOException on an I/O error, or after {@link #cancel}
      */
-    BucketStore open(LongConsumer readBytes, BackPressureCounts backPressure) throws IOException {
+    BucketStore open(
+            LongConsumer readBytes, BackPressureCounts backPressure, DeadlineScheduler deadlines)
+            throws IOException {
         BucketIndex index = parts.indexes().finish(parts.openIndex(), readBytes);
         reportOfflinePartitions();
         BucketWriter writer =
@@ -137,7 +140,8 @@ final class RecoveredBucket implements AutoCloseable {
                 random,
                 quorum,
                 backPressure,
-                tombstones);
+                tombstones,
+                deadlines);
     }
 
     /** Cancels {@link #open}. Any thread. */

@@ -115,6 +115,7 @@ final class StagedTransaction {
                     defaultKey.equals(partitionKey),
                     ids[i].mostSignificantBits(),
                     ids[i].leastSignificantBits());
+            UnconfirmedEntry.flagDeadlineRecord(unconfirmed, i, events.get(i).streamId());
         }
         return unconfirmed;
     }

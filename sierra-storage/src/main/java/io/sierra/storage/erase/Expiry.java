@@ -23,7 +23,8 @@ public sealed interface Expiry {
 
     /**
      * Expiry of the events in a sequence range whose stream names start with a prefix. Streams
-     * whose names start with {@code $} are never affected.
+     * whose names start with {@code $} are never affected, except deadline records by their own
+     * prefix.
      *
      * @param except excluded streams: exact names, and prefixes that end with {@code *}
      */

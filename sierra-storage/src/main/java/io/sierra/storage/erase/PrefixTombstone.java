@@ -1,5 +1,6 @@
 package io.sierra.storage.erase;
 
+import io.sierra.protocol.event.internal.Deadline;
 import io.sierra.protocol.id.StreamId;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
@@ -46,7 +47,8 @@ final class PrefixTombstone {
 
     boolean covers(StreamId stream) {
         byte[] name = stream.utf8();
-        if (name[0] == '$' || !startsWith(name, prefix)) {
+        if ((name[0] == '$' && !Deadline.hasPrefix(prefix, prefix.length))
+                || !startsWith(name, prefix)) {
             return false;
         }
         for (byte[] other : exceptPrefixes) {

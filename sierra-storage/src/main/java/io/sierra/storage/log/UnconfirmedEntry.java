@@ -1,5 +1,6 @@
 package io.sierra.storage.log;
 
+import io.sierra.protocol.event.internal.Deadline;
 import io.sierra.protocol.id.StreamId;
 import io.sierra.storage.erase.Erasure;
 import io.sierra.storage.index.EventSink;
@@ -8,6 +9,7 @@ import io.sierra.storage.read.internal.TombstoneIndex;
 import io.sierra.storage.segment.FrameReader;
 import io.sierra.storage.segment.LostEntries;
 import java.util.List;
+import java.util.function.LongConsumer;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -39,6 +41,11 @@ public record UnconfirmedEntry(
     private static final int LONGS_PER_EVENT = 6;
     private static final long[] NO_EVENTS = {};
 
+    /** Bits of an event's flags. */
+    private static final long DEFAULT_KEY = 1;
+
+    private static final long DEADLINE_RECORD = 2;
+
     /** Allocates an array for the index data of {@code count} events. */
     public static long[] roomForEvents(int count) {
         return new long[count * LONGS_PER_EVENT];
@@ -57,9 +64,36 @@ public record UnconfirmedEntry(
         events[at] = stream.high();
         events[at + 1] = stream.low();
         events[at + 2] = streamVersion;
-        events[at + 3] = hasDefaultPartitionKey ? 1 : 0;
+        events[at + 3] = hasDefaultPartitionKey ? DEFAULT_KEY : 0;
         events[at + 4] = idHigh;
         events[at + 5] = idLow;
+    }
+
+    /** Flags the {@code n}th event if it is a deadline record. Not public API. */
+    public static void flagDeadlineRecord(long[] events, int n, StreamId stream) {
+        if (Deadline.isRecordStream(stream)) {
+            events[n * LONGS_PER_EVENT + 3] |= DEADLINE_RECORD;
+        }
+    }
+
+    /** Returns true if one of the events is a deadline record. Not public API. */
+    public boolean hasDeadlineRecord() {
+        for (int at = 0; at < events.length; at += LONGS_PER_EVENT) {
+            if ((events[at + 3] & DEADLINE_RECORD) != 0) {
+                return true;
+            }
+        }
+        return false;
+    }
+
+    /** Reports {@link StreamKey#low} of each event, even if it has expired. Not public API. */
+    public void forEachStreamKey(LongConsumer consumer) {
+        for (int at = 0; at < events.length; at += LONGS_PER_EVENT) {
+            consumer.accept(events[at + 1]);
+        }
+        if (lost != null) {
+            lost.forEach(versions -> consumer.accept(versions.keyLow()));
+        }
     }
 
     /** Creates an ordinary entry, which is neither lost nor expired. */
@@ -146,6 +180,7 @@ public record UnconfirmedEntry(
                     frame.hasDefaultPartitionKeyOf(streamId),
                     frame.eventIdMostSignificantBits(),
                     frame.eventIdLeastSignificantBits());
+            flagDeadlineRecord(events, n, streamId);
         }
         return events;
     }
@@ -174,7 +209,7 @@ public record UnconfirmedEntry(
                             events[at],
                             events[at + 1],
                             events[at + 2],
-                            events[at + 3] != 0,
+                            (events[at + 3] & DEFAULT_KEY) != 0,
                             events[at + 4],
                             events[at + 5],
                             fileOffset));

@@ -44,6 +44,11 @@ final class EventArguments {
         return new EventArguments(streamId, words.takeEventName());
     }
 
+    /** Consumes only a stream id, for a command that has no event name. */
+    static EventArguments takeUnnamed(Words words) {
+        return new EventArguments(words.takeStreamId("stream id"), NONE);
+    }
+
     StreamId streamId() {
         return streamId;
     }

@@ -1,7 +1,7 @@
 package io.sierra.server.commands.events;
 
 import io.sierra.protocol.event.EventGrouping;
-import io.sierra.protocol.id.PendingStreams;
+import io.sierra.server.commands.internal.RecordStreams;
 import io.sierra.server.connection.ReadContext;
 import io.sierra.server.connection.RefusedException;
 import io.sierra.storage.read.CountRefusedException;
@@ -15,22 +15,17 @@ import io.sierra.storage.read.StreamPage;
 import io.sierra.storage.read.StreamRange;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
+import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.List;
 
 /**
- * Lists and counts the streams of all partitions. The {@code $pending-} streams of consumer groups
- * are excluded unless the prefix selects them explicitly.
+ * Lists and counts the streams of all partitions. The {@code $pending-} and {@code $deadline-}
+ * streams are excluded unless the prefix selects them explicitly.
  */
 public final class StreamLists {
     /** Maximum number of streams per page, regardless of the requested count. */
     public static final int MAX_LISTED = 10_000;
-
-    private static final byte[] PENDING = PendingStreams.PREFIX.getBytes(StandardCharsets.UTF_8);
-
-    /** A name that sorts after all {@code $pending-} streams. */
-    private static final byte[] AFTER_PENDING =
-            (PendingStreams.PREFIX + Character.toString(Character.MAX_CODE_POINT))
-                    .getBytes(StandardCharsets.UTF_8);
 
     private StreamLists() {}
 
@@ -42,11 +37,13 @@ public final class StreamLists {
         StreamPage page = list(range, limit, ends, context);
         while (page.streams().isEmpty() && page.hasMore()) {
             byte[] last = page.goesOnAfter().orElseThrow().utf8();
-            boolean skips =
-                    coversPending(range.prefix())
-                            && PendingStreams.hasPrefix(last, last.length)
-                            && Arrays.compareUnsigned(last, AFTER_PENDING) < 0;
-            page = list(range.after(skips ? AFTER_PENDING : last), limit, ends, context);
+            for (byte[] hidden : hiddenWithin(range.prefix())) {
+                if (new StreamRange(hidden, last).hasPrefix(last)
+                        && Arrays.compareUnsigned(last, afterAll(hidden)) < 0) {
+                    last = afterAll(hidden);
+                }
+            }
+            page = list(range.after(last), limit, ends, context);
         }
         return page;
     }
@@ -54,18 +51,32 @@ public final class StreamLists {
     private static StreamPage list(StreamRange range, int count, long[] ends, ReadContext context)
             throws IOException {
         StreamPage page = context.reader().listStreams(range, count, ends);
-        return coversPending(range.prefix())
+        return !hiddenWithin(range.prefix()).isEmpty()
                 ? new StreamPage(
                         page.streams().stream()
-                                .filter(listed -> !PendingStreams.contains(listed.streamId()))
+                                .filter(listed ->
+                                        !RecordStreams.hasPrefix(
+                                                listed.streamId().utf8(),
+                                                listed.streamId().lengthBytes()))
                                 .toList(),
                         page.goesOnAfter())
                 : page;
     }
 
-    /** Returns true if the prefix is a proper prefix of {@code $pending-}, such as "" or "$". */
-    private static boolean coversPending(byte[] prefix) {
-        return Arrays.mismatch(prefix, PENDING) == prefix.length && prefix.length < PENDING.length;
+    /** Returns the hidden prefixes that extend the given one; all of them for "" and "$". */
+    private static List<byte[]> hiddenWithin(byte[] prefix) {
+        return RecordStreams.PREFIXES.stream()
+                .filter(hidden ->
+                        Arrays.mismatch(prefix, hidden) == prefix.length
+                                && prefix.length < hidden.length)
+                .toList();
+    }
+
+    /** Returns a name that sorts after all names with a prefix. */
+    private static byte[] afterAll(byte[] prefix) {
+        return (new String(prefix, StandardCharsets.UTF_8)
+                        + Character.toString(Character.MAX_CODE_POINT))
+                .getBytes(StandardCharsets.UTF_8);
     }
 
     /** Counts the streams whose id has a prefix, and their events. */
@@ -73,22 +84,29 @@ public final class StreamLists {
             throws IOException {
         byte[] utf8 = prefix.getBytes(StandardCharsets.UTF_8);
         long[] ends = context.reader().watermarks(context.node().partitioning());
-        boolean subtracts = coversPending(utf8) && hasPending(context.reader(), ends);
+        List<byte[]> hidden = new ArrayList<>();
+        for (byte[] candidate : hiddenWithin(utf8)) {
+            if (hasStreams(candidate, context.reader(), ends)) {
+                hidden.add(candidate);
+            }
+        }
+        boolean subtracts = !hidden.isEmpty();
         if ((utf8.length > 0 || subtracts) && !LongRead.hasOwnThread()) {
             throw new ElsewhereException(); // may scan many streams, so use the slow read executor
         }
         try {
             return subtracts
-                    ? countWithoutPending(utf8, by, context.reader(), ends)
+                    ? countWithout(hidden, utf8, by, context.reader(), ends)
                     : context.reader().countEvents(utf8, by, ends);
         } catch (CountRefusedException e) {
             throw new RefusedException("ERR " + e.getMessage() + "; narrow the search with PREFIX");
         }
     }
 
-    private static boolean hasPending(EventReader reader, long[] ends) throws IOException {
+    private static boolean hasStreams(byte[] prefix, EventReader reader, long[] ends)
+            throws IOException {
         try {
-            return !reader.listStreams(new StreamRange(PENDING, new byte[0]), /* count= */ 1, ends)
+            return !reader.listStreams(new StreamRange(prefix, new byte[0]), /* count= */ 1, ends)
                     .streams()
                     .isEmpty();
         } catch (ListIncompleteException _) {
@@ -96,15 +114,18 @@ public final class StreamLists {
         }
     }
 
-    private static EventCounts countWithoutPending(
-            byte[] prefix, EventGrouping by, EventReader reader, long[] ends) throws IOException {
+    private static EventCounts countWithout(
+            List<byte[]> hidden, byte[] prefix, EventGrouping by, EventReader reader, long[] ends)
+            throws IOException {
         EventTally tally = new EventTally();
-        try {
-            // Count the $pending- streams first, so that concurrent appends to them cannot make the
-            // difference negative.
-            tally.subtract(reader.countEvents(PENDING, by, ends));
-        } catch (CountRefusedException _) {
-            // Too many $pending- events to group by name or day, so they remain in the count.
+        // Count the hidden streams first, so that concurrent appends to them cannot make the
+        // difference negative.
+        for (byte[] subtracted : hidden) {
+            try {
+                tally.subtract(reader.countEvents(subtracted, by, ends));
+            } catch (CountRefusedException _) {
+                // Too many hidden events to group by name or day, so they remain in the count.
+            }
         }
         tally.add(reader.countEvents(prefix, by, ends));
         return tally.counts();

@@ -5,16 +5,14 @@ import io.sierra.protocol.command.Command.PartitionStart;
 import io.sierra.protocol.command.Command.ReadPartitions;
 import io.sierra.protocol.command.Command.Start;
 import io.sierra.protocol.id.Partitioning;
-import io.sierra.protocol.id.PendingStreams;
-import io.sierra.server.commands.push.EventMatcher;
+import io.sierra.server.commands.internal.RecordStreams;
 import io.sierra.storage.read.EventView;
-import java.nio.charset.StandardCharsets;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 
 /**
- * Hides the records of {@code $pending-} streams from the EPREAD polls of a node.
+ * Hides the events of {@link RecordStreams} from the EPREAD polls of a node.
  *
  * <p>A poller continues after the last event that it received, so each of its polls starts before
  * the hidden records at the end of a partition. To scan these only once, this class remembers the
@@ -22,8 +20,6 @@ import java.util.concurrent.ConcurrentHashMap;
  * stream, so a run stays valid, for all users. Thread-safe.
  */
 final class PendingRecordSkipper {
-
-    private static final byte[] PREFIX = PendingStreams.PREFIX.getBytes(StandardCharsets.UTF_8);
 
     private final Map<Integer, Run> latestRuns = new ConcurrentHashMap<>();
 
@@ -62,7 +58,7 @@ final class PendingRecordSkipper {
     }
 
     private final class HidingFilter implements EventFilter {
-        private final EventFilter hidden = EventMatcher.of(/* names= */ List.of(), PREFIX);
+        private final EventFilter hidden = RecordStreams.newFilter();
         private final EventFilter wanted;
 
         /** The partition of {@link #run}. */

@@ -9,11 +9,11 @@ import io.sierra.protocol.command.Command.ReadStreams;
 import io.sierra.protocol.command.Command.Start;
 import io.sierra.protocol.command.Command.StreamStart;
 import io.sierra.protocol.id.PartitionKey;
-import io.sierra.protocol.id.PendingStreams;
 import io.sierra.protocol.id.StreamId;
 import io.sierra.server.commands.Words;
 import io.sierra.server.commands.internal.FieldsArgument;
 import io.sierra.server.commands.internal.FilterArguments;
+import io.sierra.server.commands.internal.RecordStreams;
 import io.sierra.server.resp.internal.EventFields;
 import java.util.ArrayList;
 import java.util.List;
@@ -41,10 +41,10 @@ final class PollArguments {
         return filter.filter();
     }
 
-    /** Returns true if STREAMPREFIX selects {@code $pending-} streams. */
+    /** Returns true if STREAMPREFIX selects {@link RecordStreams}. */
     boolean namesPendingStreams() {
         byte[] prefix = filter.streamPrefix();
-        return PendingStreams.hasPrefix(prefix, prefix.length);
+        return RecordStreams.hasPrefix(prefix, prefix.length);
     }
 
     /** Returns the text that events must contain, or an empty string. */

@@ -3,13 +3,12 @@ package io.sierra.server.commands.push;
 import io.sierra.cluster.subscription.EventFilter;
 import io.sierra.protocol.command.Command;
 import io.sierra.protocol.command.SubscriptionOptions;
-import io.sierra.protocol.id.PendingStreams;
 import io.sierra.protocol.id.StreamId;
+import io.sierra.server.commands.internal.RecordStreams;
 import io.sierra.server.text.GlobPattern;
 import io.sierra.storage.read.EventNames;
 import io.sierra.storage.read.EventView;
 import java.nio.ByteBuffer;
-import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
 import java.util.List;
 
@@ -40,9 +39,8 @@ public final class EventMatcher {
     }
 
     /**
-     * Excludes the {@code $pending-} streams of consumer groups from a subscription's filter,
-     * unless it selects them explicitly. They hold up to two internal events for each delivered
-     * entry.
+     * Excludes the {@code $pending-} streams of consumer groups and the {@code $deadline-} streams
+     * from a subscription's filter, unless it selects them explicitly.
      */
     public static EventFilter withoutPending(Command.Subscribe command, EventFilter filter) {
         byte[] prefix =
@@ -50,11 +48,10 @@ public final class EventMatcher {
                         ? glob.pattern.literalStart()
                         : command.options().streamPrefix();
         if (command instanceof Command.SubscribeStreams
-                || PendingStreams.hasPrefix(prefix, prefix.length)) {
+                || RecordStreams.hasPrefix(prefix, prefix.length)) {
             return filter;
         }
-        EventFilter pending =
-                new StreamPrefixFilter(PendingStreams.PREFIX.getBytes(StandardCharsets.UTF_8));
+        EventFilter pending = RecordStreams.newFilter();
         return event -> filter.matches(event) && !pending.matches(event);
     }
 

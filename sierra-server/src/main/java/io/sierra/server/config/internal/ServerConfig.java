@@ -10,10 +10,15 @@ import java.util.List;
  *
  * @param warnings for the user, one line each
  * @param archiveGrace {@code archive.grace_seconds}
+ * @param firesDeadlines {@code deadlines.enabled}
  * @param values for {@code CONFIG GET}
  */
 public record ServerConfig(
-        Settings settings, List<String> warnings, Duration archiveGrace, SettingValues values) {
+        Settings settings,
+        List<String> warnings,
+        Duration archiveGrace,
+        boolean firesDeadlines,
+        SettingValues values) {
     public ServerConfig {
         warnings = List.copyOf(warnings);
     }

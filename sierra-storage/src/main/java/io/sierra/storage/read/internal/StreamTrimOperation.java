@@ -1,6 +1,7 @@
 package io.sierra.storage.read.internal;
 
 import io.sierra.protocol.event.StreamCheck;
+import io.sierra.protocol.event.internal.Deadline;
 import io.sierra.protocol.id.EventId;
 import io.sierra.protocol.id.OwnStreams;
 import io.sierra.protocol.id.PartitionKey;
@@ -46,7 +47,8 @@ public record StreamTrimOperation(StreamId streamId, PartitionKey key, @Nullable
         return streamId.equals(OwnStreams.ERASED)
                 || streamId.equals(OwnStreams.USERS)
                 || OwnStreams.isOfRules(streamId, key)
-                || PendingStreams.contains(streamId);
+                || PendingStreams.contains(streamId)
+                || Deadline.isRecordStream(streamId);
     }
 
     /** Creates the tombstone for the events before a version; null if there are none. */

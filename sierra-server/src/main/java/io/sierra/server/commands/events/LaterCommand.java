@@ -1,0 +1,131 @@
+package io.sierra.server.commands.events;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import io.sierra.protocol.command.Command;
+import io.sierra.protocol.event.NewEvent;
+import io.sierra.protocol.event.StreamCheck;
+import io.sierra.protocol.event.internal.Deadline;
+import io.sierra.protocol.id.PartitionKey;
+import io.sierra.protocol.id.StreamId;
+import io.sierra.protocol.internal.Excerpt;
+import io.sierra.protocol.reply.AppendResult.Appended;
+import io.sierra.protocol.reply.AppendedEvent;
+import io.sierra.protocol.version.ExpectedVersion;
+import io.sierra.server.commands.Client;
+import io.sierra.server.commands.ServerCommand;
+import io.sierra.server.commands.Words;
+import io.sierra.server.connection.Request;
+import io.sierra.server.resp.RespWriter;
+import io.sierra.server.text.internal.DurationText;
+import java.util.List;
+import java.util.concurrent.TimeUnit;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * {@code ELATER <time|+duration> <stream_id> <event_name> [<payload>] [PAYLOAD <data>] [METADATA
+ * <data>] [EXPECTED_VERSION <version>] [EVENT_ID <uuid>] [PARTITION_KEY <uuid>]} sets the deadline
+ * of a stream, and {@code ELATER NEVER <stream_id>} cancels it. See {@link Deadline}.
+ */
+public final class LaterCommand implements ServerCommand {
+    private static final long MAX_AHEAD_MILLIS = TimeUnit.DAYS.toMillis(3_653);
+
+    /** Smaller numbers, up to March 1973, are most likely durations or Unix seconds. */
+    private static final long MIN_TIME_MILLIS = 100_000_000_000L;
+
+    @Override
+    public Request parse(Words words, Client client) {
+        boolean cancels = words.takeKeyword("NEVER");
+        byte[] when = words.peekWord();
+        boolean isRelative =
+                !cancels && when != null && when.length > 0 && "+Pp".indexOf(when[0]) >= 0;
+        long millis = cancels ? 0 : isRelative ? takeDuration(words) : takeTime(words);
+
+        EventArguments draft =
+                cancels
+                        ? EventArguments.takeUnnamed(words)
+                        : EventArguments.take(words, "stream id");
+        StreamId stream = draft.streamId();
+        if (!Deadline.isAllowedOn(stream)) {
+            throw Words.invalidArgument(
+                    "the id of a stream with a deadline must not start with $ or exceed %d bytes, but got '%s'"
+                            .formatted(
+                                    Deadline.MAX_STREAM_LENGTH_BYTES, Excerpt.of(stream.utf8())));
+        }
+        if (!cancels) {
+            var _ = draft.takePositionalPayload(words);
+        }
+        PartitionKey key = words.keyOf(stream, takeOptions(words, draft, cancels));
+
+        NewEvent event = draft.toEvent();
+        Deadline deadline =
+                new Deadline(isRelative, millis, event.name(), event.metadata(), event.payload());
+        NewEvent record =
+                cancels
+                        ? Deadline.cancellation(stream, event.id())
+                        : deadline.toRecord(stream, event.id());
+        List<StreamCheck> checks =
+                event.expectedVersion() instanceof ExpectedVersion.Any
+                        ? List.of()
+                        : List.of(
+                                new StreamCheck(
+                                        stream, event.expectedVersion(), /* eventsBefore= */ 0));
+        Command.Write write = new Command.AppendMany(key, List.of(record), checks);
+        return cancels
+                ? new Request.Append(write, (_, _, _, out) -> out.simple("OK"))
+                : new Request.Append(
+                        write, (_, appended, _, out) -> reply(appended, isRelative, millis, out));
+    }
+
+    private static long takeDuration(Words words) {
+        String text = words.takeText("time, duration or NEVER");
+        long millis = DurationText.millisOf(text);
+        if (millis < 0 || millis > MAX_AHEAD_MILLIS) {
+            throw Words.invalidArgument(
+                    "duration must be like +90s, +30m, +12h, +14d or PT30M, and at most ten years, but got '%s'"
+                            .formatted(Excerpt.of(text.getBytes(UTF_8))));
+        }
+        return millis;
+    }
+
+    private static long takeTime(Words words) {
+        long millis = words.takeEventTime("ELATER");
+        if (millis < MIN_TIME_MILLIS || millis > System.currentTimeMillis() + MAX_AHEAD_MILLIS) {
+            throw Words.invalidArgument(
+                    "time must be after 1973 and at most ten years ahead, but got %d ms since 1970; write a duration like +30m"
+                            .formatted(millis));
+        }
+        return millis;
+    }
+
+    /** Consumes the options, and returns the explicit partition key or null. */
+    private static @Nullable PartitionKey takeOptions(
+            Words words, EventArguments draft, boolean cancels) {
+        PartitionKey explicitKey = null;
+        while (!words.atEnd()) {
+            boolean isData = words.isKeyword(EventArguments.PAYLOAD) || words.isKeyword("METADATA");
+            if (words.takeKeyword(EventArguments.PARTITION_KEY)) {
+                Words.requireFirst(explicitKey == null, "partition key");
+                explicitKey = words.takeOptionalKey();
+            } else if (words.isKeyword(EventArguments.TIMESTAMP)
+                    || (cancels && isData)
+                    || !draft.takeOption(words)) {
+                throw words.unexpected(
+                        (cancels ? "" : "PAYLOAD, METADATA, ")
+                                + "EVENT_ID, PARTITION_KEY, EXPECTED_VERSION or end of input");
+            }
+        }
+        return explicitKey;
+    }
+
+    private static void reply(Appended appended, boolean isRelative, long millis, RespWriter out) {
+        AppendedEvent record = appended.events().getFirst();
+        out.mapHeader(3);
+        out.bulk("stream_id");
+        out.bulk(Deadline.streamOf(record.streamId()).utf8());
+        out.bulk("event_id");
+        out.bulk(Deadline.pairedId(record.id()).toString());
+        out.bulk("due");
+        out.integer(isRelative ? record.timestampMillis() + millis : millis);
+    }
+}

@@ -1,0 +1,37 @@
+package io.sierra.server.commands.internal;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import io.sierra.cluster.subscription.EventFilter;
+import io.sierra.protocol.event.internal.Deadline;
+import io.sierra.protocol.id.PendingStreams;
+import io.sierra.protocol.id.StreamId;
+import java.util.List;
+
+/**
+ * The system streams that hold records about another stream: its consumer groups and its deadlines.
+ * Subscriptions, polls, lists and counts omit them, unless a prefix selects them explicitly.
+ */
+public final class RecordStreams {
+    public static final List<byte[]> PREFIXES =
+            List.of(Deadline.PREFIX.getBytes(UTF_8), PendingStreams.PREFIX.getBytes(UTF_8));
+
+    private RecordStreams() {}
+
+    /** Returns true if the first {@code lengthBytes} of an id or pattern name such streams. */
+    public static boolean hasPrefix(byte[] utf8, int lengthBytes) {
+        return lengthBytes > 0
+                && utf8[0] == '$'
+                && (PendingStreams.hasPrefix(utf8, lengthBytes)
+                        || Deadline.hasPrefix(utf8, lengthBytes));
+    }
+
+    /** Returns a filter that matches the records, for use by one thread at a time. */
+    public static EventFilter newFilter() {
+        byte[] streamId = new byte[StreamId.MAX_LENGTH_BYTES];
+        return event -> {
+            event.copyStreamId(streamId, 0);
+            return hasPrefix(streamId, event.streamIdLengthBytes());
+        };
+    }
+}

@@ -1,0 +1,146 @@
+package io.sierra.server.retention;
+
+import io.sierra.cluster.BlockingAppend;
+import io.sierra.cluster.Node;
+import io.sierra.protocol.command.Command;
+import io.sierra.protocol.event.NewEvent;
+import io.sierra.protocol.event.internal.Deadline;
+import io.sierra.protocol.reply.AppendResult;
+import io.sierra.protocol.reply.Failure;
+import io.sierra.storage.deadline.internal.PendingDeadline;
+import io.sierra.storage.erase.Erasure;
+import io.sierra.storage.read.ExpiryOrders;
+import io.sierra.storage.read.ListedStream;
+import java.io.IOException;
+import java.time.Duration;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.PriorityQueue;
+import java.util.concurrent.TimeUnit;
+import java.util.function.BooleanSupplier;
+
+/**
+ * Removes the records of finished deadlines from the partitions that this node leads, once a day. A
+ * tombstone per stream would be larger than the record that it removes, so each partition gets one
+ * prefix tombstone. It exempts the oldest pending deadlines, and ends before all other pending
+ * ones. Not thread-safe.
+ */
+final class DeadlineRecordCleaner {
+    /** Times in task intervals: until the first pass or a retry, and between two passes. */
+    private static final int FIRST_INTERVALS = 600;
+
+    private static final int PASS_INTERVALS = 86_400;
+
+    /** Maximum number of streams that one tombstone exempts. */
+    static final int MAX_EXEMPT_STREAMS = 200;
+
+    /** A pending deadline that was set within this time is never exempted. */
+    private static final long RECENT_MILLIS = TimeUnit.DAYS.toMillis(1);
+
+    /** Record streams to read between two pauses. */
+    private static final int STEP_STREAMS = 2_000;
+
+    private final Node node;
+    private final long intervalNanos;
+    private final BooleanSupplier throttle;
+    private long dueNanos;
+    private long examined;
+
+    /** The record stream of a pending deadline, with the sequences of its first and last record. */
+    private record Pending(String name, long first, long last) {}
+
+    /** The tombstone of one partition. */
+    private static final class Plan {
+        final PriorityQueue<Pending> exempt =
+                new PriorityQueue<>(Comparator.comparingLong(Pending::last).reversed());
+        long first = Long.MAX_VALUE;
+        long end = Long.MAX_VALUE;
+    }
+
+    /** {@code throttle} pauses during long work, and returns false if the task must stop. */
+    DeadlineRecordCleaner(Node node, Duration interval, BooleanSupplier throttle) {
+        this.node = node;
+        this.intervalNanos = interval.toNanos();
+        this.throttle = throttle;
+        this.dueNanos = System.nanoTime() + FIRST_INTERVALS * intervalNanos;
+    }
+
+    /** Runs a pass if one is due. */
+    void step() throws IOException, RetentionException {
+        if (System.nanoTime() - dueNanos >= 0) {
+            dueNanos = System.nanoTime() + FIRST_INTERVALS * intervalNanos;
+            clean(System.currentTimeMillis());
+            dueNanos = System.nanoTime() + PASS_INTERVALS * intervalNanos;
+        }
+    }
+
+    void clean(long nowMillis) throws IOException, RetentionException {
+        long[] ends =
+                StreamCursor.watermarks(node, id -> node.leads(id) && node.failureOf(id) == null);
+        Map<Integer, Plan> plans = new HashMap<>();
+        PendingDeadline.forEachRecordStream(
+                node.reader(),
+                ends,
+                /* prefix= */ "",
+                /* after= */ "",
+                records -> {
+                    if (++examined % STEP_STREAMS == 0 && !throttle.getAsBoolean()) {
+                        plans.clear(); // an incomplete plan may miss pending deadlines
+                        return false;
+                    }
+                    int id = records.partitionId();
+                    add(records, ends[id], plans.computeIfAbsent(id, _ -> new Plan()), nowMillis);
+                    return true;
+                });
+        for (Map.Entry<Integer, Plan> entry : plans.entrySet()) {
+            int id = entry.getKey();
+            Plan plan = entry.getValue();
+            long end = Math.min(plan.end, ends[id]);
+            if (plan.first < end) {
+                List<String> except = plan.exempt.stream().map(Pending::name).sorted().toList();
+                NewEvent tombstone =
+                        ExpiryOrders.prefix(id, Deadline.PREFIX, except, plan.first, end);
+                if (BlockingAppend.to(node, new Command.Append(Erasure.keyOf(id), tombstone))
+                        instanceof AppendResult.Refused(Failure failure)) {
+                    throw new RetentionException(failure);
+                }
+            }
+        }
+    }
+
+    private void add(ListedStream records, long watermark, Plan plan, long nowMillis)
+            throws IOException {
+        long[] first = {Long.MAX_VALUE};
+        var _ =
+                node.reader()
+                        .scanStream(
+                                records.streamId(),
+                                records.partitionKey(),
+                                0,
+                                Long.MAX_VALUE,
+                                /* count= */ 1,
+                                watermark,
+                                event -> {
+                                    first[0] = event.partitionSequence();
+                                    return false;
+                                });
+        PendingDeadline pending = PendingDeadline.find(node.reader(), records, watermark);
+        if (pending != null
+                && nowMillis - TimeUnit.NANOSECONDS.toMillis(records.lastNanos()) < RECENT_MILLIS) {
+            // An exemption would keep all records of a stream whose deadline is renewed constantly.
+            plan.end = Math.min(plan.end, pending.sequence());
+        } else if (pending != null) {
+            plan.exempt.add(
+                    new Pending(records.streamId().toString(), first[0], pending.sequence()));
+            if (plan.exempt.size() <= MAX_EXEMPT_STREAMS) {
+                return;
+            }
+            Pending latest = plan.exempt.remove();
+            plan.end = Math.min(plan.end, latest.last);
+            first[0] = latest.first;
+        }
+        plan.first = Math.min(plan.first, first[0]);
+    }
+}

@@ -1,0 +1,35 @@
+package io.sierra.server.text.internal;
+
+import java.time.Duration;
+import java.time.format.DateTimeParseException;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+
+/** Parses durations such as {@code +90s}, {@code +1h30m} and, in ISO 8601, {@code PT30M}. */
+public final class DurationText {
+    private static final Pattern PARTS =
+            Pattern.compile(
+                    "\\+(?=.)(?:(\\d{1,9})d)?(?:(\\d{1,9})h)?(?:(\\d{1,9})m)?(?:(\\d{1,12})s)?(?:(\\d{1,15})ms)?");
+    private static final long[] UNIT_MILLIS = {86_400_000, 3_600_000, 60_000, 1_000, 1};
+
+    private DurationText() {}
+
+    /** Returns the duration in milliseconds, rounded up; -1 if it is malformed or negative. */
+    public static long millisOf(String text) {
+        Matcher parts = PARTS.matcher(text);
+        if (parts.matches()) {
+            long millis = 0;
+            for (int i = 0; i < UNIT_MILLIS.length; i++) {
+                String count = parts.group(i + 1);
+                millis += count == null ? 0 : Long.parseLong(count) * UNIT_MILLIS[i];
+            }
+            return millis;
+        }
+        try {
+            Duration duration = Duration.parse(text);
+            return duration.isNegative() ? -1 : duration.plusNanos(999_999).toMillis();
+        } catch (DateTimeParseException | ArithmeticException _) {
+            return -1;
+        }
+    }
+}

@@ -1,0 +1,454 @@
+package io.sierra.storage.bucket;
+
+import io.sierra.protocol.event.NewEvent;
+import io.sierra.protocol.event.StreamCheck;
+import io.sierra.protocol.event.internal.Deadline;
+import io.sierra.protocol.id.PartitionKey;
+import io.sierra.protocol.id.StreamId;
+import io.sierra.protocol.reply.AppendResult;
+import io.sierra.protocol.reply.AppendResult.Appended;
+import io.sierra.protocol.reply.AppendResult.Refused;
+import io.sierra.protocol.reply.AppendedEvent;
+import io.sierra.protocol.reply.Failure;
+import io.sierra.storage.bucket.BucketStore.Leader;
+import io.sierra.storage.bucket.StreamHeadCache.StreamHead;
+import io.sierra.storage.concurrent.OwnedBy;
+import io.sierra.storage.deadline.internal.DeadlineClock.Reading;
+import io.sierra.storage.deadline.internal.DeadlineClock.Verdict;
+import io.sierra.storage.deadline.internal.DeadlineScheduler;
+import io.sierra.storage.deadline.internal.PendingDeadline;
+import io.sierra.storage.erase.Erasure;
+import io.sierra.storage.erase.Expiry;
+import io.sierra.storage.erase.OrderFields;
+import io.sierra.storage.index.BucketIndex;
+import io.sierra.storage.index.FoundEvent;
+import io.sierra.storage.io.MappedPages;
+import io.sierra.storage.read.BucketReader;
+import io.sierra.storage.read.FrameCursor;
+import io.sierra.storage.read.StreamKey;
+import io.sierra.storage.segment.FrameReader;
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.function.BiFunction;
+import java.util.function.IntToLongFunction;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * The leader's part of deadlines. Before an append is staged, this class fires the due deadlines of
+ * the append's streams, so that the append finds their events. It also adds the stream version to
+ * new records, and removes the records of a stream that is erased or deleted.
+ *
+ * <p>Every decision is based on the log, including its uncommitted entries. A fired event is an
+ * ordinary entry with an expected version, so at most one leader can commit it.
+ */
+@OwnedBy(OwnedBy.Role.BUCKET)
+final class DeadlineWriter {
+    private static final Logger LOG = LoggerFactory.getLogger(DeadlineWriter.class);
+
+    /** Makes {@link #log} validate an append without staging it. */
+    private static final Failure DRY_RUN = new Failure.InvalidArgument("dry run");
+
+    private static final Failure CLOCK_DISPUTED =
+            new Failure.InvalidArgument(
+                    "a deadline cannot have a duration while the clock of the partition's leader"
+                            + " differs from other nodes by more than a second: synchronize the"
+                            + " clocks, or give a time");
+
+    private final DeadlineScheduler scheduler;
+    private final BiFunction<NewTransaction, Leader, AppendResult> log;
+    private final IntToLongFunction nextSequence;
+    private final StreamHeadCache heads;
+    private final BucketReader reader;
+    private final BucketIndex index;
+
+    /** The state of the streams whose last record, or its tombstone, is not committed yet. */
+    private final Map<StreamKey, LastRecord> uncommitted = new HashMap<>();
+
+    /**
+     * The last record of a stream.
+     *
+     * @param deadline null if the record cancels the deadline
+     * @param isRemoved true if the record is erased or expired, and so are all earlier records
+     */
+    private record LastRecord(
+            int partitionId,
+            long sequence,
+            @Nullable PendingDeadline deadline,
+            boolean isRemoved) {}
+
+    /** Thrown if an entry that must precede an append cannot be staged now. */
+    private static final class RejectedException extends IOException {
+        private static final long serialVersionUID = 1;
+        final transient Failure failure;
+
+        RejectedException(Failure failure) {
+            this.failure = failure;
+        }
+    }
+
+    DeadlineWriter(
+            DeadlineScheduler scheduler,
+            BiFunction<NewTransaction, Leader, AppendResult> log,
+            IntToLongFunction nextSequence,
+            StreamHeadCache heads,
+            BucketReader reader,
+            BucketIndex index) {
+        this.scheduler = scheduler;
+        this.log = log;
+        this.nextSequence = nextSequence;
+        this.heads = heads;
+        this.reader = reader;
+        this.index = index;
+    }
+
+    /** Stages an append, after the entries that deadlines require before it. */
+    AppendResult stage(NewTransaction append, int partitionId, Leader leader) {
+        List<NewEvent> events = append.events();
+        boolean hasSystemEvent = false;
+        for (int i = 0; i < events.size(); i++) { // an iterator would allocate
+            hasSystemEvent |= events.get(i).streamId().utf8()[0] == '$';
+        }
+        try {
+            if (hasSystemEvent
+                    && Erasure.isOrder(partitionId, append.partitionKey(), events.getFirst())) {
+                removeRecords(append, partitionId, leader);
+            } else if (scheduler.mayFire(partitionId)
+                    || (!uncommitted.isEmpty() && scheduler.isEnabled())) {
+                for (NewEvent event : events) {
+                    fireIfDue(partitionId, Deadline.streamOf(event.streamId()), leader);
+                }
+                for (StreamCheck check : append.checks()) {
+                    fireIfDue(partitionId, check.streamId(), leader);
+                }
+            }
+            return hasSystemEvent && events.stream().anyMatch(DeadlineWriter::isNewRecord)
+                    ? stageRecords(append, partitionId, leader)
+                    : log.apply(append, leader);
+        } catch (ArchiveFrameFetcher.FetchPendingException _) {
+            return BucketStore.WAITS_FOR_ARCHIVE;
+        } catch (IOException e) {
+            Failure failure =
+                    e instanceof RejectedException rejected
+                            ? rejected.failure
+                            : new Failure.ReadFailed(String.valueOf(e.getMessage()));
+            // A retry still gets its first result. A full disk would not stop a tombstone.
+            return failure instanceof Failure.DiskFull
+                            && DiskReserve.isForDeletion(append.partitionKey())
+                    ? new Refused(failure)
+                    : log.apply(append, new Leader(leader.term(), leader.nowMillis(), failure));
+        }
+    }
+
+    private static boolean isNewRecord(NewEvent event) {
+        return Deadline.isRecordStream(event.streamId()) && event.metadata().length == 0;
+    }
+
+    /** Stages a transaction, binding its records to the versions that their streams then have. */
+    private AppendResult stageRecords(NewTransaction append, int partitionId, Leader leader)
+            throws IOException {
+        PartitionKey key = append.partitionKey();
+        Map<StreamId, Integer> added = new HashMap<>();
+        append.events().forEach(event -> added.merge(event.streamId(), 1, Integer::sum));
+        List<NewEvent> events = new ArrayList<>(append.events());
+        Failure rejection = null;
+        for (int i = 0; i < events.size(); i++) {
+            if (isNewRecord(events.get(i))) {
+                StreamId stream = Deadline.streamOf(events.get(i).streamId());
+                StreamHead head = headOf(partitionId, stream, key);
+                int count = added.getOrDefault(stream, 0);
+                if (head != null && !head.partitionKey().equals(key)) {
+                    rejection = new Failure.PartitionKeyConflict(head.partitionKey(), key);
+                } else if (count == 0
+                        && (head == null || heads.hasExpired(partitionId, stream, head))) {
+                    rejection =
+                            new Failure.InvalidArgument(
+                                    "stream %s has no events, so it cannot have a deadline"
+                                            .formatted(stream));
+                } else if (rejection == null) {
+                    rejection = checkClock(events.get(i), partitionId, leader);
+                }
+                long version = (head == null ? -1 : head.streamVersion()) + count;
+                events.set(i, Deadline.withStreamVersion(events.get(i), version));
+            }
+        }
+        long end = nextSequence.applyAsLong(partitionId);
+        AppendResult result =
+                log.apply(
+                        new BucketStore.PlainTransaction(
+                                key, events, append.checks(), append.reportsIdConflictLast()),
+                        rejection == null
+                                ? leader
+                                : new Leader(leader.term(), leader.nowMillis(), rejection));
+        // The result of a retry has an earlier sequence, and its records may have been replaced.
+        if (result instanceof Appended appended && appended.firstPartitionSequence() >= end) {
+            for (int i = 0; i < events.size(); i++) {
+                if (Deadline.isRecordStream(events.get(i).streamId())) {
+                    onStaged(events.get(i), appended, i);
+                }
+            }
+        }
+        return result;
+    }
+
+    private @Nullable Failure checkClock(NewEvent record, int partitionId, Leader leader) {
+        Deadline deadline = Deadline.parse(record.payload());
+        if (deadline == null || !deadline.isRelative()) {
+            return null;
+        }
+        return switch (scheduler.startDuration(leader.nowMillis())) {
+            case ALONE, CONFIRMED -> null;
+            case DISPUTED -> CLOCK_DISPUTED;
+            case UNKNOWN -> new Failure.NoLeader(partitionId); // retried until the clocks are known
+        };
+    }
+
+    /** Remembers a record until it is committed. */
+    private void onStaged(NewEvent record, Appended appended, int position) {
+        AppendedEvent stored = appended.events().get(position);
+        StreamId stream = Deadline.streamOf(record.streamId());
+        Deadline deadline = Deadline.parse(record.payload());
+        long sequence = appended.firstPartitionSequence() + position;
+        PendingDeadline pending =
+                deadline == null
+                        ? null
+                        : new PendingDeadline(
+                                stream,
+                                appended.partitionKey(),
+                                Deadline.streamVersionIn(record.metadata()),
+                                deadline.dueMillis(stored.timestampMillis()),
+                                Deadline.pairedId(stored.id()),
+                                deadline,
+                                sequence);
+        uncommitted.put(
+                StreamKey.of(stream, appended.partitionId()),
+                new LastRecord(appended.partitionId(), sequence, pending, /* isRemoved= */ false));
+    }
+
+    private void fireIfDue(int partitionId, StreamId stream, Leader leader) throws IOException {
+        long earliest =
+                Deadline.isAllowedOn(stream) ? earliestDue(partitionId, stream) : Long.MAX_VALUE;
+        if (earliest == Long.MAX_VALUE) {
+            return;
+        }
+        Reading now = scheduler.now();
+        LastRecord last = earliest <= now.wallMillis() ? lastRecord(partitionId, stream) : null;
+        if (last != null && last.deadline != null) {
+            var _ = fire(partitionId, last.deadline, now, leader);
+        }
+    }
+
+    private long earliestDue(int partitionId, StreamId stream) {
+        return !uncommitted.isEmpty() && uncommitted.containsKey(StreamKey.of(stream, partitionId))
+                ? 0
+                : scheduler.notDueBefore(partitionId, stream);
+    }
+
+    /** See {@link DeadlineScheduler.Leadership#fire}. */
+    boolean fire(int partitionId, long sequence, Reading now, Leader leader) {
+        try {
+            PendingDeadline deadline = MappedPages.read(() -> recordAt(partitionId, sequence));
+            LastRecord last =
+                    deadline == null ? null : lastRecord(partitionId, deadline.streamId());
+            return last == null
+                    || last.deadline == null
+                    || last.sequence != sequence
+                    || fire(partitionId, last.deadline, now, leader);
+        } catch (IOException e) {
+            LOG.debug("partition {}: cannot fire the deadline at {}", partitionId, sequence, e);
+            return false;
+        }
+    }
+
+    /** Fires a stream's last deadline if it is pending and due. Returns true if it is finished. */
+    private boolean fire(int partitionId, PendingDeadline deadline, Reading now, Leader leader)
+            throws IOException {
+        if (!isPending(partitionId, deadline)) {
+            return true;
+        }
+        if (now.verdict() == Verdict.UNKNOWN && deadline.dueMillis() <= now.wallMillis()) {
+            throw new RejectedException(new Failure.NoLeader(partitionId));
+        }
+        if (!scheduler.isDue(partitionId, deadline, now)) {
+            return false;
+        }
+        PartitionKey key = deadline.partitionKey();
+        Leader atDueTime = new Leader(leader.term(), now.wallMillis(), leader.refusesNew());
+        AppendResult result =
+                log.apply(single(key, deadline.toEvent(deadline.eventId())), atDueTime);
+        if (result instanceof Refused(Failure.EventIdConflict _)) {
+            LOG.warn(
+                    "the deadline of stream {} fires with a new event id, because another event has"
+                            + " the id {}",
+                    deadline.streamId(),
+                    deadline.eventId());
+            result = log.apply(single(key, deadline.toEvent(/* id= */ null)), atDueTime);
+        }
+        if (require(result).events().getFirst().streamVersion() > deadline.streamVersion()) {
+            scheduler.onFired();
+        } else { // the stream already has this event, so the append was taken for a retry
+            NewEvent cancellation = Deadline.cancellation(deadline.streamId(), /* eventId= */ null);
+            var _ = require(stageRecords(single(key, cancellation), partitionId, leader));
+        }
+        return true;
+    }
+
+    private boolean isPending(int partitionId, PendingDeadline deadline) throws IOException {
+        StreamId stream = deadline.streamId();
+        StreamHead head = headOf(partitionId, stream, deadline.partitionKey());
+        return head != null
+                && head.streamVersion() == deadline.streamVersion()
+                && head.partitionKey().equals(deadline.partitionKey())
+                // An older release deletes a stream without removing its records.
+                && MappedPages.read(() -> {
+                    try (FrameCursor cursor = reader.cursorOfWriter()) {
+                        return reader.tombstones()
+                                        .generationStart(
+                                                cursor, partitionId, stream, Long.MAX_VALUE)
+                                <= deadline.streamVersion();
+                    }
+                });
+    }
+
+    /**
+     * Stages a tombstone for the records of a stream that the given tombstone erases or deletes. A
+     * pending deadline is kept if only earlier events are erased.
+     */
+    private void removeRecords(NewTransaction append, int partitionId, Leader leader)
+            throws IOException {
+        byte[] payload = append.events().getFirst().payload();
+        Erasure cause = Erasure.parse(partitionId, 0, 0, 0, payload);
+        if (cause == null
+                || (cause.expiry() != null && !cause.endsLife())
+                || !Deadline.isAllowedOn(cause.streamId())) {
+            return;
+        }
+        LastRecord last = lastRecord(partitionId, cause.streamId());
+        if (last == null || last.isRemoved) {
+            return;
+        }
+        PartitionKey key = Erasure.keyIn(payload);
+        StreamId records = Deadline.recordStreamOf(cause.streamId());
+        StreamHead head = headOf(partitionId, records, key);
+        boolean keepsLast =
+                last.deadline != null
+                        && last.deadline.streamVersion() > cause.lastVersion()
+                        && isPending(partitionId, last.deadline);
+        int kept = keepsLast ? 1 : 0;
+        if (head == null || head.streamVersion() < kept || !isValid(append, leader)) {
+            return;
+        }
+        Erasure removal =
+                new Erasure(
+                        partitionId,
+                        /* number= */ 0,
+                        /* segmentNumber= */ 0,
+                        /* timeNanos= */ 0,
+                        records,
+                        /* firstVersion= */ 0,
+                        head.streamVersion() - kept,
+                        /* firstSequence= */ 0,
+                        last.sequence - kept,
+                        cause.expiry() == null
+                                ? null
+                                : new Expiry.Trim(/* isAll= */ false, /* snapshotsEnd= */ 0));
+        NewEvent tombstone =
+                NewEvent.of(
+                        Erasure.STREAM.toString(),
+                        removal.eventName(),
+                        OrderFields.write(removal, key, /* user= */ null));
+        Appended appended = require(log.apply(single(append.partitionKey(), tombstone), leader));
+        if (!keepsLast) {
+            long sequence = appended.firstPartitionSequence();
+            uncommitted.put(
+                    StreamKey.of(cause.streamId(), partitionId),
+                    new LastRecord(partitionId, sequence, null, /* isRemoved= */ true));
+        }
+    }
+
+    /** Returns true if the append is neither a retry nor in conflict with the log. */
+    private boolean isValid(NewTransaction append, Leader leader) throws IOException {
+        AppendResult result =
+                log.apply(append, new Leader(leader.term(), leader.nowMillis(), DRY_RUN));
+        if (BucketStore.waitsForArchive(result)) {
+            throw new ArchiveFrameFetcher.FetchPendingException();
+        }
+        return result instanceof Refused(Failure failure) && failure.equals(DRY_RUN);
+    }
+
+    private @Nullable LastRecord lastRecord(int partitionId, StreamId stream) throws IOException {
+        LastRecord staged = uncommitted.get(StreamKey.of(stream, partitionId));
+        if (staged != null) {
+            return staged;
+        }
+        StreamId records = Deadline.recordStreamOf(stream);
+        StreamKey key = StreamKey.of(records, partitionId);
+        return MappedPages.read(() -> {
+            FoundEvent found = new FoundEvent();
+            long version = reader.lastVersionUpTo(key, Long.MAX_VALUE, found);
+            try (FrameCursor cursor = reader.cursorOfWriter()) {
+                if (version < 0
+                        || reader.moveToLast(cursor, records, key, version, found) != version) {
+                    return null;
+                }
+                return new LastRecord(
+                        partitionId,
+                        cursor.partitionSequence(),
+                        PendingDeadline.of(cursor),
+                        cursor.isErased());
+            }
+        });
+    }
+
+    private @Nullable PendingDeadline recordAt(int partitionId, long sequence) throws IOException {
+        FoundEvent found = new FoundEvent();
+        if (index.lastSequenceUpTo(partitionId, sequence, found) < 0) {
+            return null;
+        }
+        try (FrameCursor cursor = reader.cursorOfWriter()) {
+            FrameReader frame = cursor.moveToUnlessGone(found.location());
+            while (frame != null && frame.kind().hasEvents() && frame.nextEvent()) {
+                if (frame.partitionSequence() == sequence) {
+                    return PendingDeadline.of(cursor);
+                }
+            }
+            return null;
+        }
+    }
+
+    private @Nullable StreamHead headOf(int partitionId, StreamId stream, PartitionKey key)
+            throws IOException {
+        return heads.find(partitionId, stream, StreamKey.of(stream, partitionId), key);
+    }
+
+    private static NewTransaction single(PartitionKey key, NewEvent event) {
+        return new BucketStore.PlainTransaction(
+                key, List.of(event), /* checks= */ List.of(), /* reportsIdConflictLast= */ false);
+    }
+
+    private static Appended require(AppendResult result) throws IOException {
+        return switch (result) {
+            case Appended appended -> appended;
+            case Refused(Failure failure) ->
+                    throw BucketStore.waitsForArchive(result)
+                            ? new ArchiveFrameFetcher.FetchPendingException()
+                            : new RejectedException(failure);
+        };
+    }
+
+    /** Forgets the records that are now committed, and so can be found in the indexes. */
+    void dropCommitted(StreamHeadCache.WatermarkSource confirmed) {
+        if (!uncommitted.isEmpty()) {
+            uncommitted.values().removeIf(last -> last.sequence < confirmed.end(last.partitionId));
+        }
+    }
+
+    /** Forgets a partition's records, which may have been dropped from its log. */
+    void forget(int partitionId) {
+        uncommitted.values().removeIf(last -> last.partitionId == partitionId);
+    }
+}

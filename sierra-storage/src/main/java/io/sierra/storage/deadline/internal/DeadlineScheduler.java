@@ -1,0 +1,247 @@
+package io.sierra.storage.deadline.internal;
+
+import io.sierra.protocol.id.StreamId;
+import io.sierra.storage.concurrent.OwnedBy;
+import io.sierra.storage.concurrent.Published;
+import io.sierra.storage.deadline.internal.DeadlineClock.Reading;
+import io.sierra.storage.log.UnconfirmedEntry;
+import java.util.List;
+import java.util.Objects;
+import java.util.concurrent.TimeUnit;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Tracks the deadlines of a bucket, and fires them in small rounds between the appends of clients.
+ * A deadline leaves its table only when the committed log shows that it is finished, so a change of
+ * leader loses none. The scheduler of an embedded store is never started, and does nothing.
+ */
+@OwnedBy(OwnedBy.Role.BUCKET)
+public final class DeadlineScheduler {
+    /** Maximum number of deadlines that a round fires in one partition, and in the bucket. */
+    private static final int PARTITION_BATCH = 32;
+
+    private static final int BUCKET_BATCH = 256;
+
+    /** Minimum time between rounds without a backlog, so that deadlines share a sync. */
+    private static final long ROUND_MILLIS = 20;
+
+    /** Time between rounds while due deadlines wait for leadership or for a trusted clock. */
+    private static final long WAITING_MILLIS = 250;
+
+    private static final long IDLE_MILLIS = 1_000;
+
+    /** The bucket's log, as a round sees it. */
+    public interface Leadership {
+        /** Returns the term in which this node leads the partition, or 0. */
+        long term(int partitionId);
+
+        /** Fires the deadline of a record. Returns true if the log then shows it as finished. */
+        boolean fire(int partitionId, long sequence, Reading now);
+
+        /** Returns the end of the partition's log, including uncommitted events. */
+        long nextSequence(int partitionId);
+    }
+
+    private List<PartitionDeadlines> partitions = List.of();
+    private int bucketCount = 1;
+    private @Nullable DeadlineClock clock;
+    private boolean isEnabled;
+    private long lastRoundNanos;
+    private long delayMillis;
+    private int firstPartition;
+    private long fired;
+
+    /** How far the timestamp of a duration since the last round was ahead of the safe time. */
+    private long durationLagMillis;
+
+    @Published private volatile DeadlineStatus status = DeadlineStatus.NONE;
+
+    /** Starts the scheduler. Call before the bucket thread starts. */
+    void start(List<PartitionDeadlines> owned, int buckets, DeadlineClock source, boolean fires) {
+        partitions = owned;
+        bucketCount = buckets;
+        clock = source;
+        isEnabled = fires;
+        lastRoundNanos = System.nanoTime();
+    }
+
+    DeadlineStatus status() {
+        return status;
+    }
+
+    /** Saves the tables. Call after the bucket thread has ended. */
+    void save() {
+        partitions.forEach(PartitionDeadlines::save);
+    }
+
+    private PartitionDeadlines partition(int partitionId) {
+        return partitions.get(partitionId / bucketCount);
+    }
+
+    /** Must be called for each entry as it is committed, followed by {@link #afterCommit}. */
+    public void onCommitted(int partitionId, UnconfirmedEntry entry) {
+        if (clock != null) {
+            partition(partitionId).onCommitted(entry);
+        }
+    }
+
+    /** Must be called after the watermark of a partition has advanced. */
+    public void afterCommit(int partitionId) {
+        if (clock != null && partition(partitionId).catchUp(durationLagMillis)) {
+            delayMillis = Math.min(delayMillis, ROUND_MILLIS);
+        }
+    }
+
+    public boolean isEnabled() {
+        return isEnabled;
+    }
+
+    /** Returns false if no committed deadline of the partition can fire. */
+    public boolean mayFire(int partitionId) {
+        if (!isEnabled) {
+            return false;
+        }
+        DeadlineTable table = partition(partitionId).table;
+        return table == null || table.pending() > 0;
+    }
+
+    /** Returns a time before which the stream has no committed deadline. Requires a start. */
+    public long notDueBefore(int partitionId, StreamId stream) {
+        DeadlineTable table = partition(partitionId).table;
+        if (table == null) {
+            return 0;
+        }
+        long key = DeadlineTableLoader.keyOf(stream, partitionId);
+        return Math.min(table.horizon, table.get(key).dueMillis());
+    }
+
+    /** Reads the clock. Requires a start. */
+    public Reading now() {
+        return Objects.requireNonNull(clock).read(/* startsDuration= */ false);
+    }
+
+    /** Returns whether a duration may count from a timestamp that this node assigns now. */
+    public DeadlineClock.Verdict startDuration(long timestampMillis) {
+        if (clock == null) {
+            return DeadlineClock.Verdict.ALONE;
+        }
+        Reading now = clock.read(/* startsDuration= */ true);
+        boolean isAlone = now.verdict() == DeadlineClock.Verdict.ALONE;
+        durationLagMillis = isAlone ? Math.max(0, timestampMillis - now.safeMillis()) : 0;
+        return now.verdict();
+    }
+
+    /**
+     * Returns true if a deadline is due. A duration that started after a jump of the clock is due
+     * before the safe time reaches it, which the table records.
+     */
+    public boolean isDue(int partitionId, PendingDeadline deadline, Reading now) {
+        DeadlineTable table = partition(partitionId).table;
+        if (deadline.dueMillis() <= now.safeMillis() || table == null) {
+            return deadline.dueMillis() <= now.safeMillis();
+        }
+        DeadlineTable.Entry entry =
+                table.get(DeadlineTableLoader.keyOf(deadline.streamId(), partitionId));
+        if (entry.sequence() != deadline.sequence() || entry.dueMillis() > now.safeMillis()) {
+            return false;
+        }
+        if (deadline.dueMillis() > now.wallMillis()) { // the jump was reverted
+            table.put(entry.key(), deadline.dueMillis(), entry.sequence());
+        }
+        return deadline.dueMillis() <= now.wallMillis();
+    }
+
+    public void onFired() {
+        fired++;
+    }
+
+    /** Returns the time until {@link #runRound} is due; 0 or less if it is due now. */
+    public long nanosUntilRound(long nowNanos) {
+        return clock == null
+                ? Long.MAX_VALUE
+                : lastRoundNanos + TimeUnit.MILLISECONDS.toNanos(delayMillis) - nowNanos;
+    }
+
+    /** Fires a batch of due deadlines. Returns true if events may be waiting to be committed. */
+    public boolean runRound(long nowNanos, Leadership log) {
+        lastRoundNanos = nowNanos;
+        delayMillis = IDLE_MILLIS;
+        durationLagMillis = 0;
+        Reading now = now();
+        long pending = 0;
+        long oldest = DeadlineTable.NEVER;
+        int staged = 0;
+        firstPartition = (firstPartition + 1) % partitions.size();
+        for (int i = 0; i < partitions.size(); i++) {
+            PartitionDeadlines partition = partitions.get((firstPartition + i) % partitions.size());
+            partition.maintain(nowNanos);
+            DeadlineTable table = partition.table;
+            if (table == null) {
+                wakeWithin(ROUND_MILLIS);
+            } else if (table.pending() > 0) {
+                long term = log.term(partition.id);
+                settle(partition, table, term);
+                long earliest = table.earliest();
+                if (term != 0) {
+                    pending += table.pending();
+                    oldest = Math.min(oldest, earliest);
+                }
+                if (earliest > now.safeMillis() && table.horizon <= now.safeMillis()) {
+                    partition.rebuild();
+                    wakeWithin(0);
+                } else if (earliest > now.safeMillis()) {
+                    long wait = Math.min(earliest, table.horizon) - now.safeMillis();
+                    wakeWithin(
+                            now.safeMillis() < 0 ? WAITING_MILLIS : Math.max(wait, ROUND_MILLIS));
+                } else if (term == 0 || !isEnabled || nowNanos - partition.resumeNanos < 0) {
+                    wakeWithin(WAITING_MILLIS);
+                } else if (!partition.batch.isEmpty() || staged >= BUCKET_BATCH) {
+                    wakeWithin(staged >= BUCKET_BATCH || isFull(partition) ? 1 : ROUND_MILLIS);
+                } else {
+                    fire(partition, table.due(now.safeMillis(), PARTITION_BATCH), log, now);
+                    partition.batchTerm = term;
+                }
+                staged += partition.batch.size();
+            }
+        }
+        long lag = now.safeMillis() < 0 ? 0 : now.wallMillis() - now.safeMillis();
+        long overdue = Math.max(0, now.wallMillis() - oldest);
+        status = new DeadlineStatus(pending, overdue, fired, lag);
+        return staged > 0;
+    }
+
+    /** Ends the last batch if the log on which its results were based is committed or void. */
+    private static void settle(PartitionDeadlines partition, DeadlineTable table, long term) {
+        if (term != partition.batchTerm) {
+            partition.batch.clear();
+        } else if (table.end >= partition.batchEnd) {
+            partition.batch.forEach(entry -> table.remove(entry.key(), entry.sequence() + 1));
+            partition.batch.clear();
+        }
+    }
+
+    private void fire(
+            PartitionDeadlines partition,
+            List<DeadlineTable.Entry> due,
+            Leadership log,
+            Reading now) {
+        for (DeadlineTable.Entry entry : due) {
+            if (log.fire(partition.id, entry.sequence(), now)) {
+                partition.batch.add(entry);
+            }
+        }
+        partition.batchEnd = log.nextSequence(partition.id);
+        if (partition.batch.isEmpty()) {
+            partition.resumeNanos = lastRoundNanos + TimeUnit.MILLISECONDS.toNanos(WAITING_MILLIS);
+        }
+        wakeWithin(isFull(partition) ? 1 : ROUND_MILLIS);
+    }
+
+    private static boolean isFull(PartitionDeadlines partition) {
+        return partition.batch.size() == PARTITION_BATCH;
+    }
+
+    private void wakeWithin(long millis) {
+        delayMillis = Math.min(delayMillis, millis);
+    }
+}

@@ -1,0 +1,162 @@
+package io.sierra.storage.deadline.internal;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import io.sierra.protocol.event.NewEvent;
+import io.sierra.protocol.event.internal.Deadline;
+import io.sierra.protocol.id.EventId;
+import io.sierra.protocol.id.PartitionKey;
+import io.sierra.protocol.id.StreamId;
+import io.sierra.protocol.version.ExpectedVersion;
+import io.sierra.storage.read.EventReader;
+import io.sierra.storage.read.EventView;
+import io.sierra.storage.read.ListedStream;
+import io.sierra.storage.read.ScanRange;
+import io.sierra.storage.read.StreamPage;
+import io.sierra.storage.read.StreamRange;
+import java.io.IOException;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Predicate;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * A stored deadline. It is pending while its record is the last one of its stream, and the stream
+ * is still at {@code streamVersion}.
+ *
+ * @param eventId the id of the event to fire
+ * @param sequence the partition sequence of the record
+ */
+public record PendingDeadline(
+        StreamId streamId,
+        PartitionKey partitionKey,
+        long streamVersion,
+        long dueMillis,
+        EventId eventId,
+        Deadline deadline,
+        long sequence) {
+    private static final int PAGE_STREAMS = 1_000;
+    private static final ScanRange BACKWARDS =
+            new ScanRange(0, Long.MAX_VALUE, /* isBackwards= */ true);
+
+    /** Receives a record stream, and returns true to continue. */
+    @FunctionalInterface
+    public interface RecordStreamVisitor {
+        boolean visit(ListedStream records) throws IOException;
+    }
+
+    /** Parses an event. Returns null unless it is a record that sets a deadline, and not erased. */
+    public static @Nullable PendingDeadline of(EventView event) {
+        byte[] stream = new byte[event.streamIdLengthBytes()];
+        byte[] payload = new byte[event.payloadLengthBytes()];
+        byte[] metadata = new byte[event.metadataLengthBytes()];
+        event.copyStreamId(stream, 0);
+        event.copyPayload(payload, 0);
+        event.copyMetadata(metadata, 0);
+        Deadline deadline = Deadline.parse(payload);
+        long version = Deadline.streamVersionIn(metadata);
+        if (deadline == null || version < 0 || !Deadline.hasPrefix(stream, stream.length - 1)) {
+            return null;
+        }
+        return new PendingDeadline(
+                Deadline.streamOf(StreamId.ofUtf8(stream)),
+                new PartitionKey(
+                        event.partitionKeyMostSignificantBits(),
+                        event.partitionKeyLeastSignificantBits()),
+                version,
+                deadline.dueMillis(TimeUnit.NANOSECONDS.toMillis(event.timestampNanos())),
+                Deadline.pairedId(
+                        new EventId(
+                                event.eventIdMostSignificantBits(),
+                                event.eventIdLeastSignificantBits())),
+                deadline,
+                event.partitionSequence());
+    }
+
+    /** Returns the deadline of a record stream that is pending at a watermark, or null. */
+    public static @Nullable PendingDeadline find(
+            EventReader reader, ListedStream records, long watermark) throws IOException {
+        @Nullable PendingDeadline[] found = new PendingDeadline[1];
+        PartitionKey key = records.partitionKey();
+        var _ =
+                reader.scanStream(
+                        records.streamId(),
+                        key,
+                        BACKWARDS,
+                        /* count= */ 1,
+                        watermark,
+                        event -> {
+                            found[0] = of(event);
+                            return false;
+                        });
+        PendingDeadline last = found[0];
+        return last != null
+                        && reader.streamVersion(last.streamId, key, watermark) == last.streamVersion
+                        && reader.lifeStart(last.streamId, key, watermark) <= last.streamVersion
+                ? last
+                : null;
+    }
+
+    /**
+     * Visits the pending deadlines in the order of their stream ids, until the visitor returns
+     * false.
+     *
+     * @param watermarks indexed by partition id; 0 excludes a partition
+     * @param after exclusive lower bound of the stream ids, or empty
+     */
+    public static void forEach(
+            EventReader reader,
+            long[] watermarks,
+            String prefix,
+            String after,
+            Predicate<PendingDeadline> visitor)
+            throws IOException {
+        forEachRecordStream(
+                reader,
+                watermarks,
+                prefix,
+                after,
+                records -> {
+                    PendingDeadline found =
+                            find(reader, records, watermarks[records.partitionId()]);
+                    return found == null || visitor.test(found);
+                });
+    }
+
+    /** Like {@link #forEach}, but visits the record streams, including those of finished ones. */
+    public static void forEachRecordStream(
+            EventReader reader,
+            long[] watermarks,
+            String prefix,
+            String after,
+            RecordStreamVisitor visitor)
+            throws IOException {
+        StreamRange range =
+                new StreamRange(
+                        (Deadline.PREFIX + prefix).getBytes(UTF_8),
+                        (Deadline.PREFIX + after).getBytes(UTF_8));
+        while (true) {
+            StreamPage page = reader.listStreams(range, PAGE_STREAMS, watermarks);
+            for (ListedStream records : page.streams()) {
+                if (!visitor.visit(records)) {
+                    return;
+                }
+            }
+            if (!page.hasMore()) {
+                return;
+            }
+            range = range.after(page.goesOnAfter().orElseThrow().utf8());
+        }
+    }
+
+    /** Returns the event to fire, with the given id; null lets the store choose the id. */
+    public NewEvent toEvent(@Nullable EventId id) {
+        return new NewEvent(
+                streamId,
+                deadline.name(),
+                id,
+                ExpectedVersion.at(streamVersion),
+                NewEvent.NOW,
+                deadline.payload(),
+                deadline.metadata());
+    }
+}
