@@ -308,16 +308,16 @@ public final class CommandHandler<C, S, E> {
                         events.types(),
                         known,
                         call.command,
-                        () ->
-                                uncached != null || known.isIntact()
-                                        ? known
-                                        : rebuild(
-                                                call.stream,
-                                                start(call.stream),
-                                                known.version(),
-                                                known.version()));
+                        () -> unmodified(call.stream, known));
         checkForMutation(known);
         return decision;
+    }
+
+    /** Rebuilds an unshared state that was modified. A shared one aborts the call instead. */
+    private VersionedState<S> unmodified(String stream, VersionedState<S> known) {
+        return uncached != null || known.isIntact()
+                ? known
+                : rebuild(stream, start(stream), known.version(), known.version());
     }
 
     private Outcome<S, E> withoutEvents(

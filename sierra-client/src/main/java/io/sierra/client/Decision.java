@@ -29,7 +29,7 @@ record Decision<S, E>(
     /**
      * Calls {@link Decider#decide}, and applies the events as a later read would return them.
      *
-     * @param beforeEvolve returns {@code known}, or a new copy if {@code decide} has modified it
+     * @param beforeEvolve returns {@code known}, or a new copy if the decision has modified it
      */
     static <C, S, E> Decision<S, E> of(
             Decider<C, S, E> decider,

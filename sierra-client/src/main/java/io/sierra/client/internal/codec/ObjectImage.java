@@ -28,7 +28,6 @@ public final class ObjectImage {
     /** Objects near the root that contain nothing mutable, which the next image need not visit. */
     private final List<Object> immutable;
 
-    @SuppressWarnings("ArrayRecordComponent") // never compared
     private record Part(Object owner, @Nullable Object[] contents) {}
 
     private ObjectImage(List<Part> parts, List<Object> immutable) {
@@ -119,7 +118,7 @@ public final class ObjectImage {
         if (before == null || now == null || before.getClass() != now.getClass()) {
             return false;
         }
-        return ImmutableTypes.isValue(before.getClass()) || isPrimitiveArray(before)
+        return (ImmutableTypes.isValue(before.getClass()) || isPrimitiveArray(before))
                 ? Objects.deepEquals(before, now)
                 : ValueDigest.of(before) == ValueDigest.of(now);
     }

@@ -127,13 +127,13 @@ public final class ValueComparator {
                 : container instanceof Map.Entry ? Map.Entry.class : type;
     }
 
-    @SuppressWarnings("unchecked") // the clone is emptied first
+    @SuppressWarnings({"unchecked", "NonApiType"}) // the clone is emptied first
     private static boolean isInAccessOrder(LinkedHashMap<?, ?> map) {
         Map<Object, Object> probe = (Map<Object, Object>) map.clone();
         probe.clear();
         probe.put(1, 1);
         probe.put(2, 2);
-        probe.put(1, 1);
+        var unused = probe.get(1);
         return probe.keySet().iterator().next().equals(2);
     }
 

@@ -29,7 +29,7 @@ class ObjectImageTest {
     record Dot(int size) implements Shape {}
 
     static final class Line implements Shape {
-        private long length = 1000;
+        long length = 1000;
         private int nextId;
         @Nullable Line next;
 
@@ -47,7 +47,7 @@ class ObjectImageTest {
 
     /** Computes two results on first use. */
     static final class Lazy {
-        private final AtomicReference<String> total = new AtomicReference<>();
+        private final AtomicReference<@Nullable String> total = new AtomicReference<>();
         private int hash;
 
         String total() {
