@@ -1,0 +1,147 @@
+package io.sierra.server.retention;
+
+import static io.sierra.server.testing.RealCluster.await;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.sierra.server.cli.CommandLineResult;
+import io.sierra.testing.IntegrationTest;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import java.util.regex.Pattern;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+@IntegrationTest
+class DeadlineRecordCleanerTest extends AbstractSingleNodeTest {
+    private void clean(int daysLater) throws Exception {
+        new DeadlineRecordCleaner(server.node(), Duration.ofSeconds(1), () -> true)
+                .clean(System.currentTimeMillis() + Duration.ofDays(daysLater).toMillis());
+    }
+
+    private void place(String stream) {
+        calls.ok("EAPPEND " + stream + " Placed");
+        calls.ok("ELATER +100d " + stream + " Expired");
+    }
+
+    private List<String> recordStreams() {
+        return calls.ok("ESTREAMS PREFIX $deadline- COUNT 1000").get("streams").elements().stream()
+                .map(stream -> stream.get("stream_id").text())
+                .toList();
+    }
+
+    private int pending() {
+        return calls.ok("ELATERS COUNT 1000").get("deadlines").elements().size();
+    }
+
+    @Test
+    void finishedRecords_areRemovedFromTheFiles_aroundAnOldPendingOne(@TempDir Path home)
+            throws Exception {
+        place("{a}old");
+        place("{a}paid");
+        calls.ok("EAPPEND {a}paid Paid");
+        place("{a}cancelled");
+        calls.ok("ELATER never {a}cancelled");
+
+        clean(2);
+        clean(2);
+
+        assertThat(calls.tombstones("PrefixExpired", PARTITIONS)).hasSize(1);
+        assertThat(recordStreams()).containsExactly("$deadline-{a}old");
+        clock.shift(Duration.ofHours(2));
+        await("the files are compacted", () -> server.node().eraseStatus().waiting() == 0);
+        stop();
+        assertThat(CommandLineResult.of(home, "verify", "--dir", "" + directory).exitCode())
+                .isZero();
+        start();
+        assertThat(recordStreams()).containsExactly("$deadline-{a}old");
+        calls.ok("ELATER +100d {a}paid Archived");
+        assertThat(pending()).isEqualTo(2);
+    }
+
+    @Test
+    void constantlyRenewedDeadline_keepsOnlyItsLastRecord() throws Exception {
+        place("device");
+        calls.repeat(5, "ELATER +1h device Silent");
+
+        clean(0);
+
+        assertThat(calls.ok("ECOUNT PREFIX $deadline-").get("events").number()).isOne();
+        assertThat(pending()).isOne();
+    }
+
+    @ParameterizedTest
+    @ValueSource(ints = {0, 2})
+    void morePendingDeadlinesThanExemptions_allSurvive(int daysLater) throws Exception {
+        int count = DeadlineRecordCleaner.MAX_EXEMPT_STREAMS + 5;
+        place("{a}paid");
+        calls.ok("EAPPEND {a}paid Paid");
+        calls.ok("MULTI");
+        for (int i = 0; i < count; i++) {
+            place("{a}" + i);
+        }
+        calls.ok("EXEC");
+
+        clean(daysLater);
+
+        assertThat(recordStreams()).hasSize(count);
+        assertThat(pending()).isEqualTo(count);
+    }
+
+    @Test
+    void policy_neverRemovesAPendingDeadline() throws Exception {
+        calls.ok("ERETAIN * ALL DAYS 1");
+        place("t-1");
+        calls.endDay("t-1", clock, server.node());
+        RetentionTestClient.passDays(2, clock, server.node());
+        calls.awaitFirst("t-1", -1);
+
+        assertThat(pending()).isOne();
+    }
+
+    @Test
+    void restore_keepsADeadlineThatWasCleanedUpLater_butNotOneThatWasErased(@TempDir Path home)
+            throws Exception {
+        place("paid");
+        place("erased");
+        String first = backUp(home);
+        calls.ok("EAPPEND paid Paid");
+        calls.ok("EERASE erased - +");
+        clean(2);
+        var _ = backUp(home);
+        stop();
+        assertThat(
+                        CommandLineResult.of(
+                                        home,
+                                        "restore",
+                                        "target",
+                                        "--backup",
+                                        first,
+                                        "--dir",
+                                        "new")
+                                .exitCode())
+                .isZero();
+        directory = home.resolve("new");
+        start();
+
+        assertThat(calls.ok("ELATERS").get("deadlines").elements())
+                .extracting(deadline -> deadline.get("stream_id").text())
+                .containsExactly("paid");
+    }
+
+    /** Returns the id of a new backup. */
+    private String backUp(Path home) throws Exception {
+        stop();
+        CommandLineResult result =
+                CommandLineResult.of(home, "backup", "target", "--dir", "" + directory);
+        start();
+        return Pattern.compile("\\d{4}-\\d\\d-\\d\\dT[\\d.-]+Z")
+                .matcher(result.out())
+                .results()
+                .findFirst()
+                .orElseThrow()
+                .group();
+    }
+}

@@ -1,0 +1,175 @@
+package io.sierra.storage.agent;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.sierra.protocol.event.NewEvent;
+import io.sierra.protocol.event.internal.Deadline;
+import io.sierra.protocol.id.StreamId;
+import io.sierra.protocol.reply.AppendResult;
+import io.sierra.protocol.reply.Failure;
+import io.sierra.storage.EventStore;
+import io.sierra.storage.SyncPolicy;
+import io.sierra.storage.TestOptions;
+import io.sierra.storage.deadline.internal.DeadlineClock;
+import io.sierra.storage.deadline.internal.DeadlineOptions;
+import io.sierra.storage.deadline.internal.DeadlineService;
+import io.sierra.storage.io.MemoryDevice;
+import java.io.IOException;
+import java.time.Instant;
+import java.time.InstantSource;
+import java.util.ArrayList;
+import java.util.List;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+
+/** Tests deadlines with an agent that runs on the test's thread, one round at a time. */
+final class BucketAgentDeadlineTest {
+    private static final byte[] NONE = {};
+
+    private final MemoryDevice device = new MemoryDevice();
+    private final List<AppendResult> answers = new ArrayList<>();
+    private final AppendSink sink =
+            new AppendSink() {
+                @Override
+                public void completed(AppendRequest request, AppendResult result) {
+                    answers.add(result);
+                }
+
+                @Override
+                public void flush() {}
+            };
+    private long millis = 1_750_000_000_000L;
+    private long nanos = System.nanoTime();
+    private EventStore store;
+    private DeadlineService deadlines;
+    private BucketAgent agent;
+
+    @BeforeEach
+    void open() throws IOException {
+        InstantSource clock = () -> Instant.ofEpochMilli(millis);
+        store = EventStore.open(device, TestOptions.smallSegments(1, 1));
+        deadlines =
+                new DeadlineService(
+                        List.of(store.buckets().getFirst().deadlines()),
+                        store.partitioning(),
+                        store.reader(),
+                        device,
+                        DeadlineOptions.DEFAULT.withClock(clock),
+                        DeadlineClock.Peers.NONE);
+        agent =
+                new BucketAgent(
+                        store.partitioning(),
+                        store.buckets(),
+                        new BucketAgent.Options(SyncPolicy.ALWAYS, 0, /* isEmbedded= */ false),
+                        clock,
+                        _ -> {},
+                        e -> {
+                            throw new AssertionError(e);
+                        });
+        nanos = System.nanoTime();
+        round();
+    }
+
+    @AfterEach
+    void close() throws IOException {
+        deadlines.close();
+        store.close();
+    }
+
+    @Test
+    void backlog_firesInSmallRounds_butBeforeAnyAppendToTheStream() throws IOException {
+        for (int i = 0; i < 200; i++) {
+            place("order-" + i, 0);
+        }
+        millis += 60_000;
+        round();
+        assertThat(deadlines.status().fired()).isBetween(1L, 32L);
+
+        for (int i = 0; i < 200; i++) {
+            offer(NewEvent.of("order-" + i, "Paid", ""));
+        }
+        round();
+        for (int i = 0; i < 200; i++) {
+            assertThat(names("order-" + i)).containsExactly("Placed", "Expired", "Paid");
+        }
+        round();
+        assertThat(deadlines.status().pending()).isZero();
+    }
+
+    @Test
+    void fullDisk_delaysTheEvent_andRejectsAppendsThatWouldOvertakeIt() throws IOException {
+        place("order", 50_000);
+        place("other", 50_000);
+        device.setUsableBytes(0);
+        while (append(NewEvent.of("filler", "Filled", new byte[10_000]))
+                instanceof AppendResult.Appended) {
+            assertThat(answers).hasSizeLessThan(1_000);
+        }
+        millis += 60_000;
+        round();
+
+        assertThat(append(NewEvent.of("order", "Paid", "")))
+                .isInstanceOfSatisfying(
+                        AppendResult.Refused.class,
+                        refused ->
+                                assertThat(refused.failure()).isInstanceOf(Failure.DiskFull.class));
+        assertThat(names("order")).containsExactly("Placed");
+        assertThat(deadlines.status().pending()).isEqualTo(2);
+
+        device.setUsableBytes(1L << 30);
+        round();
+        round();
+        assertThat(names("order")).containsExactly("Placed", "Expired");
+        assertThat(names("other")).containsExactly("Placed", "Expired");
+    }
+
+    private void place(String stream, int payloadBytes) {
+        Deadline deadline =
+                new Deadline(
+                        /* isRelative= */ true,
+                        60_000,
+                        "Expired".getBytes(UTF_8),
+                        NONE,
+                        new byte[payloadBytes]);
+        assertThat(
+                        append(
+                                NewEvent.of(stream, "Placed", ""),
+                                deadline.toRecord(StreamId.of(stream), null)))
+                .isInstanceOf(AppendResult.Appended.class);
+    }
+
+    private AppendResult append(NewEvent... events) {
+        offer(events);
+        round();
+        return answers.getLast();
+    }
+
+    private void offer(NewEvent... events) {
+        assertThat(
+                        agent.offer(
+                                new AppendRequest(
+                                        events[0].streamId().defaultPartitionKey(),
+                                        List.of(events),
+                                        List.of(),
+                                        sink) {}))
+                .isNull();
+    }
+
+    private void round() {
+        nanos += 1_000_000_000;
+        var _ = agent.doWork(nanos);
+    }
+
+    private List<String> names(String stream) throws IOException {
+        List<String> names = new ArrayList<>();
+        store.scanStream(
+                StreamId.of(stream),
+                0,
+                Long.MAX_VALUE,
+                10,
+                event -> names.add(new String(event.storedName(), UTF_8)));
+        return names;
+    }
+}
