@@ -117,9 +117,12 @@ final class ExpiryDetector {
         return stream.startsWith(prefix) && !stream.startsWith("$") && !stream.endsWith("~");
     }
 
-    /** Returns true if a retention policy may cover a selected stream. */
+    /**
+     * Returns true if a retention policy may cover a selected stream, other than a system stream.
+     */
     private boolean overlaps(String streams, String exceptions) {
-        return (streams.startsWith(prefix) || prefix.startsWith(streams))
+        return !streams.startsWith("$")
+                && (streams.startsWith(prefix) || prefix.startsWith(streams))
                 && IntStream.rangeClosed(0, prefix.length())
                         .noneMatch(length ->
                                 exceptions.contains("\"" + prefix.substring(0, length) + "*\""));

@@ -50,6 +50,9 @@ class ExpiryDetectorTest {
     void trimsOfSnapshotsAndSystemStreams_doNotCount() throws Exception {
         assertThat(trimOf("a~").skip(0, 30)).isNull();
         assertThat(trimOf("$processor-a-1").skip(0, 30)).isNull();
+        String cleanup =
+                "{\"prefix\":\"$deadline-\",\"except\":[],\"first_sequence\":10,\"last_sequence\":20}";
+        assertThat(detector("", "PrefixExpired", cleanup).skip(0, 30)).isNull();
     }
 
     @Test
