@@ -2,7 +2,7 @@
 #
 # The JVM could do that, too, but with too little memory it is killed before it can say so.
 
-SIERRA_MOST_HEAP_MB=512 # as in jvm.options
+SIERRA_MOST_HEAP_MB=768 # as in jvm.options
 SIERRA_LEAST_HEAP_MB=48
 SIERRA_LEAST_MEMORY_MB=448 # with less, an import by docker exec leaves no room for the indexes
 

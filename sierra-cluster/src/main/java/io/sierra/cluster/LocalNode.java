@@ -204,6 +204,11 @@ public final class LocalNode implements Node {
         });
     }
 
+    /** Sets the size of the cache of recently read streams. Call before the first read. */
+    public void setReadCacheBytes(long bytes) {
+        store.setReadCacheBytes(bytes);
+    }
+
     /** Starts the background scrub, which looks for corruption. Call at most once. */
     public void startScrub(ScrubOptions scrub) {
         scrubber = new SegmentScrubber(options.directory(), store, scrub);

@@ -56,6 +56,7 @@ final class ArchitectureTest {
                     42,
                     "sierra-storage",
                     171,
+                    172,
                     "sierra-cluster",
                     105,
                     "sierra-server",

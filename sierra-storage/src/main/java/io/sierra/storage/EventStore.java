@@ -811,6 +811,14 @@ public final class EventStore implements AutoCloseable {
         return reader;
     }
 
+    /**
+     * Sets the size of the cache behind {@link EventReader#cached}, before its first use; 0 turns
+     * the cache off. The other reads of an embedded store do not use the cache.
+     */
+    public void setReadCacheBytes(long bytes) {
+        reader.setCacheBytes(bytes);
+    }
+
     /** Returns why the partition cannot be served, or null if it can. */
     public @Nullable Failure failureOf(int partitionId) {
         return bucketOf(partitionId).state().failureOf(partitionId);

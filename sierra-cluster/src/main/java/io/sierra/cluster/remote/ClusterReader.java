@@ -101,6 +101,19 @@ final class ClusterReader implements EventReader {
         return withoutRetries;
     }
 
+    @Override
+    public @Nullable EventReader cached(
+            StreamId streamId, PartitionKey partitionKey, long watermark) {
+        return isHere(partitioning.partitionOf(partitionKey), watermark)
+                ? store.cached(streamId, partitionKey, watermark)
+                : null;
+    }
+
+    @Override
+    public @Nullable EventReader cached(EventId id) {
+        return isNear(partitioning.partitionNamedBy(id)) ? store.cached(id) : null;
+    }
+
     /** Reads ahead in this node's store only. */
     @Override
     public ReadAhead readAhead() {

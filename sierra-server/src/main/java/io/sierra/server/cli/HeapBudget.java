@@ -11,6 +11,12 @@ record HeapBudget(long bytes) {
     /** The cache of latest stream versions may use a sixteenth of the heap. */
     private static final int CACHE_DIVISOR = 16;
 
+    /** The other budgets need this much heap, and the read cache may use half of the rest. */
+    private static final long FULL_BUDGETS_BYTES = 512L << 20;
+
+    /** On a small heap, the read cache may use this part of what is not reserved. */
+    private static final int SMALL_READ_CACHE_DIVISOR = 32;
+
     /** Connections may use half of the heap, provided that {@link #RESERVED_BYTES} remain. */
     private static final int CLIENTS_DIVISOR = 2;
 
@@ -49,6 +55,12 @@ record HeapBudget(long bytes) {
     /** Returns the configured cache size, reduced to fit the heap. */
     long cacheBytes(long configured) {
         return Math.min(configured, bytes / CACHE_DIVISOR);
+    }
+
+    /** Returns the configured size of the read cache, reduced to fit beside the other budgets. */
+    long readCacheBytes(long configured) {
+        long smallShare = (bytes - RESERVED_BYTES) / SMALL_READ_CACHE_DIVISOR;
+        return Math.clamp(Math.max(smallShare, (bytes - FULL_BUDGETS_BYTES) / 2), 0, configured);
     }
 
     /** Returns the configured memory limit for all connections, reduced to fit the heap. */

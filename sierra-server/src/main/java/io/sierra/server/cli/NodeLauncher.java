@@ -77,6 +77,8 @@ final class NodeLauncher implements ServerLauncher {
         requireAdminAndTlsFree(settings);
         LocalNode node =
                 open(settings, DeadlineOptions.DEFAULT.withEnabled(config.firesDeadlines()));
+        LocalNode node = open(settings);
+        node.setReadCacheBytes(HeapBudget.ofThisProcess().readCacheBytes(config.readCacheBytes()));
         try {
             AccessOptions access = accessOptions(settings);
             RetentionOptions retention =

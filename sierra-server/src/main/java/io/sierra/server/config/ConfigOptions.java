@@ -74,6 +74,8 @@ final class ConfigOptions {
 
     static final ConfigOption<Long> CACHE_CAPACITY_BYTES =
             option("cache.capacity_bytes", bytes(0, 1024 * GIB), "32MB");
+    static final ConfigOption<Long> CACHE_READ_BYTES =
+            option("cache.read_bytes", bytes(0, 1024 * GIB), "128MB");
     static final ConfigOption<Integer> CACHE_MAPPED_FILES =
             option("cache.mapped_files", integer(64, 1 << 20, "files"), "16384");
 

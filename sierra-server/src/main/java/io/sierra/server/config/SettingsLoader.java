@@ -71,6 +71,7 @@ public final class SettingsLoader {
                 loader.warnings,
                 Duration.ofSeconds(parsed.get(ConfigOptions.ARCHIVE_GRACE_SECONDS)),
                 parsed.get(ConfigOptions.DEADLINES_ENABLED),
+                parsed.get(ConfigOptions.CACHE_READ_BYTES),
                 EffectiveValueFormatter.of(parsed, settings));
     }
 

@@ -5,6 +5,7 @@ import io.sierra.protocol.id.EventId;
 import io.sierra.server.access.HiddenStreams;
 import io.sierra.server.access.User;
 import io.sierra.server.resp.RespWriter;
+import io.sierra.storage.read.EventReader;
 import io.sierra.storage.read.ReadAhead;
 import java.io.IOException;
 import org.jspecify.annotations.Nullable;
@@ -54,6 +55,11 @@ public non-sealed interface Read extends Request {
     /** Returns true if the read needs only the watermark, so the event loop can answer it. */
     default boolean needsNoReader() {
         return false;
+    }
+
+    /** Returns a reader with which the event loop may try to answer from memory, or null. */
+    default @Nullable EventReader cachedIn(Node node, long watermark) {
+        return null;
     }
 
     /** Returns true if the reply can be large. */

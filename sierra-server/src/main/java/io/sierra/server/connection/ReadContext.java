@@ -31,9 +31,15 @@ public record ReadContext(
         int longFromBytes,
         ByteBufAllocator allocator) {
     private static final int FIRST_CAPACITY = 512;
+    private static final int PAGE_CAPACITY = 16 << 10;
 
     /** Number of steps after which a long read moves from a shared to a dedicated thread. */
     private static final int MAX_PARTS_ON_SHARED_THREAD = 10;
+
+    /** Returns a temporary buffer for the events of a page, which a short page does not outgrow. */
+    public Frames newPageFrames() {
+        return new Frames(allocator.buffer(PAGE_CAPACITY));
+    }
 
     public Frames newFrames() {
         return new Frames(allocator.buffer(FIRST_CAPACITY));

@@ -81,6 +81,10 @@ final class ReadDispatcher {
                 readers.answer(read);
                 read.onEventLoop();
                 done = true;
+            } else if (replies.blockedBytes() < channel.bytesBeforeUnwritable()
+                    && readers.answerFromCache(read)) {
+                read.onEventLoop();
+                done = true;
             } else {
                 started.add(read);
             }

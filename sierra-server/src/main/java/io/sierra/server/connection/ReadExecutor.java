@@ -81,10 +81,20 @@ final class ReadExecutor {
 
     /** Executes a read. A failure, such as corruption, affects only this read. */
     Outcome execute(PendingRead read) {
+        return execute(read, reader);
+    }
+
+    /** Executes a read if that needs no file, and returns true in that case. Never blocks. */
+    boolean executeFromCache(PendingRead read) {
+        EventReader cached = read.read().cachedIn(node, read.watermark());
+        return cached != null && execute(read, cached) == Outcome.DONE;
+    }
+
+    private Outcome execute(PendingRead read, EventReader source) {
         Frames out = null;
         try {
             int longFromBytes = memory.longReplyBytes();
-            ReadContext context = contextOf(read, longFromBytes);
+            ReadContext context = contextOf(read, source, longFromBytes);
             out = context.newFrames();
             RespWriter writer = new RespWriter(out, read.version(), longFromBytes);
             if (read.read() instanceof PiecewiseRead piecewise) {
@@ -123,11 +133,11 @@ final class ReadExecutor {
         }
     }
 
-    private ReadContext contextOf(PendingRead read, int longFromBytes) {
+    private ReadContext contextOf(PendingRead read, EventReader source, int longFromBytes) {
         User limits = read.limits();
         return new ReadContext(
                 node,
-                limits == null ? reader : new AuthorizedReader(reader, limits),
+                limits == null ? source : new AuthorizedReader(source, limits),
                 read.partitionId(),
                 read.watermark(),
                 read.ends(),

@@ -52,6 +52,11 @@ final class ReaderPool implements AutoCloseable {
         var _ = executor.execute(read);
     }
 
+    /** Executes a read on the calling thread if its data is cached, and returns true if so. */
+    boolean answerFromCache(PendingRead read) {
+        return memory.hasRoom() && executor.executeFromCache(read);
+    }
+
     /** Executes or rejects the reads, and notifies their connections in either case. */
     void submit(List<PendingRead> reads) {
         for (int i = queue.offer(reads); i < reads.size(); i++) {

@@ -21,7 +21,7 @@ public final class ReplyQueue {
     /** Output size at which the buffer is written without waiting for the end of the batch. */
     private static final int CHUNK_BYTES = 64 << 10;
 
-    /** Larger encoded replies are written as they are, instead of being copied to the output. */
+    /** Smaller encoded replies are copied into one buffer, unless there is only one to send. */
     private static final int COPY_LIMIT_BYTES = 8 << 10;
 
     private final Channel channel;
@@ -203,7 +203,7 @@ public final class ReplyQueue {
     }
 
     private void frames(ByteBuf encoded) {
-        if (encoded.readableBytes() <= COPY_LIMIT_BYTES) {
+        if (encoded.readableBytes() <= COPY_LIMIT_BYTES && (output != null || !waiting.isEmpty())) {
             output().writeBytes(encoded);
             encoded.release();
         } else {

@@ -18,6 +18,7 @@ final class TestLauncher {
                                 List.of(),
                                 /* archiveGrace= */ Duration.ZERO,
                                 /* firesDeadlines= */ true,
+                                settings.cache().capacityBytes(),
                                 SettingValues.NONE));
     }
 }

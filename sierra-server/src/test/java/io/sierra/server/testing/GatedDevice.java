@@ -19,6 +19,12 @@ public final class GatedDevice {
         return open(directory, "create", path -> path.contains(pathPart), gate);
     }
 
+    /** Blocks the opening for reads of files whose path contains {@code pathPart}. */
+    public static Device withHeldReads(Path directory, String pathPart, ThreadGate gate)
+            throws IOException {
+        return open(directory, "openForReading", path -> path.contains(pathPart), gate);
+    }
+
     /** Blocks reads from cold storage. */
     public static Device withHeldArchive(Path directory, ThreadGate gate) throws IOException {
         return open(

@@ -58,7 +58,8 @@ public final class RespClient implements AutoCloseable {
     }
 
     /** Like {@link #call}, but encodes the arguments and decodes the reply as UTF-8. */
-    public String callWithText(String... arguments) throws IOException {
+    public String callWithText(String... words) throws IOException {
+        String[] arguments = words.clone();
         for (int i = 0; i < arguments.length; i++) {
             byte[] utf8 = arguments[i].getBytes(StandardCharsets.UTF_8);
             arguments[i] = new String(utf8, StandardCharsets.ISO_8859_1);

@@ -71,6 +71,7 @@ public final class TestServer implements ServerUnderTest {
 
         public int maxInFlight = 4096;
 
+        public int readerThreads = 2;
         public int readerQueueLength = 8192;
 
         /** Maximum size of a page with more than one event. */
@@ -102,7 +103,7 @@ public final class TestServer implements ServerUnderTest {
                     1 << 20,
                     256 << 10,
                     memoryBytes,
-                    2,
+                    readerThreads,
                     readerQueueLength,
                     pageBytes,
                     maxBlockMillis,

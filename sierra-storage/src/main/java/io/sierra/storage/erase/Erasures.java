@@ -10,6 +10,7 @@ import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentNavigableMap;
 import java.util.concurrent.ConcurrentSkipListMap;
+import java.util.function.Consumer;
 import java.util.stream.Collectors;
 
 /** A set of tombstones that hide events whose bytes may still be in the files. Thread-safe. */
@@ -29,6 +30,12 @@ public final class Erasures {
 
     @Published private volatile int count;
     @Published private volatile int added;
+    private Consumer<Erasure> onAdded = _ -> {};
+
+    /** Sets the action that runs after a tombstone was added. Call before the set is shared. */
+    public void onAdded(Consumer<Erasure> action) {
+        onAdded = action;
+    }
 
     public boolean isEmpty() {
         return count == 0;
@@ -60,6 +67,7 @@ public final class Erasures {
         if (isNew) {
             count++;
             added++;
+            onAdded.accept(erasure);
         }
         return isNew;
     }

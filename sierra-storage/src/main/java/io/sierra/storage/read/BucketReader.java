@@ -12,6 +12,8 @@ import io.sierra.storage.index.Prefetch;
 import io.sierra.storage.io.Device;
 import io.sierra.storage.io.MappedPages;
 import io.sierra.storage.io.MappingCache;
+import io.sierra.storage.read.internal.CacheFill;
+import io.sierra.storage.read.internal.ReadCache;
 import io.sierra.storage.read.internal.TombstoneIndex;
 import io.sierra.storage.segment.CorruptSegmentException;
 import io.sierra.storage.segment.FrameKind;
@@ -37,6 +39,7 @@ public final class BucketReader {
     private final LongConsumer onCorruptFrame;
     private final SegmentTimes times = new SegmentTimes();
     private final StreamTimes streamTimes = new StreamTimes();
+    private final ReadCache cache;
     @Published private volatile StreamLister lister = StreamLister.NONE;
     @Published private volatile ArchivedFrames archived = ArchivedFrames.NONE;
 
@@ -58,6 +61,7 @@ public final class BucketReader {
         this.files = new DataFileCache(device, mappings, segments);
         this.index = index;
         this.erasures = erasures;
+        this.cache = new ReadCache(erasures);
         this.offlineReason = offlineReason;
         this.onCorruptFrame = onCorruptFrame;
     }
@@ -65,6 +69,11 @@ public final class BucketReader {
     /** Returns the event time range of each sealed segment. */
     public SegmentTimes times() {
         return times;
+    }
+
+    /** Returns the cache of this bucket's recently read streams. Not public API. */
+    public ReadCache cache() {
+        return cache;
     }
 
     /** Sets the catalogue that lists this bucket's streams. */
@@ -308,7 +317,9 @@ public final class BucketReader {
                             ? range.upTo(
                                     lastVersionUpTo(stream.key(), range.last(), new FoundEvent()))
                             : range;
-            return visit(
+            CacheFill fill =
+                    cache.fillForScan(partitionId, streamId, partitionKey, range, watermark);
+            EventScanner scanner =
                     new StreamScanner(
                             index,
                             times,
@@ -317,10 +328,18 @@ public final class BucketReader {
                             cursor,
                             stream,
                             bounded,
-                            count),
-                    count,
-                    visitor);
+                            count);
+            if (fill == null) {
+                return visit(scanner, count, visitor);
+            }
+            long next = visit(scanner, count, fill.copying(cursor, visitor));
+            fill.endScan(lastIndexedVersion(stream.key()));
+            return next;
         }
+    }
+
+    long lastIndexedVersion(StreamKey stream) throws IOException {
+        return index.lastStreamVersion(stream.high(), stream.low());
     }
 
     /** See {@link EventReader#scanPartition(int, ScanRange, long, long, EventVisitor)}. */

@@ -9,6 +9,7 @@ import io.sierra.storage.internal.TrimTombstoneMetadata;
 import java.io.IOException;
 import java.util.Arrays;
 import java.util.stream.IntStream;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Reads committed events. Thread-safe, but may block on disk, so do not call it on an event loop. A
@@ -54,6 +55,23 @@ public interface EventReader {
      */
     default EventReader withoutRetries() {
         return this;
+    }
+
+    /**
+     * Returns a reader that answers reads of one stream from memory, or null if the stream is not
+     * cached. Never blocks, and neither does the result, which throws {@link ElsewhereException}
+     * for a read that it cannot answer. After repeated misses, an ordinary read caches the stream.
+     *
+     * @param watermark the read's watermark, which must have been obtained before this call
+     */
+    default @Nullable EventReader cached(
+            StreamId streamId, PartitionKey partitionKey, long watermark) {
+        return null;
+    }
+
+    /** Like {@link #cached(StreamId, PartitionKey, long)}, for the lookup of one event. */
+    default @Nullable EventReader cached(EventId id) {
+        return null;
     }
 
     /** Returns a prefetcher for upcoming reads, for use by one thread. */

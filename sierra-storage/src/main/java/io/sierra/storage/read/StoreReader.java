@@ -6,9 +6,12 @@ import io.sierra.protocol.id.OwnStreams;
 import io.sierra.protocol.id.PartitionKey;
 import io.sierra.protocol.id.Partitioning;
 import io.sierra.protocol.id.StreamId;
+import io.sierra.storage.concurrent.Published;
 import io.sierra.storage.index.FoundEvent;
 import io.sierra.storage.internal.TrimTombstoneMetadata;
 import io.sierra.storage.io.MappedPages;
+import io.sierra.storage.read.internal.CacheFill;
+import io.sierra.storage.read.internal.ReadCache;
 import io.sierra.storage.read.internal.TombstoneIndex;
 import java.io.IOException;
 import java.util.ArrayList;
@@ -21,11 +24,15 @@ import org.jspecify.annotations.Nullable;
 
 /** Reads events from a whole store, by routing each read to the reader of its bucket. */
 public final class StoreReader implements EventReader {
+    private static final long DEFAULT_CACHE_BYTES = 32L << 20;
+    private static final int CACHE_DIVISOR = 32;
+
     private final Partitioning partitioning;
     private final BucketReaders buckets;
     private final List<Watermark> watermarks;
     private final IntFunction<@Nullable String> offlineReason;
     private final BooleanSupplier anyOffline;
+    @Published private volatile long bucketCacheBytes;
 
     /** Provides the readers of a store's buckets. */
     @FunctionalInterface
@@ -57,11 +64,45 @@ public final class StoreReader implements EventReader {
         this.watermarks = List.copyOf(watermarks);
         this.offlineReason = offlineReason;
         this.anyOffline = anyOffline;
+        setCacheBytes(
+                Math.min(DEFAULT_CACHE_BYTES, Runtime.getRuntime().maxMemory() / CACHE_DIVISOR));
+    }
+
+    /** Sets the total size of the buckets' read caches. Call before the first {@link #cached}. */
+    public void setCacheBytes(long bytes) {
+        bucketCacheBytes = bytes / partitioning.bucketCount();
     }
 
     @Override
     public long watermark(int partitionId) {
         return watermarks.get(partitionId).end();
+    }
+
+    @Override
+    public @Nullable EventReader cached(
+            StreamId streamId, PartitionKey partitionKey, long watermark) {
+        int partitionId = partitioning.partitionOf(partitionKey);
+        // A system stream may have events under two partition keys.
+        ReadCache cache = OwnStreams.contains(streamId) ? null : cacheOf(partitionId);
+        return cache == null
+                ? null
+                : cache.find(StreamKey.of(streamId, partitionId), bucketCacheBytes);
+    }
+
+    @Override
+    public @Nullable EventReader cached(EventId id) {
+        ReadCache cache = cacheOf(partitioning.partitionNamedBy(id));
+        return cache == null ? null : cache.find(id, bucketCacheBytes);
+    }
+
+    private @Nullable ReadCache cacheOf(int partitionId) {
+        try {
+            return bucketCacheBytes == 0 || offlineReason.apply(partitionId) != null
+                    ? null
+                    : buckets.of(partitionId).cache();
+        } catch (IOException _) {
+            return null; // the ordinary read reports why the bucket is not open
+        }
     }
 
     @Override
@@ -148,6 +189,9 @@ public final class StoreReader implements EventReader {
                 boolean found = bucket.find(id, hint, wanted, cursor);
                 if (found) {
                     visitor.onEvent(cursor);
+                    if (cursor.partitionId() == partitioning.partitionNamedBy(id)) {
+                        bucket.cache().offer(cursor); // no other partition takes precedence
+                    }
                 }
                 return found;
             }
@@ -191,7 +235,16 @@ public final class StoreReader implements EventReader {
         return readUnlessOffline(
                 partitionId,
                 () -> {
+                    BucketReader bucket = buckets.of(partitionId);
+                    CacheFill fill =
+                            bucket.cache()
+                                    .fillForVersion(partitionId, streamId, partitionKey, watermark);
                     long last = lastVersion(partitionId, streamId, partitionKey, watermark, hint);
+                    if (fill != null) {
+                        fill.endVersionLookup(
+                                last,
+                                bucket.lastIndexedVersion(StreamKey.of(streamId, partitionId)));
+                    }
                     return last < 0 && OwnStreams.isStrayKey(streamId, partitionKey)
                             ? lastStrayVersion(partitionId, streamId, partitionKey, watermark)
                             : last;

@@ -1,5 +1,6 @@
 package io.sierra.server.commands.events;
 
+import io.sierra.cluster.Node;
 import io.sierra.protocol.id.EventId;
 import io.sierra.server.commands.Client;
 import io.sierra.server.commands.ServerCommand;
@@ -9,8 +10,10 @@ import io.sierra.server.connection.ReadContext;
 import io.sierra.server.connection.Request;
 import io.sierra.server.resp.EventReplies;
 import io.sierra.server.resp.RespWriter;
+import io.sierra.storage.read.EventReader;
 import io.sierra.storage.read.ReadAhead;
 import java.io.IOException;
+import org.jspecify.annotations.Nullable;
 
 /** {@code EGET <event_id>}: returns the event with this id. */
 public final class GetCommand implements ServerCommand {
@@ -22,6 +25,11 @@ public final class GetCommand implements ServerCommand {
     }
 
     record GetEvent(EventId eventId) implements Read {
+        @Override
+        public @Nullable EventReader cachedIn(Node node, long watermark) {
+            return node.reader().cached(eventId);
+        }
+
         @Override
         public void announce(int partitionId, ReadAhead ahead) {
             ahead.get(eventId);

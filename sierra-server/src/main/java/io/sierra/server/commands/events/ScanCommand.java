@@ -12,9 +12,12 @@ import io.sierra.server.connection.Read;
 import io.sierra.server.connection.ReadContext;
 import io.sierra.server.connection.Request;
 import io.sierra.server.resp.RespWriter;
+import io.sierra.storage.read.EventReader;
 import io.sierra.storage.read.EventView;
 import io.sierra.storage.read.ReadAhead;
+import io.sierra.storage.read.internal.ReadCache;
 import java.io.IOException;
+import org.jspecify.annotations.Nullable;
 
 /**
  * {@code ESCAN <stream_id> <start|-> <end|+> [PARTITION_KEY <uuid>] [COUNT <n>]}, or backwards
@@ -39,6 +42,13 @@ public final class ScanCommand implements ServerCommand {
         @Override
         public Read seenBy(User user, HiddenStreams hidden) {
             return new ScanStream(hidden.seenBy(user, streamId), partitionKey, scan);
+        }
+
+        @Override
+        public @Nullable EventReader cachedIn(Node node, long watermark) {
+            return ReadCache.isCacheable(scan.range())
+                    ? node.reader().cached(streamId, partitionKey, watermark)
+                    : null;
         }
 
         @Override

@@ -50,7 +50,7 @@ record ScanRequest(ScanRange range, long count, int previewBytes, EventFields fi
             RespWriter out,
             PageReader pageReader)
             throws IOException {
-        Frames events = context.newFrames();
+        Frames events = context.newPageFrames();
         try {
             PageWriter page =
                     new PageWriter(

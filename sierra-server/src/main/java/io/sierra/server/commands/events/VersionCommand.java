@@ -12,8 +12,10 @@ import io.sierra.server.connection.Read;
 import io.sierra.server.connection.ReadContext;
 import io.sierra.server.connection.Request;
 import io.sierra.server.resp.RespWriter;
+import io.sierra.storage.read.EventReader;
 import io.sierra.storage.read.ReadAhead;
 import java.io.IOException;
+import org.jspecify.annotations.Nullable;
 
 /** {@code ESVER <stream_id> [PARTITION_KEY <uuid>]}: returns the last version of a stream. */
 public final class VersionCommand implements ServerCommand {
@@ -46,6 +48,11 @@ public final class VersionCommand implements ServerCommand {
         @Override
         public boolean isPage() {
             return false;
+        }
+
+        @Override
+        public @Nullable EventReader cachedIn(Node node, long watermark) {
+            return node.reader().cached(streamId, partitionKey, watermark);
         }
 
         @Override

@@ -37,7 +37,7 @@ record EntryRange(ResolvedStream stream, ScanRange range, int count) implements 
             RespWriter out,
             Consumer<PiecewiseRead> gap)
             throws IOException {
-        Frames entries = context.newFrames();
+        Frames entries = context.newPageFrames();
         Scan scan = new Scan(stream, range, count, context);
         try {
             PageWriter page =

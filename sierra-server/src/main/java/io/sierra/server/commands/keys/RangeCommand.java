@@ -32,6 +32,7 @@ public final class RangeCommand extends KeyCommand {
         EventSelection times = new EventSelection(first.fromMillis(), last.toMillis());
         return new RedisStreamRead(
                 streamId,
+                /* isCacheable= */ !isBackwards && times.isEverything(),
                 (stream, context, out, gap) -> {
                     if (stream == null) {
                         out.arrayHeader(0);

@@ -8,12 +8,18 @@ import io.sierra.server.connection.Read;
 import io.sierra.server.connection.ReadContext;
 import io.sierra.server.connection.internal.PiecewiseRead;
 import io.sierra.server.resp.RespWriter;
+import io.sierra.storage.read.EventReader;
 import java.io.IOException;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /** A read of a stream that is addressed as a Redis key: by id only, without a partition key. */
-record RedisStreamRead(StreamId streamId, ReplyWriter answer) implements PiecewiseRead {
+record RedisStreamRead(StreamId streamId, boolean isCacheable, ReplyWriter answer)
+        implements PiecewiseRead {
+    RedisStreamRead(StreamId streamId, ReplyWriter answer) {
+        this(streamId, /* isCacheable= */ false, answer);
+    }
+
     /** Writes the reply. {@code stream} is null if the stream does not exist. */
     interface ReplyWriter {
         void write(
@@ -31,7 +37,14 @@ record RedisStreamRead(StreamId streamId, ReplyWriter answer) implements Piecewi
 
     @Override
     public Read seenBy(User user, HiddenStreams hidden) {
-        return new RedisStreamRead(hidden.seenBy(user, streamId), answer);
+        return new RedisStreamRead(hidden.seenBy(user, streamId), isCacheable, answer);
+    }
+
+    @Override
+    public @Nullable EventReader cachedIn(Node node, long watermark) {
+        return isCacheable
+                ? node.reader().cached(streamId, node.keyRule().keyOf(streamId), watermark)
+                : null;
     }
 
     @Override

@@ -11,6 +11,7 @@ import java.util.List;
  * @param warnings for the user, one line each
  * @param archiveGrace {@code archive.grace_seconds}
  * @param firesDeadlines {@code deadlines.enabled}
+ * @param readCacheBytes {@code cache.read_bytes}
  * @param values for {@code CONFIG GET}
  */
 public record ServerConfig(
@@ -18,6 +19,7 @@ public record ServerConfig(
         List<String> warnings,
         Duration archiveGrace,
         boolean firesDeadlines,
+        long readCacheBytes,
         SettingValues values) {
     public ServerConfig {
         warnings = List.copyOf(warnings);

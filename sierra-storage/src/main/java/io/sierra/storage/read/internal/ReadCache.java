@@ -1,0 +1,237 @@
+package io.sierra.storage.read.internal;
+
+import io.sierra.protocol.id.EventId;
+import io.sierra.protocol.id.PartitionKey;
+import io.sierra.protocol.id.StreamId;
+import io.sierra.storage.concurrent.Published;
+import io.sierra.storage.erase.Erasure;
+import io.sierra.storage.erase.Erasures;
+import io.sierra.storage.erase.Expiry;
+import io.sierra.storage.index.EventSink;
+import io.sierra.storage.index.FrameLocation;
+import io.sierra.storage.io.MappedPages;
+import io.sierra.storage.read.EventReader;
+import io.sierra.storage.read.FrameCursor;
+import io.sierra.storage.read.ScanRange;
+import io.sierra.storage.read.StreamKey;
+import io.sierra.storage.read.internal.CacheTable.Entry;
+import io.sierra.storage.segment.FrameReader;
+import java.io.IOException;
+import java.lang.invoke.VarHandle;
+import java.util.function.Function;
+import java.util.function.Predicate;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Copies of a bucket's recently read streams and events, which an event loop can read without
+ * touching a file. Thread-safe and lock-free.
+ *
+ * <p>The copy of a stream always reaches the stream's end. Three rules keep it correct:
+ *
+ * <ol>
+ *   <li>A read that fills the cache takes the stream's entry before it reads the index or the
+ *       tombstones, and stores its copy only if that entry is still in the table.
+ *   <li>A commit replaces the entry after it has updated the index, and before the watermark moves.
+ *   <li>A tombstone replaces the entry after the tombstone has become visible to readers.
+ * </ol>
+ *
+ * <p>So a fill either sees a concurrent change or fails to store its copy. The key of a single
+ * event includes the bucket's count of tombstones, so any tombstone invalidates all of those.
+ */
+public final class ReadCache {
+    /** Bounds the time that an event loop spends on one read. */
+    private static final int MAX_ENTRY_BYTES = 64 << 10;
+
+    /** A commit verifies the frame once for each cached event, so it skips longer frames. */
+    private static final int MAX_FRAME_BYTES = 16 << 10;
+
+    private final Erasures erasures;
+
+    /** Null until the first lookup, so a store without a front end pays nothing. */
+    @Published private volatile @Nullable CacheTable table;
+
+    public ReadCache(Erasures erasures) {
+        this.erasures = erasures;
+    }
+
+    /** Returns true for the scans that the cache serves: ascending and unfiltered. */
+    public static boolean isCacheable(ScanRange range) {
+        return !range.isBackwards() && range.selection().isEverything();
+    }
+
+    /** Returns a reader of a stream's copy, or null. A repeated miss asks for a fill. */
+    public @Nullable EventReader find(StreamKey stream, long capacityBytes) {
+        return find(stream.high(), stream.low(), CacheTable.STREAM, capacityBytes);
+    }
+
+    /** Returns a reader of an event's copy, or null. A repeated miss asks for a fill. */
+    public @Nullable EventReader find(EventId id, long capacityBytes) {
+        return find(
+                id.mostSignificantBits(), id.leastSignificantBits(), generation(), capacityBytes);
+    }
+
+    private long generation() {
+        return Integer.toUnsignedLong(erasures.added());
+    }
+
+    private @Nullable EventReader find(long high, long low, long generation, long capacityBytes) {
+        CacheTable current = table;
+        if (current == null) {
+            current = new CacheTable(capacityBytes);
+            table = current; // a race discards one table, and with it all that was filled
+        }
+        Entry entry = current.find(high, low, generation);
+        if (entry == null) {
+            current.onMiss(high, low, generation);
+        }
+        return entry == null || entry.events == null ? null : new CachedReader(entry.events);
+    }
+
+    /** Returns a fill for a scan that is about to start, or null if none is wanted. */
+    public @Nullable CacheFill fillForScan(
+            int partitionId, StreamId id, PartitionKey key, ScanRange range, long watermark) {
+        return isCacheable(range)
+                ? fill(
+                        partitionId,
+                        id,
+                        key,
+                        range.first(),
+                        watermark,
+                        copy -> copy.coveredFrom() <= range.first())
+                : null;
+    }
+
+    /** Returns a fill for a version lookup that is about to start, or null if none is wanted. */
+    public @Nullable CacheFill fillForVersion(
+            int partitionId, StreamId id, PartitionKey key, long watermark) {
+        return fill(
+                partitionId,
+                id,
+                key,
+                Long.MAX_VALUE,
+                watermark,
+                copy -> copy.lastSequence() != CachedEvents.UNKNOWN);
+    }
+
+    private @Nullable CacheFill fill(
+            int partitionId,
+            StreamId id,
+            PartitionKey key,
+            long from,
+            long watermark,
+            Predicate<CachedEvents> isSufficient) {
+        CacheTable current = table;
+        if (current == null) {
+            return null;
+        }
+        StreamKey stream = StreamKey.of(id, partitionId);
+        Entry entry = current.find(stream.high(), stream.low(), CacheTable.STREAM);
+        if (entry == null
+                || (entry.events != null && isSufficient.test(entry.events))
+                || entry.backoff-- > 0) {
+            return null;
+        }
+        CachedEvents empty = CachedEvents.empty(id, key, partitionId, watermark, from);
+        return new CacheFill(current, entry, erasures, MAX_ENTRY_BYTES, empty);
+    }
+
+    /** Stores the cursor's event, which was found by its id, if a lookup has asked for it. */
+    public void offer(FrameCursor cursor) {
+        CacheTable current = table;
+        Entry entry =
+                current == null
+                        ? null
+                        : current.find(
+                                cursor.eventIdMostSignificantBits(),
+                                cursor.eventIdLeastSignificantBits(),
+                                generation());
+        if (current != null
+                && entry != null
+                && entry.events == null
+                && !erasures.concern(cursor.frame())) { // the cursor may have checked too early
+            PartitionKey key =
+                    new PartitionKey(
+                            cursor.partitionKeyMostSignificantBits(),
+                            cursor.partitionKeyLeastSignificantBits());
+            CachedEvents empty =
+                    CachedEvents.empty(cursor.frame().streamId(), key, cursor.partitionId(), 0, 0);
+            CacheFill fill = new CacheFill(current, entry, erasures, MAX_ENTRY_BYTES, empty);
+            fill.add(cursor);
+            fill.endEventLookup();
+        }
+    }
+
+    /** Drops the copies that a new tombstone may cover. */
+    public void onTombstone(Erasure tombstone) {
+        CacheTable current = table;
+        if (tombstone.expiry() instanceof Expiry.Prefix) {
+            table = null;
+        } else if (current != null) {
+            for (Erasure part : tombstone.byStream()) {
+                StreamKey stream = StreamKey.of(part.streamId(), part.partitionId());
+                update(current, stream.high(), stream.low(), _ -> null);
+            }
+        }
+    }
+
+    /** Returns true if a log entry that was just indexed must be passed to {@link #onCommit}. */
+    public boolean wantsCommit() {
+        VarHandle.fullFence(); // orders the writes to the index before the reads of the table
+        return table != null;
+    }
+
+    /** Adds a committed event of a segment to the copy of its stream. */
+    public void onCommit(
+            EventSink.Item item, int segmentNumber, int frameBytes, Supplier<FrameCursor> cursors) {
+        CacheTable current = table;
+        if (item instanceof EventSink.Loss) {
+            table = null; // a replica learns of expired events without their tombstone
+        } else if (current != null && item instanceof EventSink.Event event) {
+            update(
+                    current,
+                    event.streamKeyHigh(),
+                    event.streamKeyLow(),
+                    copy ->
+                            frameBytes > MAX_FRAME_BYTES
+                                    ? null
+                                    : extend(copy, event, segmentNumber, cursors));
+        }
+    }
+
+    /** Reads the event back from the page cache, to which the bucket has just written it. */
+    private @Nullable CachedEvents extend(
+            CachedEvents copy,
+            EventSink.Event event,
+            int segmentNumber,
+            Supplier<FrameCursor> cursors) {
+        try (FrameCursor cursor = cursors.get()) {
+            return MappedPages.<@Nullable CachedEvents>read(() -> {
+                FrameReader frame =
+                        cursor.moveTo(FrameLocation.pack(segmentNumber, event.frameFileOffset()));
+                frame.moveToEvent((int) (event.partitionSequence() - frame.firstSequence()));
+                return CacheFill.extend(copy, cursor, erasures, MAX_ENTRY_BYTES);
+            });
+        } catch (IOException _) {
+            return null; // the next read of the stream reports the problem
+        }
+    }
+
+    /** Replaces every entry of a stream, even if a fill replaces that entry at the same time. */
+    private static void update(
+            CacheTable table,
+            long high,
+            long low,
+            Function<CachedEvents, @Nullable CachedEvents> change) {
+        int first = table.firstSlotOf(high, low);
+        for (int slot = first; slot < first + CacheTable.WAYS; slot++) {
+            Entry entry = table.at(slot);
+            while (entry != null
+                    && entry.hasKey(high, low, CacheTable.STREAM)
+                    && !table.replace(
+                            entry, entry.events == null ? null : change.apply(entry.events))) {
+                entry = table.at(slot);
+            }
+        }
+    }
+}
