@@ -11,11 +11,11 @@ record HeapBudget(long bytes) {
     /** The cache of latest stream versions may use a sixteenth of the heap. */
     private static final int CACHE_DIVISOR = 16;
 
-    /** The other budgets need this much heap, and the read cache may use half of the rest. */
-    private static final long FULL_BUDGETS_BYTES = 512L << 20;
+    /** The part of the heap that indexes, connections and caches may use together. */
+    private static final int BUDGETED_SIXTEENTHS = 13;
 
-    /** On a small heap, the read cache may use this part of what is not reserved. */
-    private static final int SMALL_READ_CACHE_DIVISOR = 32;
+    /** The read cache gets at least this part of the heap beyond {@link #RESERVED_BYTES}. */
+    private static final int MIN_READ_CACHE_DIVISOR = 32;
 
     /** Connections may use half of the heap, provided that {@link #RESERVED_BYTES} remain. */
     private static final int CLIENTS_DIVISOR = 2;
@@ -57,10 +57,15 @@ record HeapBudget(long bytes) {
         return Math.min(configured, bytes / CACHE_DIVISOR);
     }
 
-    /** Returns the configured size of the read cache, reduced to fit beside the other budgets. */
-    long readCacheBytes(long configured) {
-        long smallShare = (bytes - RESERVED_BYTES) / SMALL_READ_CACHE_DIVISOR;
-        return Math.clamp(Math.max(smallShare, (bytes - FULL_BUDGETS_BYTES) / 2), 0, configured);
+    /** Returns the configured size of the read cache, reduced to what the other budgets leave. */
+    long readCacheBytes(long configured, long configuredClientBytes, long configuredCacheBytes) {
+        long left =
+                Math.min(bytes / 16 * BUDGETED_SIXTEENTHS, bytes - RESERVED_BYTES)
+                        - indexBytes()
+                        - clientBytes(configuredClientBytes)
+                        - cacheBytes(configuredCacheBytes);
+        long least = (bytes - RESERVED_BYTES) / MIN_READ_CACHE_DIVISOR;
+        return Math.clamp(Math.max(left, least), 0, configured);
     }
 
     /** Returns the configured memory limit for all connections, reduced to fit the heap. */

@@ -77,8 +77,12 @@ final class NodeLauncher implements ServerLauncher {
         requireAdminAndTlsFree(settings);
         LocalNode node =
                 open(settings, DeadlineOptions.DEFAULT.withEnabled(config.firesDeadlines()));
-        LocalNode node = open(settings);
-        node.setReadCacheBytes(HeapBudget.ofThisProcess().readCacheBytes(config.readCacheBytes()));
+        node.setReadCacheBytes(
+                HeapBudget.ofThisProcess()
+                        .readCacheBytes(
+                                config.readCacheBytes(),
+                                settings.limits().memoryBytes(),
+                                settings.cache().capacityBytes()));
         try {
             AccessOptions access = accessOptions(settings);
             RetentionOptions retention =

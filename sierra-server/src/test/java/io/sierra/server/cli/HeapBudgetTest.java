@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 final class HeapBudgetTest {
@@ -26,6 +27,16 @@ final class HeapBudgetTest {
         assertThat(heap.clientBytes(MIB)).isEqualTo(MIB);
         assertThat(heap.cacheBytes(32 * MIB)).isEqualTo(8 * MIB);
         assertThat(heap.connections(10_000)).isEqualTo(3072);
+    }
+
+    @ParameterizedTest
+    @CsvSource({"64, 256, 0", "112, 256, 1", "512, 256, 13", "768, 256, 128", "768, 384, 21"})
+    void readCache_getsWhatTheOtherBudgetsLeave(long heap, long clients, long expected) {
+        assertThat(
+                        new HeapBudget(heap * MIB)
+                                        .readCacheBytes(128 * MIB, clients * MIB, 32 * MIB)
+                                / MIB)
+                .isEqualTo(expected);
     }
 
     @ParameterizedTest

@@ -23,7 +23,8 @@ final class MemoryScriptTest {
     @ParameterizedTest
     @CsvSource({
         "16000, --dir, ''",
-        "2048, '', ''",
+        "3072, '', ''",
+        "2048, '', -Xms32m -Xmx512m",
         "1000, '', -Xms32m -Xmx250m",
         "448, --dir, -Xms32m -Xmx112m",
         "16000, import, ''",
