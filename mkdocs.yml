@@ -85,6 +85,7 @@ nav:
       - develop/polling.md
       - develop/read-models.md
       - develop/consumer-groups.md
+      - develop/deadlines.md
       - develop/timers.md
       - develop/redis-libraries.md
       - develop/redis-streams.md
@@ -96,6 +97,7 @@ nav:
       - java/subscriptions.md
       - java/projections.md
       - java/reactions.md
+      - java/deadlines.md
       - java/handler-failures.md
       - java/versioning.md
       - java/deleting-events.md

@@ -18,7 +18,9 @@ import io.sierra.client.SierraClient;
 import io.sierra.client.Transaction;
 import io.sierra.client.TypedEvents;
 import io.sierra.protocol.version.ExpectedVersion;
+import io.sierra.server.testing.RealServer;
 import io.sierra.testing.IntegrationTest;
+import java.io.IOException;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
@@ -99,10 +101,16 @@ class ClientDeadlineTest {
     }
 
     @Test
-    void inMemoryStore_behavesLikeAServer() {
-        try (SierraClient client = TestStore.open(/* nodes= */ null)) {
-            checkCommands(client.store(TYPES));
-            checkTransactions(client.store(TYPES));
+    void serverAndInMemoryStore_storeDeadlinesAtomicallyAndOnce() throws IOException {
+        try (RealServer server = new RealServer();
+                SierraClient real = TestStore.open("127.0.0.1:" + server.address().getPort());
+                SierraClient memory = TestStore.open(/* nodes= */ null)) {
+            for (SierraClient client : List.of(real, memory)) {
+                checkCommands(client.store(TYPES));
+                checkTransactions(client.store(TYPES));
+            }
+            assertThatThrownBy(() -> TestStore.advance(real, HOUR))
+                    .isInstanceOf(IllegalStateException.class);
         }
     }
 

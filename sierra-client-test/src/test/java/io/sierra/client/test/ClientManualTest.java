@@ -10,11 +10,13 @@ import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import io.sierra.client.Appended;
 import io.sierra.client.CommandHandler;
 import io.sierra.client.CommandId;
+import io.sierra.client.ConflictException;
 import io.sierra.client.Decider;
 import io.sierra.client.Erased;
 import io.sierra.client.EventName;
 import io.sierra.client.EventTypes;
 import io.sierra.client.JacksonCodec;
+import io.sierra.client.Later;
 import io.sierra.client.Metadata;
 import io.sierra.client.ParkedEvents;
 import io.sierra.client.Positions;
@@ -77,6 +79,15 @@ class ClientManualTest {
     }
 
     record Pay(String payment) {}
+
+    @EventName("OrderExpired")
+    record Expired() implements OrderEvent {}
+
+    @EventName("ReminderDue")
+    record ReminderDue() implements OrderEvent {}
+
+    @EventName("Reminded")
+    record Reminded() implements OrderEvent {}
 
     record Order(BigDecimal open) {
         static List<OrderEvent> decide(Order order, Pay pay) {
@@ -355,6 +366,56 @@ class ClientManualTest {
             assertThat(registry.get("sierra.processor.parked").gauge().value()).isZero();
             reaction.close();
             reaction.join(); // before its folder is deleted
+        }
+    }
+
+    @Test
+    void deadlineExamples_run() {
+        Decider<Pay, Order, OrderEvent> expiring =
+                RULES.later(order ->
+                        order.open().signum() == 0
+                                ? null
+                                : Later.in(Duration.ofMinutes(30), new Expired()));
+        Scenario.of(expiring).given(PLACED).when(new Pay("p-1")).thenLater(null);
+        try (SierraClient client = TestStore.open(/* nodes= */ null)) {
+            TypedEvents<OrderEvent> orders = client.store(OrderEvent.TYPES);
+            orders.transaction()
+                    .append("order-17", ExpectedVersion.empty(), PLACED)
+                    .later("order-17", Duration.ofMinutes(30), new Expired())
+                    .commit();
+            TestStore.advance(client, Duration.ofMinutes(30));
+            assertThat(orders.read("order-17")).hasSize(2);
+
+            Subscription reminders =
+                    orders.processor("reminders", 1)
+                            .forEach(stored -> {
+                                if (stored.event() instanceof ReminderDue) {
+                                    try {
+                                        orders.transaction(CommandId.causedBy("reminders", stored))
+                                                .append(
+                                                        stored.stream(),
+                                                        ExpectedVersion.at(stored.version()),
+                                                        new Reminded())
+                                                .later(
+                                                        stored.stream(),
+                                                        Duration.ofDays(7),
+                                                        new ReminderDue())
+                                                .commit();
+                                    } catch (ConflictException e) {
+                                        // The order was paid meanwhile.
+                                    }
+                                }
+                            });
+            orders.transaction()
+                    .append("{18}", ExpectedVersion.empty(), PLACED)
+                    .later("{18}", Duration.ofDays(7), new ReminderDue())
+                    .commit();
+            for (int week = 1; week <= 2; week++) {
+                TestStore.advance(client, Duration.ofDays(7));
+                Appended marker = orders.append("{18}:marker", ExpectedVersion.any(), PLACED);
+                assertThat(reminders.awaitPast(marker, Duration.ofSeconds(20))).isTrue();
+                assertThat(orders.read("{18}").only(Reminded.class)).hasSize(week);
+            }
         }
     }
 

@@ -35,6 +35,7 @@ final class DiskBackedQueue implements AutoCloseable {
         out.writeLong(event.streamVersion());
         out.writeInt(event.partitionId());
         out.writeLong(event.partitionSequence());
+        writeOptional(event.afterEventId());
         size++;
     }
 
@@ -67,22 +68,28 @@ final class DiskBackedQueue implements AutoCloseable {
         EventFile.Location location = new EventFile.Location(in.readUTF(), in.readLong());
         String stream = in.readUTF();
         String name = in.readUTF();
-        String id = in.readUTF();
-        String key = in.readUTF();
+        UUID id = readUuid(in);
+        UUID key = readUuid(in);
         String timestamp = in.readUTF();
         return new ImportBatch.Item(
                 location,
                 new EventLine(
                         stream,
                         name,
-                        id.isEmpty() ? null : UUID.fromString(id),
-                        key.isEmpty() ? null : UUID.fromString(key),
+                        id,
+                        key,
                         timestamp.isEmpty() ? null : Long.valueOf(timestamp),
                         /* payload= */ in.readNBytes(in.readInt()),
                         /* metadata= */ in.readNBytes(in.readInt()),
                         /* streamVersion= */ in.readLong(),
                         /* partitionId= */ in.readInt(),
-                        /* partitionSequence= */ in.readLong()));
+                        /* partitionSequence= */ in.readLong(),
+                        /* afterEventId= */ readUuid(in)));
+    }
+
+    private static @Nullable UUID readUuid(DataInputStream in) throws IOException {
+        String text = in.readUTF();
+        return text.isEmpty() ? null : UUID.fromString(text);
     }
 
     @Override

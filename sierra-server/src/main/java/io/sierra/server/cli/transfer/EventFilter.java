@@ -1,6 +1,7 @@
 package io.sierra.server.cli.transfer;
 
 import io.sierra.client.resp.RespValue;
+import io.sierra.protocol.event.internal.Deadline;
 import io.sierra.protocol.id.PendingStreams;
 import io.sierra.server.access.Access;
 import java.io.IOException;
@@ -50,6 +51,10 @@ final class EventFilter {
         hasStreamOption = true;
     }
 
+    String prefix() {
+        return prefix;
+    }
+
     /** Returns true if {@code --from-time} is not before {@code --to-time}. */
     boolean isEmptyRange() {
         return firstMillis >= endMillis;
@@ -62,6 +67,7 @@ final class EventFilter {
                         && timestampMillis < endMillis
                         && (name == null || name.equals(event.text("event_name")))
                         && event.text("stream_id").startsWith(prefix)
+                        && !event.text("stream_id").startsWith(Deadline.PREFIX)
                         && (hasStreamOption
                                 || prefix.startsWith(PendingStreams.PREFIX)
                                 || !event.text("stream_id").startsWith(PendingStreams.PREFIX));

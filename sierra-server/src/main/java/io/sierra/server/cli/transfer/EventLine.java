@@ -15,6 +15,8 @@ import org.jspecify.annotations.Nullable;
  * @param streamVersion the version in the source store, or -1 if absent
  * @param partitionId the partition in the source store, or -1 if absent
  * @param partitionSequence the sequence in the source store, or 0 if absent
+ * @param afterEventId null unless the line is a pending deadline. It is then the id of the stream's
+ *     last event, and the timestamp is the due time
  */
 record EventLine(
         String stream,
@@ -26,7 +28,12 @@ record EventLine(
         byte[] metadata,
         long streamVersion,
         int partitionId,
-        long partitionSequence) {
+        long partitionSequence,
+        @Nullable UUID afterEventId) {
+    boolean isDeadline() {
+        return afterEventId != null;
+    }
+
     /** Returns true if the event was erased before the export. */
     boolean isErased() {
         return name.equals(Erasure.ERASED_NAME);
@@ -57,7 +64,8 @@ record EventLine(
                 newMetadata,
                 streamVersion,
                 partitionId,
-                partitionSequence);
+                partitionSequence,
+                afterEventId);
     }
 
     EventLine with(@Nullable UUID newEventId, @Nullable UUID newPartitionKey) {
@@ -71,7 +79,8 @@ record EventLine(
                 metadata,
                 streamVersion,
                 partitionId,
-                partitionSequence);
+                partitionSequence,
+                afterEventId);
     }
 
     /** Returns a new event with this stream and name, but without id, timestamp or version. */
@@ -86,6 +95,7 @@ record EventLine(
                 newMetadata,
                 /* streamVersion= */ -1,
                 partitionId,
-                partitionSequence);
+                partitionSequence,
+                afterEventId);
     }
 }

@@ -17,6 +17,7 @@ import java.io.OutputStreamWriter;
 import java.io.Writer;
 import java.nio.charset.CharacterCodingException;
 import java.nio.charset.StandardCharsets;
+import java.util.Collections;
 import java.util.HashSet;
 import java.util.Locale;
 import java.util.Set;
@@ -35,6 +36,9 @@ final class EventLineReader {
     /** Informational fields that export writes; the target server assigns its own values. */
     private static final Set<String> EXPORT_FIELDS =
             Set.of("stream_version", "partition_id", "partition_sequence", ERASED);
+
+    /** The fields that only a deadline's line has. */
+    private static final Set<String> DEADLINE_FIELDS = Set.of("deadline", "due", "after_event_id");
 
     /** A string may take a quarter of the heap, at two bytes per character before encoding. */
     private static final int MAX_STRING_LENGTH =
@@ -69,6 +73,7 @@ final class EventLineReader {
     private @Nullable String name;
     private @Nullable UUID eventId;
     private @Nullable UUID partitionKey;
+    private @Nullable UUID afterEventId;
     private @Nullable String timestamp;
     private byte[] payload = NO_BYTES;
     private byte[] metadata = NO_BYTES;
@@ -142,10 +147,11 @@ final class EventLineReader {
     private void readField(String field) throws IOException, BadLineException {
         switch (field) {
             case "stream" -> stream = string(field);
-            case "name" -> name = string(field);
+            case "name", "deadline" -> name = string(field);
             case "event_id" -> eventId = uuid(field);
             case "partition_key" -> partitionKey = uuid(field);
-            case "timestamp" -> timestamp = timestampText();
+            case "after_event_id" -> afterEventId = uuid(field);
+            case "timestamp", "due" -> timestamp = timestampText();
             case "payload" -> payload = data(field);
             case "metadata" -> metadata = data(field);
             case "payload_base64" -> payload = base64(field);
@@ -166,6 +172,15 @@ final class EventLineReader {
     }
 
     private EventLine event() throws IOException, BadLineException {
+        if (!Collections.disjoint(seen, DEADLINE_FIELDS)
+                && (!seen.containsAll(DEADLINE_FIELDS)
+                        || eventId == null
+                        || seen.contains("name")
+                        || seen.contains("timestamp"))) {
+            throw new BadLineException(
+                    "a deadline needs the fields deadline, due, event_id and after_event_id, and"
+                            + " has no name or timestamp");
+        }
         if (stream == null || name == null) {
             throw new BadLineException((stream == null ? "stream" : "name") + " is missing");
         }
@@ -186,7 +201,8 @@ final class EventLineReader {
                 metadata,
                 streamVersion,
                 (int) partitionId,
-                partitionSequence);
+                partitionSequence,
+                afterEventId);
     }
 
     /** Reads a position field written by export; any value but an integer is ignored. */
@@ -230,7 +246,8 @@ final class EventLineReader {
         if (timestamp == null) {
             return null;
         }
-        boolean isExported = seen.stream().anyMatch(EXPORT_FIELDS::contains);
+        boolean isExported =
+                afterEventId != null || seen.stream().anyMatch(EXPORT_FIELDS::contains);
         TimestampUnit unit = isExported ? TimestampUnit.MILLISECONDS : timestampUnit;
         String unitProblem = unit == null ? TimestampParser.unitProblemOf(timestamp) : null;
         if (unitProblem != null) {

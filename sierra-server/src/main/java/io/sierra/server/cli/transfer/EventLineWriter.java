@@ -38,6 +38,21 @@ final class EventLineWriter implements AutoCloseable {
         generator.writeRaw('\n');
     }
 
+    /** Writes an entry of {@code ELATERS} as one line, with the id of its stream's last event. */
+    void writeDeadline(RespValue.Dictionary deadline, String afterEventId) throws IOException {
+        generator.writeStartObject();
+        generator.writeStringField("stream", deadline.text("stream_id"));
+        generator.writeStringField("deadline", deadline.text("event_name"));
+        generator.writeNumberField("due", deadline.number("due"));
+        writeData("payload", deadline.bytes("payload"));
+        writeData("metadata", deadline.bytes("metadata"));
+        generator.writeStringField("event_id", deadline.text("event_id"));
+        generator.writeStringField("partition_key", deadline.text("partition_key"));
+        generator.writeStringField("after_event_id", afterEventId);
+        generator.writeEndObject();
+        generator.writeRaw('\n');
+    }
+
     private void writeData(String field, byte[] data) throws IOException {
         if (data.length == 0) {
             return;

@@ -61,16 +61,6 @@ final class ExistingEventIdProbe {
                 events.stream()
                         .map(event -> ImportBatch.append(event, IMPOSSIBLE_VERSION))
                         .toList();
-        List<RespValue> replies = new ArrayList<>(link.ask(client -> client.callAll(commands)));
-        for (int i = 0; i < replies.size(); i++) {
-            Object[] command = commands.get(i).toArray();
-            while (replies.get(i) instanceof RespValue.Failed error
-                    && ImportBatch.isTemporary(error)) {
-                backoff.pause(error.message());
-                replies.set(i, link.ask(client -> client.call(command)));
-            }
-            backoff.onProgress();
-        }
-        return replies;
+        return link.callAll(commands, backoff);
     }
 }

@@ -81,16 +81,23 @@ final class ExportCommand extends RemoteCommand {
         Progress progress = progress(Progress.Unit.EVENTS);
         try (ReconnectingClient link = new ReconnectingClient(server(), RECONNECT_TIMEOUT)) {
             List<ExportScanSpec> scans = scans(link);
+            DeadlineExporter deadlines = deadlines(link);
             if (output == null) {
                 long written =
-                        export(link, scans, new FileOutputStream(FileDescriptor.out), progress);
+                        export(
+                                link,
+                                scans,
+                                deadlines,
+                                new FileOutputStream(FileDescriptor.out),
+                                progress);
                 progress.end(summary(written, progress));
             } else {
-                long written = exportTo(output, link, scans, progress);
+                long written = exportTo(output, link, scans, deadlines, progress);
                 progress.clear();
                 out().println(summary(written, progress));
                 out().flush();
             }
+            deadlines.report(err());
             if (filter.skippedUserEvents() > 0) {
                 err().printf(
                                 "skipped %,d events of the stream $users, which defines users; add"
@@ -130,6 +137,29 @@ final class ExportCommand extends RemoteCommand {
                 : List.of(ExportScanSpec.ofPartition(link, partition));
     }
 
+    private DeadlineExporter deadlines(ReconnectingClient link) throws IOException {
+        String key = stream == null ? null : keyOf(StreamId.of(stream), link);
+        long partitionId = partition == null ? -1 : ExportScanSpec.idOfPartition(link, partition);
+        return new DeadlineExporter(
+                link,
+                new RetryBackoff(RECONNECT_TIMEOUT),
+                stream == null ? filter.prefix() : stream,
+                event ->
+                        filter.matches(event)
+                                && (partition == null
+                                        || event.number("partition_id") == partitionId)
+                                && (stream == null
+                                        || (event.text("stream_id").equals(stream)
+                                                && event.text("partition_key")
+                                                        .equalsIgnoreCase(key))));
+    }
+
+    private String keyOf(StreamId base, ReconnectingClient link) throws IOException {
+        return partitionKey == null
+                ? link.ask(PartitionKeyMapper::detectKeyRule).keyOf(base).toString()
+                : partitionKey;
+    }
+
     /** Scans the stream's existing snapshots only; later ones may cover unexported events. */
     private @Nullable ExportScanSpec snapshotsOf(StreamId base, ReconnectingClient link)
             throws IOException {
@@ -137,11 +167,8 @@ final class ExportCommand extends RemoteCommand {
         if (snapshots == null || base.toString().startsWith("$")) {
             return null;
         }
-        String key =
-                partitionKey == null
-                        ? link.ask(PartitionKeyMapper::detectKeyRule).keyOf(base).toString()
-                        : partitionKey;
-        ExportScanSpec scan = ExportScanSpec.ofStream(link, snapshots.toString(), key);
+        ExportScanSpec scan =
+                ExportScanSpec.ofStream(link, snapshots.toString(), keyOf(base, link));
         return scan.events() == 0 ? null : scan.bounded();
     }
 
@@ -158,11 +185,16 @@ final class ExportCommand extends RemoteCommand {
 
     /** Exports to a temporary file and renames it to {@code file} once it is complete. */
     private long exportTo(
-            Path file, ReconnectingClient link, List<ExportScanSpec> scans, Progress progress)
+            Path file,
+            ReconnectingClient link,
+            List<ExportScanSpec> scans,
+            DeadlineExporter deadlines,
+            Progress progress)
             throws IOException {
         Path partialFile = file.resolveSibling(file.getFileName() + ".part");
         try {
-            long written = export(link, scans, Files.newOutputStream(partialFile), progress);
+            long written =
+                    export(link, scans, deadlines, Files.newOutputStream(partialFile), progress);
             Files.move(partialFile, file, StandardCopyOption.REPLACE_EXISTING);
             return written;
         } finally {
@@ -173,11 +205,17 @@ final class ExportCommand extends RemoteCommand {
     private long export(
             ReconnectingClient link,
             List<ExportScanSpec> scans,
+            DeadlineExporter deadlines,
             OutputStream out,
             Progress progress)
             throws IOException {
         try (EventLineWriter writer = new EventLineWriter(withCompression(out))) {
-            return new Exporter(link, filter, writer, progress).export(scans);
+            // A deadline may fire after its partition is read, so deadlines are listed first. The
+            // second listing adds those that were set during the export.
+            deadlines.export(writer);
+            long written = new Exporter(link, filter, writer, progress).export(scans);
+            deadlines.export(writer);
+            return written;
         }
     }
 

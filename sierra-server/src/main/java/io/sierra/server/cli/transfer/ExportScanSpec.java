@@ -43,6 +43,15 @@ record ExportScanSpec(
                 /* isBounded= */ false);
     }
 
+    /** Returns the id of a partition, given its id or one of its keys; -1 if it has no events. */
+    static long idOfPartition(ReconnectingClient link, String selector) throws IOException {
+        List<RespValue.Dictionary> first =
+                StreamRef.eventsOf(
+                        link.ask(
+                                client -> client.call("EPSCAN", selector, "-", "+", "COUNT", "1")));
+        return first.isEmpty() ? -1 : first.getFirst().number("partition_id");
+    }
+
     /** Creates the scan of a stream, which may be empty. A null key means the default key. */
     static ExportScanSpec ofStream(
             ReconnectingClient link, String stream, @Nullable String partitionKey)

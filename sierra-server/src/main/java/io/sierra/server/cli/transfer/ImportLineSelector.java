@@ -1,5 +1,6 @@
 package io.sierra.server.cli.transfer;
 
+import io.sierra.protocol.event.internal.Deadline;
 import io.sierra.protocol.id.KeyRule;
 import io.sierra.protocol.id.OwnStreams;
 import io.sierra.server.access.Access;
@@ -33,6 +34,7 @@ final class ImportLineSelector {
     private long skippedErasures;
     private long skippedExpiries;
     private long skippedStrayLines;
+    private long skippedDeadlineRecords;
     private long deleted;
 
     ImportLineSelector(
@@ -63,7 +65,14 @@ final class ImportLineSelector {
             skippedStrayLines++;
             return null;
         }
+        if (read.stream().startsWith(Deadline.PREFIX)) {
+            skippedDeadlineRecords++;
+            return null;
+        }
         EventLine remapped = keyMapper.remap(read);
+        if (remapped.isDeadline()) {
+            return new ImportBatch.Item(file.location(), remapped);
+        }
         EventLine surviving = tombstones.apply(file.location(), remapped);
         if (surviving == null || surviving.isErased() != remapped.isErased()) {
             deleted++;
@@ -168,6 +177,11 @@ final class ImportLineSelector {
             warn.accept(
                     "skipped %,d lines that clients had appended to system streams; rename those streams to import the lines"
                             .formatted(skippedStrayLines));
+        }
+        if (skippedDeadlineRecords > 0) {
+            warn.accept(
+                    "skipped %,d lines of $deadline- system streams; pending deadlines are imported only from the deadline lines that export writes"
+                            .formatted(skippedDeadlineRecords));
         }
         if (deleted > 0) {
             warn.accept(

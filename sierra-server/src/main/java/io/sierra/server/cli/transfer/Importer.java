@@ -30,6 +30,7 @@ final class Importer implements AutoCloseable {
     private final ImportPrescan prescan = new ImportPrescan();
     private final ReimportDetector reimports;
     private final SnapshotImporter snapshots;
+    private final DeadlineImporter deadlines = new DeadlineImporter();
     private final ImportLineSelector selector;
     private final Map<Integer, Long> ends = new HashMap<>();
     private long renumbered;
@@ -130,7 +131,7 @@ final class Importer implements AutoCloseable {
         while ((line = CheckpointImporter.nextLineOrNull(file)) != null) {
             try {
                 ImportBatch.Item item = lines.itemOf(line, file);
-                if (item != null) {
+                if (item != null && !item.event().isDeadline()) {
                     items.add(item);
                     bytes += line.lengthBytes();
                 }
@@ -162,11 +163,13 @@ final class Importer implements AutoCloseable {
                                 .applyAll(link, new RetryBackoff(retryTimeout), this::onRejected);
                 importCheckpoints();
                 snapshots.report(this::warn);
+                deadlines.applyAll(link, new RetryBackoff(retryTimeout), this::onRejected);
             }
         } catch (ImportAbortedException _) {
             // The summary counts the line as failed.
         } finally {
             selector.report();
+            deadlines.report(this::warn);
             if (renumbered > 0) {
                 warn(
                         "%,d events received lower versions than in the file, because the file lacks earlier events: versions that applications have recorded are not valid in this store"
@@ -222,7 +225,7 @@ final class Importer implements AutoCloseable {
                 }
                 bytes += line.lengthBytes();
                 ImportBatch.Item item = selector.itemOf(line, file);
-                if (item != null) {
+                if (item != null && !deadlines.defer(item)) {
                     if (isErasureTarget(item.event())) {
                         selector.erasureImporter().onRead(item.event());
                     }
@@ -295,6 +298,8 @@ final class Importer implements AutoCloseable {
 
     @Override
     public void close() throws IOException {
-        snapshots.close();
+        try (deadlines) {
+            snapshots.close();
+        }
     }
 }

@@ -4,6 +4,8 @@ import io.sierra.client.resp.RespValue;
 import io.sierra.server.cli.tool.CommandFailedException;
 import java.io.IOException;
 import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
@@ -57,6 +59,21 @@ final class ReconnectingClient implements AutoCloseable {
                 pause(pause);
             }
         }
+    }
+
+    /** Sends commands in a pipeline, and repeats each one that fails with a temporary error. */
+    List<RespValue> callAll(List<List<Object>> commands, RetryBackoff backoff) throws IOException {
+        List<RespValue> replies = new ArrayList<>(ask(current -> current.callAll(commands)));
+        for (int i = 0; i < replies.size(); i++) {
+            Object[] command = commands.get(i).toArray();
+            while (replies.get(i) instanceof RespValue.Failed error
+                    && ImportBatch.isTemporary(error)) {
+                backoff.pause(error.message());
+                replies.set(i, ask(current -> current.call(command)));
+            }
+            backoff.onProgress();
+        }
+        return replies;
     }
 
     static long nextPause(long pauseMillis) {

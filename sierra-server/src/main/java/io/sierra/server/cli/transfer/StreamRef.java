@@ -8,7 +8,9 @@ import io.sierra.storage.internal.SnapshotStreamNaming;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.Collection;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.UUID;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
@@ -60,7 +62,11 @@ record StreamRef(String name, @Nullable UUID partitionKey) {
     }
 
     static List<RespValue.Dictionary> eventsOf(RespValue page) throws IOException {
-        RespValue field = page.asDictionary().get("events");
+        return entriesOf(page, "events");
+    }
+
+    static List<RespValue.Dictionary> entriesOf(RespValue page, String name) throws IOException {
+        RespValue field = page.asDictionary().get(name);
         if (!(field instanceof RespValue.Array(var elements))) {
             throw RespValue.unexpected(field);
         }
@@ -69,6 +75,25 @@ record StreamRef(String name, @Nullable UUID partitionKey) {
             events.add(element.asDictionary());
         }
         return events;
+    }
+
+    /** Returns the current last event of each stream that has one, without its contents. */
+    static Map<StreamRef, RespValue.Dictionary> lastEvents(
+            List<StreamRef> streams, ReconnectingClient link, RetryBackoff backoff)
+            throws IOException {
+        List<List<Object>> versions =
+                streams.stream().map(stream -> stream.command("ESVER")).toList();
+        var _ = link.callAll(versions, backoff); // makes a follower catch up before the scans
+        List<List<Object>> scans =
+                streams.stream()
+                        .map(stream -> stream.command("ESCAN", "+", "-", "COUNT", 1, "PREVIEW", 0))
+                        .toList();
+        var pages = link.callAll(scans, backoff).iterator();
+        Map<StreamRef, RespValue.Dictionary> last = new HashMap<>();
+        for (StreamRef stream : streams) {
+            eventsOf(pages.next()).forEach(event -> last.put(stream, event));
+        }
+        return last;
     }
 
     /** Builds a command that takes this stream, further arguments and the partition key. */
