@@ -79,6 +79,7 @@ final class RestoreCommand extends StoreCommand {
         try (BackupTarget backups = BackupTarget.open(inWorkingDirectory(requireNonNull(target)))) {
             BackupManifest manifest = backups.manifest(Optional.ofNullable(backup));
             Path directory = dataDirectory();
+            boolean isIntact;
             try (Device device = Restore.openEmpty(directory)) {
                 BackupProgress progress =
                         new BackupProgress(
@@ -99,10 +100,13 @@ final class RestoreCommand extends StoreCommand {
                         manifest.events(),
                         manifest.lengthBytes(),
                         seconds);
-                out.println(CONSUMER_ADVICE);
                 out.flush();
-                return offlineReasons.isEmpty() && manifest.damages().isEmpty() ? 0 : 1;
+                isIntact = offlineReasons.isEmpty() && manifest.damages().isEmpty();
             }
+            DeadlineReport.print(directory, manifest.store(), out);
+            out.println(CONSUMER_ADVICE);
+            out.flush();
+            return isIntact ? 0 : 1;
         }
     }
 }

@@ -3,6 +3,7 @@ package io.sierra.server.cli.store;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.ObjectMapper;
+import io.sierra.protocol.event.internal.Deadline;
 import io.sierra.protocol.id.StreamId;
 import io.sierra.server.cli.CommandLineResult;
 import io.sierra.storage.EventStore;
@@ -37,6 +38,31 @@ final class StoreCommandsExpiryTest {
     private void expire() throws IOException {
         small.expire();
         small.awaitCompaction();
+    }
+
+    @Test
+    void restore_countsPendingAndOverdueDeadlines() throws IOException {
+        run("backup", "target", "--dir", "data");
+        assertThat(run("restore", "target", "--dir", "without")).doesNotContain("deadlines");
+        try (EventStore store = small.open()) {
+            for (int i = 0; i < 4; i++) {
+                StreamId stream = StreamId.of("stream-" + i);
+                long delayMillis = i == 0 ? 3_600_000 : 0;
+                byte[] none = {};
+                Deadline deadline =
+                        new Deadline(
+                                /* isRelative= */ true, delayMillis, new byte[] {'E'}, none, none);
+                var _ =
+                        store.append(
+                                store.partitionKeyOf(stream),
+                                List.of(deadline.toRecord(stream, /* eventId= */ null)));
+            }
+            store.trimAll(StreamId.of("stream-3"));
+        }
+        run("backup", "target", "--dir", "data");
+
+        assertThat(run("restore", "target", "--dir", "with"))
+                .contains("Pending deadlines: 3; overdue: 2.", "deadlines.enabled = false");
     }
 
     @Test

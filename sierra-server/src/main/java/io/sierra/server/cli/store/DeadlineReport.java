@@ -1,0 +1,78 @@
+package io.sierra.server.cli.store;
+
+import io.sierra.storage.EventStore;
+import io.sierra.storage.MetaFile;
+import io.sierra.storage.StoreOptions;
+import io.sierra.storage.deadline.internal.PendingDeadline;
+import io.sierra.storage.read.EventReader;
+import io.sierra.storage.read.ListIncompleteException;
+import io.sierra.storage.read.PartitionLoadingException;
+import java.io.IOException;
+import java.io.PrintWriter;
+import java.nio.file.Path;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.locks.LockSupport;
+
+/** Counts the pending deadlines of a restored store, and warns that the overdue ones will fire. */
+final class DeadlineReport {
+    private static final String ADVICE =
+            """
+              Overdue deadlines fire as soon as a server starts on this directory.
+              For a trial copy, set deadlines.enabled = false (SIERRA_DEADLINES_ENABLED=false).\
+            """;
+
+    /** How long the count may delay a restore while the stream catalogue is built. */
+    private static final long MAX_WAIT_NANOS = TimeUnit.SECONDS.toNanos(30);
+
+    private static final long PAUSE_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
+
+    private final long nowMillis = System.currentTimeMillis();
+    private String lastStream = "";
+    private long pending;
+    private long overdue;
+
+    private DeadlineReport() {}
+
+    /** Prints nothing if no deadline is pending. A failure to count does not fail the restore. */
+    static void print(Path directory, MetaFile meta, PrintWriter out) {
+        StoreOptions options =
+                StoreOptions.defaults()
+                        .withPartitioning(meta.partitionCount(), meta.bucketCount())
+                        .withSegmentSizeBytes(meta.segmentSizeBytes());
+        DeadlineReport report = new DeadlineReport();
+        try (EventStore store = EventStore.open(directory, options)) {
+            report.count(store.reader(), store.reader().watermarks(meta.partitioning()));
+        } catch (IOException e) {
+            out.printf("Pending deadlines were not counted: %s%n%s%n", e.getMessage(), ADVICE);
+            return;
+        }
+        if (report.pending > 0) {
+            out.printf(
+                    "Pending deadlines: %,d; overdue: %,d.%n%s%n",
+                    report.pending, report.overdue, ADVICE);
+        }
+    }
+
+    private void count(EventReader reader, long[] watermarks) throws IOException {
+        long startNanos = System.nanoTime();
+        while (true) {
+            try {
+                PendingDeadline.forEach(
+                        reader, watermarks, /* prefix= */ "", lastStream, this::add);
+                return;
+            } catch (ListIncompleteException | PartitionLoadingException e) {
+                if (System.nanoTime() - startNanos > MAX_WAIT_NANOS) {
+                    throw e;
+                }
+                LockSupport.parkNanos(PAUSE_NANOS);
+            }
+        }
+    }
+
+    private boolean add(PendingDeadline deadline) {
+        lastStream = deadline.streamId().toString();
+        pending++;
+        overdue += deadline.dueMillis() <= nowMillis ? 1 : 0;
+        return true;
+    }
+}
