@@ -1,5 +1,6 @@
 import {refreshAgo} from './ago.js';
 import {ConsumersView} from './consumers-view.js';
+import {DeadlinesView} from './deadlines-view.js';
 import {element, failure} from './dom.js';
 import {EventsView} from './events-view.js';
 import {HealthView} from './health-view.js';
@@ -18,6 +19,7 @@ const VIEWS = {
     state: ['State', StateView],
     health: ['Health', HealthView],
     consumers: ['Consumers', ConsumersView],
+    deadlines: ['Deadlines', DeadlinesView],
     retention: ['Retention', RetentionView],
 };
 
