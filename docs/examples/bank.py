@@ -124,11 +124,34 @@ def print_balances() -> None:
         print(stream, balance)
 
 
+def place_order(stream: str, due: str) -> str:
+    transaction = client.pipeline(transaction=True)
+    transaction.execute_command("EAPPEND", stream, "OrderPlaced", "EXPECTED_VERSION", "empty")
+    transaction.execute_command("ELATER", due, stream, "OrderExpired")
+    transaction.execute()
+    return "placed"
+
+
+def pay_order(stream: str) -> str:
+    event_id = str(uuid.uuid5(uuid.NAMESPACE_URL, f"bank:{stream}/payment"))
+    try:
+        append(stream, "OrderPaid", "EXPECTED_VERSION", 0, "EVENT_ID", event_id)
+        return "paid"
+    except redis.ResponseError as error:
+        if not str(error).startswith("WRONGVER"):
+            raise
+        return f"rejected: the order's events are {[event['event_name'] for event in read_stream(stream)]}"
+
+
 def main() -> None:
     event_names = {"deposit": "Deposited", "withdraw": "Withdrawn"}
     parser = argparse.ArgumentParser()
     commands = parser.add_subparsers(dest="command", required=True)
     commands.add_parser("balances")
+    order = commands.add_parser("order")
+    order.add_argument("number")
+    order.add_argument("due")
+    commands.add_parser("pay").add_argument("number")
     for name in event_names:
         command = commands.add_parser(name)
         command.add_argument("account")
@@ -137,6 +160,10 @@ def main() -> None:
     args = parser.parse_args()
     if args.command == "balances":
         print_balances()
+    elif args.command == "order":
+        print(place_order(f"order-{args.number}", args.due))
+    elif args.command == "pay":
+        print(pay_order(f"order-{args.number}"))
     elif args.amount <= 0:
         parser.error("the amount must be positive")
     else:
