@@ -121,6 +121,10 @@ final class ScenarioCatalog {
                             "SIGKILL of nodes and of workers that share streams",
                             ConsumerGroupScenario::run),
                     Scenario.of(
+                            "deadlines",
+                            "SIGKILL of each node in turn while unpaid orders expire",
+                            DeadlineScenario::run),
+                    Scenario.of(
                             "first-record",
                             "the first erasure and long stream id in a mixed-version cluster",
                             FeatureActivationScenario::run),
