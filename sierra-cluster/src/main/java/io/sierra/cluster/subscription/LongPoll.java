@@ -1,14 +1,12 @@
 package io.sierra.cluster.subscription;
 
 import io.sierra.cluster.internal.PollControl;
-import io.sierra.cluster.remote.OlderReleaseException;
 import io.sierra.cluster.subscription.ReadySourceQueue.Entry;
 import io.sierra.protocol.event.EventSelection;
 import io.sierra.protocol.reply.Failure;
 import io.sierra.storage.concurrent.Published;
 import io.sierra.storage.read.EventReader;
 import io.sierra.storage.read.EventView;
-import io.sierra.storage.read.PartitionUnreachableException;
 import io.sierra.storage.read.SharedThreads;
 import io.sierra.storage.read.TextSearch;
 import java.io.IOException;
@@ -21,8 +19,6 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
  * A single blocking read of the next events of streams or partitions. It reads all sources and, if
@@ -32,7 +28,6 @@ import org.slf4j.LoggerFactory;
  * <p>All reading and all listener calls happen on one thread at a time; other threads only signal.
  */
 public final class LongPoll implements PollControl {
-    private static final Logger LOG = LoggerFactory.getLogger(LongPoll.class);
 
     /** Number of sources to read before yielding the thread. */
     private static final int SLICE_SOURCES = 256;
@@ -184,13 +179,8 @@ public final class LongPoll implements PollControl {
             }
             try {
                 read(this::readSlice);
-            } catch (PartitionUnreachableException e) {
-                end(new Failure.PartitionUnreachable(e.partitionId()));
-            } catch (OlderReleaseException e) {
-                end(new Failure.InvalidArgument(String.valueOf(e.getMessage())));
             } catch (IOException | RuntimeException | Error e) {
-                LOG.warn("a blocking EREAD or EPREAD failed", e);
-                end(new Failure.ReadFailed(String.valueOf(e.getMessage())));
+                end(PollFailures.of(e));
             }
             if (ended.get()) {
                 close();

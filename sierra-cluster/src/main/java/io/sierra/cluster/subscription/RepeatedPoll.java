@@ -2,21 +2,16 @@ package io.sierra.cluster.subscription;
 
 import io.sierra.cluster.internal.PollControl;
 import io.sierra.cluster.internal.RepeatedRead;
-import io.sierra.cluster.remote.OlderReleaseException;
 import io.sierra.protocol.reply.Failure;
-import io.sierra.storage.read.PartitionUnreachableException;
 import java.io.IOException;
 import java.util.concurrent.Executor;
 import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicReference;
 import org.jspecify.annotations.Nullable;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /** Runs a {@link RepeatedRead} after each commit. While waiting, the poll holds no thread. */
 final class RepeatedPoll extends CoalescingTask implements PollControl {
-    private static final Logger LOG = LoggerFactory.getLogger(RepeatedPoll.class);
     private static final long RETRY_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
 
     private enum State {
@@ -80,13 +75,9 @@ final class RepeatedPoll extends CoalescingTask implements PollControl {
         }
         try {
             read(this::attempt);
-        } catch (PartitionUnreachableException e) {
-            end(() -> read.onFailure(new Failure.PartitionUnreachable(e.partitionId())));
-        } catch (OlderReleaseException e) {
-            end(() -> read.onFailure(new Failure.InvalidArgument(String.valueOf(e.getMessage()))));
         } catch (IOException | RuntimeException | Error e) {
-            LOG.warn("a poll failed to read the log", e);
-            end(() -> read.onFailure(new Failure.ReadFailed(String.valueOf(e.getMessage()))));
+            Failure failure = PollFailures.of(e);
+            end(() -> read.onFailure(failure));
         }
     }
 

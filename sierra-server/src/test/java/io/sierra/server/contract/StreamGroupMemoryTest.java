@@ -238,7 +238,12 @@ final class StreamGroupMemoryTest {
 
             assertThat(StreamConsumerClient.show(worker.read())).startsWith(tooMany);
         }
-        assertThat(call("XREADGROUP GROUP g a BLOCK 0 " + streams(33))).startsWith(tooMany);
+        // The state that the acknowledgement loaded stays in use for a moment after its reply.
+        String reply;
+        do {
+            reply = call("XREADGROUP GROUP g a BLOCK 0 " + streams(33));
+        } while (reply.endsWith("other state is in use, try again"));
+        assertThat(reply).startsWith(tooMany);
     }
 
     @Test

@@ -14,8 +14,8 @@ import java.util.PriorityQueue;
 import java.util.stream.IntStream;
 
 /**
- * Chooses the events of one page by merging the partitions, a transaction at a time. It keeps only
- * event headers, so its memory does not depend on the size of the events.
+ * Chooses the events of one page by merging the partitions, a transaction at a time. It keeps event
+ * headers and a bounded number of copies, so its memory does not depend on the size of the events.
  */
 final class FeedMerger {
     /** A page ends after skipping this many events, which bounds the time that it takes. */
@@ -24,8 +24,10 @@ final class FeedMerger {
     private static final long MAX_SKIPPED_BYTES = 64L << 20;
 
     private static final Comparator<PartitionCursor> BY_TIME =
-            Comparator.comparingLong(PartitionCursor::sortTime)
-                    .thenComparingInt(PartitionCursor::partitionId);
+            (a, b) ->
+                    a.sortTime() == b.sortTime()
+                            ? Integer.compare(a.partitionId(), b.partitionId())
+                            : Long.compare(a.sortTime(), b.sortTime());
 
     private final EventReader reader;
     private final EventFilter filter;
@@ -37,6 +39,7 @@ final class FeedMerger {
     /** By partition id, the last event that the page has passed. */
     private final Map<Integer, EventHeader> passed = new HashMap<>();
 
+    private final CopyBudget copyBudget = new CopyBudget();
     private long bytes;
     private int skippedEvents;
     private long skippedBytes;
@@ -86,7 +89,8 @@ final class FeedMerger {
             PageLimit share = limit.dividedBy(active.length);
             PartitionLookahead lookahead = session.lookahead(id);
             requeue(
-                    new PartitionCursor(id, next[id], ends[id], reader, filter, lookahead, share),
+                    new PartitionCursor(
+                            id, next[id], ends[id], reader, filter, lookahead, share, copyBudget),
                     heads);
         }
         return heads;
@@ -113,7 +117,7 @@ final class FeedMerger {
         for (EventHeader next = first;
                 next != null && next.isInTransactionOf(first);
                 next = cursor.peek()) {
-            fits = tryAdd(cursor.partitionId(), next);
+            fits = tryAdd(cursor, next);
             if (!fits) {
                 break;
             }
@@ -129,7 +133,7 @@ final class FeedMerger {
         return fits;
     }
 
-    private boolean tryAdd(int partitionId, EventHeader event) {
+    private boolean tryAdd(PartitionCursor cursor, EventHeader event) {
         if (!event.isSelected()) {
             skippedEvents++;
             skippedBytes += event.sizeBytes();
@@ -139,7 +143,8 @@ final class FeedMerger {
         if (!events.isEmpty() && (events.size() >= limit.events() || bytes > limit.bytes())) {
             return false;
         }
-        events.add(new FeedPage.Entry(partitionId, event.sequence()));
+        events.add(
+                new FeedPage.Entry(cursor.partitionId(), event.sequence(), cursor.takeCopy(event)));
         return true;
     }
 }

@@ -2,6 +2,7 @@ package io.sierra.server.commands.feed;
 
 import io.sierra.protocol.internal.FeedToken;
 import java.util.List;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The events that {@link FeedMerger} has chosen for a page.
@@ -12,5 +13,6 @@ import java.util.List;
  * @param skipsExpired true if the page passes a sequence whose event has expired
  */
 record FeedPage(List<Entry> events, FeedToken token, boolean isCaughtUp, boolean skipsExpired) {
-    record Entry(int partitionId, long sequence) {}
+    /** An event of the page, with its copy if the page has had room for that. */
+    record Entry(int partitionId, long sequence, @Nullable EventCopy copy) {}
 }

@@ -16,14 +16,15 @@ import io.sierra.storage.read.EventView;
 import io.sierra.storage.read.EventVisitor;
 import java.io.IOException;
 import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import org.agrona.collections.IntArrayList;
 import org.agrona.collections.LongArrayList;
 
 /**
- * Encodes the reply to EFEED, as a map or as one JSON text. It scans each partition once, and then
- * interleaves the encoded events in the order of the page.
+ * Encodes the reply to EFEED, as a map or as one JSON text. Unless the page has copies of all its
+ * events, the encoder scans each partition once, and then interleaves the encoded events.
  */
 final class FeedPageEncoder {
     private static final ReplyKey EVENTS = ReplyKey.of("events");
@@ -31,6 +32,9 @@ final class FeedPageEncoder {
     private static final ReplyKey CAUGHT_UP = ReplyKey.of("caught_up");
     private static final ReplyKey EXPIRED = ReplyKey.of("expired");
     private static final String JSON_START = "{\"events\":[";
+
+    /** The key in {@link #sections} of a page that is encoded from copies. */
+    private static final int WHOLE_PAGE = -1;
 
     private final EventReader reader;
     private final EventFilter filter;
@@ -72,6 +76,18 @@ final class FeedPageEncoder {
                 lengths.addInt(encoded.bytes().writerIndex() - before);
             }
             return true;
+        }
+
+        /** Encodes a whole page from its copies. */
+        void writeCopies(List<FeedPage.Entry> events) {
+            encoded.bytes().ensureWritable(events.size() * EventHeader.FIXED_BYTES);
+            for (FeedPage.Entry event : events) {
+                if (isJson && count > 0) {
+                    encoded.bytes().writeByte(',');
+                }
+                write(Objects.requireNonNull(event.copy()));
+                count++;
+            }
         }
 
         private void write(EventView event) {
@@ -128,15 +144,10 @@ final class FeedPageEncoder {
         skipsExpired = page.skipsExpired();
         Frames out = new Frames(allocator.buffer(0));
         try {
-            for (FeedPage.Entry event : page.events()) {
-                sections.computeIfAbsent(event.partitionId(), _ -> new Section())
-                        .sequences
-                        .addLong(event.sequence());
-            }
+            fillSections(page, ends);
             int capacity = EventHeader.FIXED_BYTES + token.length() + page.events().size();
-            for (Map.Entry<Integer, Section> section : sections.entrySet()) {
-                section.getValue().read(section.getKey(), ends[section.getKey()]);
-                capacity += section.getValue().encoded.bytes().readableBytes();
+            for (Section section : sections.values()) {
+                capacity += section.encoded.bytes().readableBytes();
             }
             RespWriter reply = new RespWriter(out, version, longFromBytes);
             reply.reserve(capacity);
@@ -151,6 +162,21 @@ final class FeedPageEncoder {
             throw e;
         } finally {
             sections.values().forEach(section -> section.encoded.release());
+        }
+    }
+
+    private void fillSections(FeedPage page, long[] ends) throws IOException {
+        if (page.events().stream().allMatch(event -> event.copy() != null)) {
+            sections.computeIfAbsent(WHOLE_PAGE, _ -> new Section()).writeCopies(page.events());
+            return;
+        }
+        for (FeedPage.Entry event : page.events()) {
+            sections.computeIfAbsent(event.partitionId(), _ -> new Section())
+                    .sequences
+                    .addLong(event.sequence());
+        }
+        for (Map.Entry<Integer, Section> section : sections.entrySet()) {
+            section.getValue().read(section.getKey(), ends[section.getKey()]);
         }
     }
 
@@ -177,7 +203,8 @@ final class FeedPageEncoder {
                         + ",\"expired\":"
                         + skipsExpired
                         + "}";
-        long length = JSON_START.length() + end.length() + Math.max(0L, count - 1L);
+        long commas = sections.containsKey(WHOLE_PAGE) ? 0 : Math.max(0L, count - 1L);
+        long length = JSON_START.length() + end.length() + commas;
         for (Section section : sections.values()) {
             length += section.encoded.lengthBytes();
         }
@@ -187,6 +214,11 @@ final class FeedPageEncoder {
     }
 
     private void moveEvents(FeedPage page, RespWriter reply, ByteBuf out) {
+        Section whole = sections.get(WHOLE_PAGE);
+        if (whole != null) {
+            reply.frames(whole.encoded);
+            return;
+        }
         boolean needsComma = false;
         for (FeedPage.Entry event : page.events()) {
             Section section = Objects.requireNonNull(sections.get(event.partitionId()));

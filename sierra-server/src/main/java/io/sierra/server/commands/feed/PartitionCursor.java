@@ -21,7 +21,11 @@ final class PartitionCursor {
     /** The partition's share of a page, which is the size of the first batch. */
     private final PageLimit share;
 
+    private final CopyBudget copyBudget;
     private final ArrayDeque<EventHeader> buffer = new ArrayDeque<>();
+
+    /** Copies of some of the selected events in {@link #buffer}, in the same order. */
+    private final ArrayDeque<EventCopy> copies = new ArrayDeque<>();
 
     /** The first sequence that has not been read into the buffer. */
     private long unread;
@@ -44,7 +48,8 @@ final class PartitionCursor {
             EventReader reader,
             EventFilter filter,
             PartitionLookahead lookahead,
-            PageLimit share) {
+            PageLimit share,
+            CopyBudget copyBudget) {
         this.partitionId = partitionId;
         this.position = position;
         this.unread = position;
@@ -53,6 +58,7 @@ final class PartitionCursor {
         this.filter = filter;
         this.lookahead = lookahead;
         this.share = share;
+        this.copyBudget = copyBudget;
     }
 
     int partitionId() {
@@ -121,10 +127,22 @@ final class PartitionCursor {
                         ? EventHeader.ofSelected(event, share)
                         : EventHeader.of(event);
         buffer.add(header);
+        EventCopy copy = header.isSelected() ? copyBudget.tryCopy(event, header.sizeBytes()) : null;
+        if (copy != null) {
+            copies.add(copy);
+        }
         unread = header.sequence() + 1;
         readCount++;
         batchBytes += header.sizeBytes();
         return batchBytes < share.bytes();
+    }
+
+    /** Hands over the copy of the event that {@link #peek} returned, if there is one. */
+    @Nullable EventCopy takeCopy(EventHeader event) {
+        EventCopy first = copies.peek();
+        return first != null && first.partitionSequence() == event.sequence()
+                ? copies.remove()
+                : null;
     }
 
     /** Passes the event that {@link #peek} returned. */
