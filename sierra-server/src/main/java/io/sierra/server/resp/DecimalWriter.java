@@ -54,9 +54,15 @@ final class DecimalWriter {
             rest = -value;
         }
         int end = begin + digitsOf(rest);
-        for (int i = end - 1; i >= begin; i--) {
-            out[i] = (byte) ('0' + rest % 10);
-            rest /= 10;
+        int at = end;
+        for (; rest >= 100; rest /= 100) { // two digits at a time halve the dependent divisions
+            int pair = (int) (rest % 100);
+            out[--at] = (byte) ('0' + pair % 10);
+            out[--at] = (byte) ('0' + pair / 10);
+        }
+        out[--at] = (byte) ('0' + (int) rest % 10);
+        if (at > begin) {
+            out[begin] = (byte) ('0' + (int) rest / 10);
         }
         return end;
     }

@@ -33,9 +33,6 @@ final class FeedPageEncoder {
     private static final ReplyKey EXPIRED = ReplyKey.of("expired");
     private static final String JSON_START = "{\"events\":[";
 
-    /** The key in {@link #sections} of a page that is encoded from copies. */
-    private static final int WHOLE_PAGE = -1;
-
     private final EventReader reader;
     private final EventFilter filter;
     private final boolean isJson;
@@ -70,32 +67,12 @@ final class FeedPageEncoder {
             if (sequences.getLong(lengths.size()) == event.partitionSequence()) {
                 int before = encoded.bytes().writerIndex();
                 if (filter.matches(event)) { // an erasure since the merge changes the event name
-                    write(event);
+                    write(event, writer);
                     count++;
                 }
                 lengths.addInt(encoded.bytes().writerIndex() - before);
             }
             return true;
-        }
-
-        /** Encodes a whole page from its copies. */
-        void writeCopies(List<FeedPage.Entry> events) {
-            encoded.bytes().ensureWritable(events.size() * EventHeader.FIXED_BYTES);
-            for (FeedPage.Entry event : events) {
-                if (isJson && count > 0) {
-                    encoded.bytes().writeByte(',');
-                }
-                write(Objects.requireNonNull(event.copy()));
-                count++;
-            }
-        }
-
-        private void write(EventView event) {
-            if (isJson) {
-                writer.frames(EventJsonEncoder.ofThread().event(event, writer));
-            } else {
-                EventReplies.event(event, fields, writer);
-            }
         }
 
         /** Accounts for chosen events that compaction has removed since the merge. */
@@ -144,17 +121,11 @@ final class FeedPageEncoder {
         skipsExpired = page.skipsExpired();
         Frames out = new Frames(allocator.buffer(0));
         try {
-            fillSections(page, ends);
-            int capacity = EventHeader.FIXED_BYTES + token.length() + page.events().size();
-            for (Section section : sections.values()) {
-                capacity += section.encoded.bytes().readableBytes();
-            }
             RespWriter reply = new RespWriter(out, version, longFromBytes);
-            reply.reserve(capacity);
-            if (isJson) {
-                writeJson(page, token, reply, out.bytes());
+            if (page.events().stream().allMatch(event -> event.copy() != null)) {
+                writeCopies(page, token, reply, out.bytes());
             } else {
-                writeMap(page, token, reply, out.bytes());
+                writeSections(page, ends, token, reply, out.bytes());
             }
             return out;
         } catch (IOException | RuntimeException | Error e) {
@@ -165,26 +136,73 @@ final class FeedPageEncoder {
         }
     }
 
-    private void fillSections(FeedPage page, long[] ends) throws IOException {
-        if (page.events().stream().allMatch(event -> event.copy() != null)) {
-            sections.computeIfAbsent(WHOLE_PAGE, _ -> new Section()).writeCopies(page.events());
+    private void writeCopies(FeedPage page, String token, RespWriter reply, ByteBuf out) {
+        List<EventCopy> copies =
+                page.events().stream().map(event -> Objects.requireNonNull(event.copy())).toList();
+        int capacity = EventHeader.FIXED_BYTES + token.length();
+        for (EventCopy copy : copies) {
+            capacity += EventHeader.FIXED_BYTES + copy.bytes().length;
+        }
+        count = copies.size();
+        if (!isJson) {
+            reply.reserve(capacity);
+            writeMap(page, token, reply, () -> copies.forEach(copy -> write(copy, reply)));
             return;
         }
+        Frames events = new Frames(allocator.buffer(capacity));
+        try {
+            RespWriter writer = new RespWriter(events, version, longFromBytes);
+            for (EventCopy copy : copies) {
+                if (events.bytes().isReadable()) {
+                    events.bytes().writeByte(',');
+                }
+                write(copy, writer);
+            }
+            reply.reserve(
+                    EventHeader.FIXED_BYTES + token.length() + events.bytes().readableBytes());
+            writeJson(page, token, events.lengthBytes(), out, () -> reply.frames(events));
+        } finally {
+            events.release();
+        }
+    }
+
+    private void writeSections(
+            FeedPage page, long[] ends, String token, RespWriter reply, ByteBuf out)
+            throws IOException {
         for (FeedPage.Entry event : page.events()) {
             sections.computeIfAbsent(event.partitionId(), _ -> new Section())
                     .sequences
                     .addLong(event.sequence());
         }
+        int capacity = EventHeader.FIXED_BYTES + token.length() + page.events().size();
+        long eventBytes = 0;
         for (Map.Entry<Integer, Section> section : sections.entrySet()) {
             section.getValue().read(section.getKey(), ends[section.getKey()]);
+            capacity += section.getValue().encoded.bytes().readableBytes();
+            eventBytes += section.getValue().encoded.lengthBytes();
+        }
+        reply.reserve(capacity);
+        if (isJson) {
+            long commas = Math.max(0L, count - 1L);
+            writeJson(page, token, eventBytes + commas, out, () -> moveEvents(page, reply, out));
+        } else {
+            writeMap(page, token, reply, () -> moveEvents(page, reply, out));
         }
     }
 
-    private void writeMap(FeedPage page, String token, RespWriter reply, ByteBuf out) {
+    private void write(EventView event, RespWriter writer) {
+        if (isJson) {
+            writer.frames(EventJsonEncoder.ofThread().event(event, writer));
+        } else {
+            EventReplies.event(event, fields, writer);
+        }
+    }
+
+    private void writeMap(FeedPage page, String token, RespWriter reply, Runnable writeEvents) {
         reply.mapHeader(4);
         reply.key(EVENTS);
         reply.arrayHeader(count);
-        moveEvents(page, reply, out);
+        writeEvents.run();
         reply.key(TOKEN);
         reply.bulk(token);
         reply.key(CAUGHT_UP);
@@ -194,7 +212,8 @@ final class FeedPageEncoder {
     }
 
     /** Writes the bulk string piece by piece, which avoids another copy of the events. */
-    private void writeJson(FeedPage page, String token, RespWriter reply, ByteBuf out) {
+    private void writeJson(
+            FeedPage page, String token, long eventBytes, ByteBuf out, Runnable writeEvents) {
         String end =
                 "],\"token\":\""
                         + token
@@ -203,22 +222,13 @@ final class FeedPageEncoder {
                         + ",\"expired\":"
                         + skipsExpired
                         + "}";
-        long commas = sections.containsKey(WHOLE_PAGE) ? 0 : Math.max(0L, count - 1L);
-        long length = JSON_START.length() + end.length() + commas;
-        for (Section section : sections.values()) {
-            length += section.encoded.lengthBytes();
-        }
+        long length = JSON_START.length() + eventBytes + end.length();
         ByteBufUtil.writeAscii(out, "$" + length + "\r\n" + JSON_START);
-        moveEvents(page, reply, out);
+        writeEvents.run();
         ByteBufUtil.writeAscii(out, end + "\r\n");
     }
 
     private void moveEvents(FeedPage page, RespWriter reply, ByteBuf out) {
-        Section whole = sections.get(WHOLE_PAGE);
-        if (whole != null) {
-            reply.frames(whole.encoded);
-            return;
-        }
         boolean needsComma = false;
         for (FeedPage.Entry event : page.events()) {
             Section section = Objects.requireNonNull(sections.get(event.partitionId()));
