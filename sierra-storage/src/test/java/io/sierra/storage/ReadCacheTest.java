@@ -142,6 +142,46 @@ final class ReadCacheTest {
         assertThat(files.cached(STREAM, KEY, disk.end())).isNull();
     }
 
+    @Test
+    void doesNotStoreAnEventThatWasErasedAndCompactedDuringItsLookup() throws IOException {
+        disk.fill(3);
+        EventId id = disk.events().getFirst().id();
+        EventVisitor stalling =
+                event -> {
+                    try {
+                        disk.erase(NAME, 0);
+                        disk.compactAll();
+                    } catch (IOException e) {
+                        throw new UncheckedIOException(e);
+                    }
+                    assertThat(files.cached(id)).isNull();
+                    assertThat(files.cached(id)).isNull(); // asks for a fill
+                    return true;
+                };
+
+        assertThat(files.get(id, stalling)).isTrue();
+
+        assertThat(compare(files.cached(id), get(id))).isFalse();
+    }
+
+    @Test
+    void keepsOtherStreamsIfAStreamIsLargerThanTheCache() throws IOException {
+        disk.store.setReadCacheBytes(16 << 10);
+        disk.fill(3);
+        assertThat(loadThreeTimes()).endsWith(true);
+        for (int i = 0; i < 200; i++) {
+            disk.append(DeletionFixture.KEPT);
+        }
+
+        StreamId large = StreamId.of(DeletionFixture.KEPT);
+        for (int i = 0; i < 3; i++) {
+            long end = disk.end();
+            compare(files.cached(large, KEY, end), scan(large, KEY, ALL, 1_000, end));
+        }
+
+        assertThat(load(disk.end())).isTrue();
+    }
+
     @ParameterizedTest
     @ValueSource(longs = {1, 2, 3})
     void agreesWithTheFilesThroughTrimsErasuresAndCompaction(long seed) throws IOException {

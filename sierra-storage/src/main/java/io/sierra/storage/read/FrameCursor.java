@@ -296,6 +296,11 @@ public final class FrameCursor implements EventView, AutoCloseable {
         return reader;
     }
 
+    /** Returns true if the current frame's file has been replaced since. Not public API. */
+    public boolean isOutdated() {
+        return Objects.requireNonNull(lease).isOutdated();
+    }
+
     /** Returns the name of the current segment's file, for use in messages. */
     String description() {
         return files.of(frame().segment().segmentNumber()).description();

@@ -86,13 +86,13 @@ public final class StoreReader implements EventReader {
         ReadCache cache = OwnStreams.contains(streamId) ? null : cacheOf(partitionId);
         return cache == null
                 ? null
-                : cache.find(StreamKey.of(streamId, partitionId), bucketCacheBytes);
+                : cache.find(StreamKey.of(streamId, partitionId), bucketCacheBytes, this);
     }
 
     @Override
     public @Nullable EventReader cached(EventId id) {
         ReadCache cache = cacheOf(partitioning.partitionNamedBy(id));
-        return cache == null ? null : cache.find(id, bucketCacheBytes);
+        return cache == null ? null : cache.find(id, bucketCacheBytes, this);
     }
 
     private @Nullable ReadCache cacheOf(int partitionId) {

@@ -15,7 +15,6 @@ public final class CacheFill {
     private final CacheTable table;
     private final CacheTable.Entry entry;
     private final Erasures erasures;
-    private final int maxBytes;
 
     /** Null once the read has visited an event that cannot be cached. */
     private @Nullable CachedEvents events;
@@ -26,16 +25,10 @@ public final class CacheFill {
      * @param entry the key's entry before the read began
      * @param empty identifies the stream and where the read starts
      */
-    CacheFill(
-            CacheTable table,
-            CacheTable.Entry entry,
-            Erasures erasures,
-            int maxBytes,
-            CachedEvents empty) {
+    CacheFill(CacheTable table, CacheTable.Entry entry, Erasures erasures, CachedEvents empty) {
         this.table = table;
         this.entry = entry;
         this.erasures = erasures;
-        this.maxBytes = maxBytes;
         this.events = empty;
     }
 
@@ -52,14 +45,17 @@ public final class CacheFill {
         if (before != null && before.count() == 0) {
             before = before.startingAt(cursor.streamVersion(), CachedEvents.UNKNOWN);
         }
-        events = before == null ? null : extend(before, cursor, erasures, maxBytes);
+        events = before == null ? null : extend(before, cursor, erasures, table.maxEntryBytes());
     }
 
     /** Returns a copy that also has the cursor's event, or null if that cannot be cached. */
     static @Nullable CachedEvents extend(
             CachedEvents events, FrameCursor cursor, Erasures erasures, int maxBytes) {
-        // The cursor ignores trims above its watermark, but later reads must not.
-        boolean isLive = !cursor.isErased() && !erasures.expire(cursor.frame());
+        // The cursor ignores trims above its watermark, and tombstones that came after its check.
+        // A tombstone is removed after compaction has replaced the file, so the file is checked
+        // last.
+        boolean isLive =
+                !cursor.isErased() && !erasures.concern(cursor.frame()) && !cursor.isOutdated();
         return isLive && events.isContinuedBy(cursor) ? events.plus(cursor, maxBytes) : null;
     }
 

@@ -20,6 +20,9 @@ final class CacheTable {
     private static final long GOLDEN_RATIO = 0x9E37_79B9_7F4A_7C15L;
     private static final int MAX_SLOTS = 1 << 22;
 
+    /** Bounds the time that an event loop spends on one read. */
+    private static final int MAX_ENTRY_BYTES = 64 << 10;
+
     /** Bounds the time that one update spends on eviction. */
     private static final int MAX_EVICTION_STEPS = 1_024;
 
@@ -72,6 +75,11 @@ final class CacheTable {
         this.slots = new AtomicReferenceArray<>(count);
         this.missed = new int[Math.max(1, count / 2)];
         this.maxDataBytes = capacityBytes - capacityBytes / 4;
+    }
+
+    /** Returns the size limit of a copy, which keeps one stream from evicting all others. */
+    int maxEntryBytes() {
+        return (int) Math.min(MAX_ENTRY_BYTES, maxDataBytes / 2);
     }
 
     /** Returns the first of the {@link #WAYS} slots that may hold a key. */

@@ -15,11 +15,13 @@ import java.util.Arrays;
 /**
  * Answers reads from one cached copy, and throws {@link ElsewhereException} for reads that the copy
  * does not cover.
+ *
+ * @param store provides only the watermarks, which are in memory
  */
-record CachedReader(CachedEvents events) implements EventReader {
+record CachedReader(CachedEvents events, EventReader store) implements EventReader {
     @Override
     public long watermark(int partitionId) {
-        throw new UnsupportedOperationException("a cached read has its watermark already");
+        return store.watermark(partitionId);
     }
 
     @Override

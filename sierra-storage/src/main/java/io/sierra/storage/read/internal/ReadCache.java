@@ -37,12 +37,10 @@ import org.jspecify.annotations.Nullable;
  * </ol>
  *
  * <p>So a fill either sees a concurrent change or fails to store its copy. The key of a single
- * event includes the bucket's count of tombstones, so any tombstone invalidates all of those.
+ * event includes the bucket's count of tombstones, so any tombstone invalidates all of those. A
+ * lookup by id takes its entry after the read, and so checks the tombstones again.
  */
 public final class ReadCache {
-    /** Bounds the time that an event loop spends on one read. */
-    private static final int MAX_ENTRY_BYTES = 64 << 10;
-
     /** A commit verifies the frame once for each cached event, so it skips longer frames. */
     private static final int MAX_FRAME_BYTES = 16 << 10;
 
@@ -61,21 +59,26 @@ public final class ReadCache {
     }
 
     /** Returns a reader of a stream's copy, or null. A repeated miss asks for a fill. */
-    public @Nullable EventReader find(StreamKey stream, long capacityBytes) {
-        return find(stream.high(), stream.low(), CacheTable.STREAM, capacityBytes);
+    public @Nullable EventReader find(StreamKey stream, long capacityBytes, EventReader store) {
+        return find(stream.high(), stream.low(), CacheTable.STREAM, capacityBytes, store);
     }
 
     /** Returns a reader of an event's copy, or null. A repeated miss asks for a fill. */
-    public @Nullable EventReader find(EventId id, long capacityBytes) {
+    public @Nullable EventReader find(EventId id, long capacityBytes, EventReader store) {
         return find(
-                id.mostSignificantBits(), id.leastSignificantBits(), generation(), capacityBytes);
+                id.mostSignificantBits(),
+                id.leastSignificantBits(),
+                generation(),
+                capacityBytes,
+                store);
     }
 
     private long generation() {
         return Integer.toUnsignedLong(erasures.added());
     }
 
-    private @Nullable EventReader find(long high, long low, long generation, long capacityBytes) {
+    private @Nullable EventReader find(
+            long high, long low, long generation, long capacityBytes, EventReader store) {
         CacheTable current = table;
         if (current == null) {
             current = new CacheTable(capacityBytes);
@@ -85,7 +88,7 @@ public final class ReadCache {
         if (entry == null) {
             current.onMiss(high, low, generation);
         }
-        return entry == null || entry.events == null ? null : new CachedReader(entry.events);
+        return entry == null || entry.events == null ? null : new CachedReader(entry.events, store);
     }
 
     /** Returns a fill for a scan that is about to start, or null if none is wanted. */
@@ -133,7 +136,7 @@ public final class ReadCache {
             return null;
         }
         CachedEvents empty = CachedEvents.empty(id, key, partitionId, watermark, from);
-        return new CacheFill(current, entry, erasures, MAX_ENTRY_BYTES, empty);
+        return new CacheFill(current, entry, erasures, empty);
     }
 
     /** Stores the cursor's event, which was found by its id, if a lookup has asked for it. */
@@ -146,17 +149,14 @@ public final class ReadCache {
                                 cursor.eventIdMostSignificantBits(),
                                 cursor.eventIdLeastSignificantBits(),
                                 generation());
-        if (current != null
-                && entry != null
-                && entry.events == null
-                && !erasures.concern(cursor.frame())) { // the cursor may have checked too early
+        if (current != null && entry != null && entry.events == null) {
             PartitionKey key =
                     new PartitionKey(
                             cursor.partitionKeyMostSignificantBits(),
                             cursor.partitionKeyLeastSignificantBits());
             CachedEvents empty =
                     CachedEvents.empty(cursor.frame().streamId(), key, cursor.partitionId(), 0, 0);
-            CacheFill fill = new CacheFill(current, entry, erasures, MAX_ENTRY_BYTES, empty);
+            CacheFill fill = new CacheFill(current, entry, erasures, empty);
             fill.add(cursor);
             fill.endEventLookup();
         }
@@ -195,7 +195,12 @@ public final class ReadCache {
                     copy ->
                             frameBytes > MAX_FRAME_BYTES
                                     ? null
-                                    : extend(copy, event, segmentNumber, cursors));
+                                    : extend(
+                                            copy,
+                                            event,
+                                            segmentNumber,
+                                            cursors,
+                                            current.maxEntryBytes()));
         }
     }
 
@@ -204,13 +209,14 @@ public final class ReadCache {
             CachedEvents copy,
             EventSink.Event event,
             int segmentNumber,
-            Supplier<FrameCursor> cursors) {
+            Supplier<FrameCursor> cursors,
+            int maxBytes) {
         try (FrameCursor cursor = cursors.get()) {
             return MappedPages.<@Nullable CachedEvents>read(() -> {
                 FrameReader frame =
                         cursor.moveTo(FrameLocation.pack(segmentNumber, event.frameFileOffset()));
                 frame.moveToEvent((int) (event.partitionSequence() - frame.firstSequence()));
-                return CacheFill.extend(copy, cursor, erasures, MAX_ENTRY_BYTES);
+                return CacheFill.extend(copy, cursor, erasures, maxBytes);
             });
         } catch (IOException _) {
             return null; // the next read of the stream reports the problem
