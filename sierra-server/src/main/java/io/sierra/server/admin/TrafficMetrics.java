@@ -110,6 +110,15 @@ final class TrafficMetrics {
                 "Number of error replies, by error code.",
                 "code",
                 metrics.errors());
+        out.counter(
+                "read_cache_hits",
+                "Number of reads that were answered from the read cache.",
+                metrics.readCacheHits());
+        out.counter(
+                "read_cache_misses",
+                "Number of reads of a kind that the read cache serves, which a reader thread"
+                        + " answered instead.",
+                metrics.readCacheMisses());
     }
 
     private static void subscriptions(MetricFamilyBuilder out, ServerMetrics metrics, Node node) {

@@ -117,7 +117,9 @@ public final class ClientConnection extends ChannelInboundHandlerAdapter {
         this.pushFlow = new PushFlow(frontEnd.memory());
         this.replies = new ReplyQueue(channel, pushFlow, this::releaseReplies);
         this.sequencer = new ReadSequencer(frontEnd.node().reader()::watermark);
-        this.reads = new ReadDispatcher(options, frontEnd.readers(), sequencer, channel, replies);
+        this.reads =
+                new ReadDispatcher(
+                        options, frontEnd.readers(), sequencer, channel, replies, metrics);
         this.inFlight = new InFlightLimiter(options);
         this.unsent = new OutputBufferMonitor(channel, options, this::updateMemoryUsage);
         this.slowLogRecorder =

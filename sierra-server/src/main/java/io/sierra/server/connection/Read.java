@@ -57,6 +57,11 @@ public non-sealed interface Read extends Request {
         return false;
     }
 
+    /** Returns true if the read is of a kind that the read cache serves; see {@link #cachedIn}. */
+    default boolean isCacheable() {
+        return false;
+    }
+
     /** Returns a reader with which the event loop may try to answer from memory, or null. */
     default @Nullable EventReader cachedIn(Node node, long watermark) {
         return null;

@@ -1,6 +1,7 @@
 package io.sierra.server.connection;
 
 import io.netty.channel.Channel;
+import io.sierra.server.info.LoopMetrics;
 import io.sierra.storage.concurrent.OwnedBy;
 import java.util.ArrayList;
 import java.util.List;
@@ -19,6 +20,7 @@ final class ReadDispatcher {
     private final ReadSequencer sequencer;
     private final Channel channel;
     private final ReplyQueue replies;
+    private final LoopMetrics metrics;
 
     /** Estimated size of the next page, taken from the previous page. */
     private long expectedPageBytes;
@@ -38,11 +40,13 @@ final class ReadDispatcher {
             ReaderPool readers,
             ReadSequencer sequencer,
             Channel channel,
-            ReplyQueue replies) {
+            ReplyQueue replies,
+            LoopMetrics metrics) {
         this.readers = readers;
         this.sequencer = sequencer;
         this.channel = channel;
         this.replies = replies;
+        this.metrics = metrics;
         this.expectedPageBytes = options.pageBytes();
     }
 
@@ -81,8 +85,7 @@ final class ReadDispatcher {
                 readers.answer(read);
                 read.onEventLoop();
                 done = true;
-            } else if (replies.blockedBytes() < channel.bytesBeforeUnwritable()
-                    && readers.answerFromCache(read)) {
+            } else if (read.read().isCacheable() && answerFromCache(read)) {
                 read.onEventLoop();
                 done = true;
             } else {
@@ -92,6 +95,15 @@ final class ReadDispatcher {
         }
         next = read;
         return done;
+    }
+
+    /** Answers a read if its data is cached and the output has room, and returns true if so. */
+    private boolean answerFromCache(PendingRead read) {
+        boolean isHit =
+                replies.blockedBytes() < channel.bytesBeforeUnwritable()
+                        && readers.answerFromCache(read);
+        metrics.onCacheableRead(isHit);
+        return isHit;
     }
 
     void onDone(PendingRead read, int replyBytes) {

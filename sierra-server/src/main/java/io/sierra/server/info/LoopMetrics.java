@@ -15,7 +15,9 @@ public final class LoopMetrics {
     private static final int OUTPUT_BYTES = 1;
     private static final int COMMANDS = 2;
     private static final int PUSHED_EVENTS = 3;
-    private static final int COUNTERS = 4;
+    private static final int CACHE_HITS = 4;
+    private static final int CACHE_MISSES = 5;
+    private static final int COUNTERS = 6;
 
     private final AtomicReferenceArray<@Nullable CommandMetrics> byCommand;
     private final AtomicLongArray counters = new AtomicLongArray(COUNTERS);
@@ -55,6 +57,19 @@ public final class LoopMetrics {
 
     public void onPushed(int events) {
         add(PUSHED_EVENTS, events);
+    }
+
+    /** Counts a read of a kind that the read cache serves. */
+    public void onCacheableRead(boolean isHit) {
+        add(isHit ? CACHE_HITS : CACHE_MISSES, 1);
+    }
+
+    long readCacheHits() {
+        return counters.getAcquire(CACHE_HITS);
+    }
+
+    long readCacheMisses() {
+        return counters.getAcquire(CACHE_MISSES);
     }
 
     long pushedEvents() {

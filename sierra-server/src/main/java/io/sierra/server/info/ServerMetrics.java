@@ -160,6 +160,14 @@ public final class ServerMetrics {
         return loops.stream().mapToLong(LoopMetrics::pushedEvents).sum();
     }
 
+    public long readCacheHits() {
+        return loops.stream().mapToLong(LoopMetrics::readCacheHits).sum();
+    }
+
+    public long readCacheMisses() {
+        return loops.stream().mapToLong(LoopMetrics::readCacheMisses).sum();
+    }
+
     public Map<String, Long> errors() {
         Map<String, Long> counts = new TreeMap<>();
         errors.forEach((code, count) -> counts.put(code, count.sum()));

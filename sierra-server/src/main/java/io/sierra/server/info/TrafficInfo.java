@@ -40,6 +40,8 @@ final class TrafficInfo {
         out.field("evicted_keys", 0);
         out.field("keyspace_hits", 0);
         out.field("keyspace_misses", 0);
+        out.field("read_cache_hits", metrics.readCacheHits());
+        out.field("read_cache_misses", metrics.readCacheMisses());
         out.field("pubsub_channels", metrics.channels().count());
         out.field("pubsub_patterns", metrics.patterns().count());
         out.field(

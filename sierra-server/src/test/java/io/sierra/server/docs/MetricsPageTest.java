@@ -38,7 +38,7 @@ final class MetricsPageTest {
             List.of(
                     new Section(
                             "Commands, throughput and latency",
-                            "command|error_|events_|appends_|reads_",
+                            "command|error_|events_|appends_|reads_|read_cache_",
                             """
                             Every node counts the events of the whole cluster, so aggregate `sierradb_events_total` with `max`, not `sum`.
                             That counter never decreases. After startup, it is absent until the node knows the end of every partition, which an offline partition prevents.

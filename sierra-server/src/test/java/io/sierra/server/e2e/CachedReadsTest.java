@@ -108,6 +108,21 @@ final class CachedReadsTest {
     }
 
     @Test
+    void countsTheHitsAndMissesOfCacheableReads() throws IOException {
+        append("s", "first");
+        warm("ESCAN", "s", "-", "+");
+        warm("ESCAN", "s", "+", "-");
+
+        assertThat(client.call("INFO", "stats"))
+                .contains("read_cache_hits:2\r\n", "read_cache_misses:2\r\n");
+    }
+
+    @Test
+    void returnsAnEmptyRangeForAMissingStreamThatCannotHaveGroups() throws IOException {
+        assertThat(warm("XRANGE", "s".repeat(255), "-", "+")).isEqualTo("*0\r\n");
+    }
+
+    @Test
     void keepsPipelinedReadsBetweenTheWritesOfTheirConnection() throws IOException {
         append("s", "first");
         warm("ESCAN", "s", "-", "+");

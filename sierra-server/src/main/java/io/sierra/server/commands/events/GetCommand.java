@@ -26,6 +26,11 @@ public final class GetCommand implements ServerCommand {
 
     record GetEvent(EventId eventId) implements Read {
         @Override
+        public boolean isCacheable() {
+            return true;
+        }
+
+        @Override
         public @Nullable EventReader cachedIn(Node node, long watermark) {
             return node.reader().cached(eventId);
         }

@@ -45,10 +45,13 @@ public final class ScanCommand implements ServerCommand {
         }
 
         @Override
+        public boolean isCacheable() {
+            return ReadCache.isCacheable(scan.range());
+        }
+
+        @Override
         public @Nullable EventReader cachedIn(Node node, long watermark) {
-            return ReadCache.isCacheable(scan.range())
-                    ? node.reader().cached(streamId, partitionKey, watermark)
-                    : null;
+            return node.reader().cached(streamId, partitionKey, watermark);
         }
 
         @Override

@@ -51,6 +51,11 @@ public final class VersionCommand implements ServerCommand {
         }
 
         @Override
+        public boolean isCacheable() {
+            return true;
+        }
+
+        @Override
         public @Nullable EventReader cachedIn(Node node, long watermark) {
             return node.reader().cached(streamId, partitionKey, watermark);
         }

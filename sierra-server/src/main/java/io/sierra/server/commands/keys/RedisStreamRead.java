@@ -42,9 +42,7 @@ record RedisStreamRead(StreamId streamId, boolean isCacheable, ReplyWriter answe
 
     @Override
     public @Nullable EventReader cachedIn(Node node, long watermark) {
-        return isCacheable
-                ? node.reader().cached(streamId, node.keyRule().keyOf(streamId), watermark)
-                : null;
+        return node.reader().cached(streamId, node.keyRule().keyOf(streamId), watermark);
     }
 
     @Override
