@@ -413,7 +413,8 @@ public final class ReplicaAgent implements Runnable {
         nowMillis = context.clock().millis();
         int work = mailbox.runTasks(TASK_LIMIT);
         for (OwnedBucket owned : buckets) {
-            if (owned.nanosUntilDeadlines(nowNanos) <= 0) {
+            if (!owned.replicas.isEmpty()
+                    && owned.bucket.deadlines().isRoundDue(nowNanos, mailbox.size() > 0)) {
                 fireDeadlines(owned, nowNanos);
             }
         }

@@ -375,11 +375,14 @@ final class ClusterWritePath implements Writers, PeerTransport.Listener {
     @Override
     public @Nullable Failure offer(AppendRequest request) {
         MembershipSnapshot nodes = manager.nodes();
-        Capability needed = nodes.protocol() < Protocol.OWN.newest() ? neededBy(request) : null;
-        if (needed != null) {
+        Capability needed = neededBy(request);
+        // A deadline outlasts the request, so a node that is down counts with its last release.
+        boolean isDeadline = needed == Capability.DEADLINES;
+        if (needed != null && (isDeadline || nodes.protocol() < Protocol.OWN.newest())) {
             // Check every node, so that the result does not depend on which node leads.
             for (ClusterStatus.Member node : nodes.members()) {
-                if (node.takesPart() && !node.release().has(needed)) {
+                boolean counts = isDeadline ? node.protocol() != 0 : node.takesPart();
+                if (counts && !node.release().has(needed)) {
                     return new Failure.InvalidArgument(
                             node.release().refusalOf(needed, node.index()));
                 }

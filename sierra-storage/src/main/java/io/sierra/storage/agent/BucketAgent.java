@@ -214,7 +214,8 @@ public final class BucketAgent implements Runnable {
         int buckets = 0;
         for (int i = 0; i < batches.size(); i++) {
             BucketWriteBatch batch = batches.get(i);
-            if (nanosUntilDeadlines(batch.bucket(), nowNanos) <= 0) {
+            if (batch.bucket().state() instanceof Bucket.Open
+                    && batch.bucket().deadlines().isRoundDue(nowNanos, !mailbox.isEmpty())) {
                 try {
                     batch.hasFired = batch.store().fireDeadlines(nowNanos, _ -> leader());
                 } catch (RuntimeException | Error e) {

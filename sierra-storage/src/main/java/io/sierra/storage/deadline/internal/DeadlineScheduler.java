@@ -22,6 +22,9 @@ public final class DeadlineScheduler {
 
     private static final int BUCKET_BATCH = 256;
 
+    /** Limit per millisecond since the last round, while clients append to the bucket. */
+    private static final int PACED_PER_MILLI = 8;
+
     /** Minimum time between rounds without a backlog, so that deadlines share a sync. */
     private static final long ROUND_MILLIS = 20;
 
@@ -48,6 +51,15 @@ public final class DeadlineScheduler {
     private boolean isEnabled;
     private long lastRoundNanos;
     private long delayMillis;
+    private long lastAppendNanos;
+
+    /** True if the last round found deadlines that are due, or will be in a moment. */
+    private boolean isFiring;
+
+    /** How many more deadlines the current round may fire, and when a backlog may continue. */
+    private int budget;
+
+    private long backlogDelayMillis;
     private int firstPartition;
     private long fired;
 
@@ -63,6 +75,7 @@ public final class DeadlineScheduler {
         clock = source;
         isEnabled = fires;
         lastRoundNanos = System.nanoTime();
+        lastAppendNanos = lastRoundNanos;
     }
 
     DeadlineStatus status() {
@@ -155,22 +168,43 @@ public final class DeadlineScheduler {
         fired++;
     }
 
-    /** Returns the time until {@link #runRound} is due; 0 or less if it is due now. */
+    /** Returns the time until a round is due even without appends; 0 or less if that is now. */
     public long nanosUntilRound(long nowNanos) {
         return clock == null
                 ? Long.MAX_VALUE
                 : lastRoundNanos + TimeUnit.MILLISECONDS.toNanos(delayMillis) - nowNanos;
     }
 
+    /**
+     * Returns true if {@link #runRound} should run now. While deadlines keep falling due, small
+     * rounds join the batches of clients, which then need not wait for an additional sync.
+     */
+    public boolean isRoundDue(long nowNanos, boolean hasAppends) {
+        if (hasAppends) {
+            lastAppendNanos = nowNanos;
+        }
+        return nanosUntilRound(nowNanos) <= 0
+                || (hasAppends && isFiring && millisSince(lastRoundNanos, nowNanos) >= 1);
+    }
+
+    private static long millisSince(long thenNanos, long nowNanos) {
+        return TimeUnit.NANOSECONDS.toMillis(nowNanos - thenNanos);
+    }
+
     /** Fires a batch of due deadlines. Returns true if events may be waiting to be committed. */
     public boolean runRound(long nowNanos, Leadership log) {
+        boolean hasClients = millisSince(lastAppendNanos, nowNanos) < ROUND_MILLIS;
+        long paced = PACED_PER_MILLI * millisSince(lastRoundNanos, nowNanos);
+        budget = hasClients ? Math.clamp(paced, 1, BUCKET_BATCH) : BUCKET_BATCH;
+        backlogDelayMillis = hasClients ? ROUND_MILLIS : 1;
         lastRoundNanos = nowNanos;
         delayMillis = IDLE_MILLIS;
         durationLagMillis = 0;
+        isFiring = false;
         Reading now = now();
         long pending = 0;
         long oldest = DeadlineTable.NEVER;
-        int staged = 0;
+        boolean hasBatch = false;
         firstPartition = (firstPartition + 1) % partitions.size();
         for (int i = 0; i < partitions.size(); i++) {
             PartitionDeadlines partition = partitions.get((firstPartition + i) % partitions.size());
@@ -178,36 +212,40 @@ public final class DeadlineScheduler {
             DeadlineTable table = partition.table;
             if (table == null) {
                 wakeWithin(ROUND_MILLIS);
-            } else if (table.pending() > 0) {
-                long term = log.term(partition.id);
-                settle(partition, table, term);
-                long earliest = table.earliest();
-                if (term != 0) {
-                    pending += table.pending();
-                    oldest = Math.min(oldest, earliest);
-                }
-                if (earliest > now.safeMillis() && table.horizon <= now.safeMillis()) {
-                    partition.rebuild();
-                    wakeWithin(0);
-                } else if (earliest > now.safeMillis()) {
-                    long wait = Math.min(earliest, table.horizon) - now.safeMillis();
-                    wakeWithin(
-                            now.safeMillis() < 0 ? WAITING_MILLIS : Math.max(wait, ROUND_MILLIS));
-                } else if (term == 0 || !isEnabled || nowNanos - partition.resumeNanos < 0) {
-                    wakeWithin(WAITING_MILLIS);
-                } else if (!partition.batch.isEmpty() || staged >= BUCKET_BATCH) {
-                    wakeWithin(staged >= BUCKET_BATCH || isFull(partition) ? 1 : ROUND_MILLIS);
-                } else {
-                    fire(partition, table.due(now.safeMillis(), PARTITION_BATCH), log, now);
-                    partition.batchTerm = term;
-                }
-                staged += partition.batch.size();
+                continue;
             }
+            long term = table.pending() == 0 ? 0 : log.term(partition.id);
+            settle(partition, table, term);
+            long earliest = table.earliest();
+            if (term != 0) {
+                pending += table.pending();
+                oldest = Math.min(oldest, earliest);
+            }
+            if (earliest > now.safeMillis()) {
+                awaitNext(partition, Math.min(earliest, table.horizon), now);
+            } else if (term == 0 || !isEnabled || nowNanos - partition.resumeNanos < 0) {
+                wakeWithin(WAITING_MILLIS);
+            } else {
+                partition.batchTerm = term;
+                fire(partition, table, log, now);
+            }
+            hasBatch |= !partition.batch.isEmpty();
         }
         long lag = now.safeMillis() < 0 ? 0 : now.wallMillis() - now.safeMillis();
-        long overdue = Math.max(0, now.wallMillis() - oldest);
-        status = new DeadlineStatus(pending, overdue, fired, lag);
-        return staged > 0;
+        status = new DeadlineStatus(pending, Math.max(0, now.wallMillis() - oldest), fired, lag);
+        return hasBatch;
+    }
+
+    /** Waits for the next deadline of a table that has no due entry. */
+    private void awaitNext(PartitionDeadlines partition, long dueMillis, Reading now) {
+        if (dueMillis <= now.safeMillis()) {
+            partition.rebuild(); // a dropped deadline is due
+            wakeWithin(1);
+        } else if (dueMillis != DeadlineTable.NEVER) {
+            long wait = now.safeMillis() < 0 ? WAITING_MILLIS : dueMillis - now.safeMillis();
+            isFiring |= wait < ROUND_MILLIS;
+            wakeWithin(Math.max(wait, ROUND_MILLIS));
+        }
     }
 
     /** Ends the last batch if the log on which its results were based is committed or void. */
@@ -221,24 +259,23 @@ public final class DeadlineScheduler {
     }
 
     private void fire(
-            PartitionDeadlines partition,
-            List<DeadlineTable.Entry> due,
-            Leadership log,
-            Reading now) {
-        for (DeadlineTable.Entry entry : due) {
-            if (log.fire(partition.id, entry.sequence(), now)) {
-                partition.batch.add(entry);
+            PartitionDeadlines partition, DeadlineTable table, Leadership log, Reading now) {
+        int limit = Math.min(budget, PARTITION_BATCH);
+        if (partition.batch.isEmpty() && limit > 0) {
+            for (DeadlineTable.Entry entry : table.due(now.safeMillis(), limit)) {
+                budget--;
+                if (log.fire(partition.id, entry.sequence(), now)) {
+                    partition.batch.add(entry);
+                }
+            }
+            partition.batchEnd = log.nextSequence(partition.id);
+            if (partition.batch.isEmpty()) {
+                partition.resumeNanos =
+                        lastRoundNanos + TimeUnit.MILLISECONDS.toNanos(WAITING_MILLIS);
             }
         }
-        partition.batchEnd = log.nextSequence(partition.id);
-        if (partition.batch.isEmpty()) {
-            partition.resumeNanos = lastRoundNanos + TimeUnit.MILLISECONDS.toNanos(WAITING_MILLIS);
-        }
-        wakeWithin(isFull(partition) ? 1 : ROUND_MILLIS);
-    }
-
-    private static boolean isFull(PartitionDeadlines partition) {
-        return partition.batch.size() == PARTITION_BATCH;
+        isFiring = true;
+        wakeWithin(partition.batch.size() == PARTITION_BATCH ? backlogDelayMillis : ROUND_MILLIS);
     }
 
     private void wakeWithin(long millis) {
