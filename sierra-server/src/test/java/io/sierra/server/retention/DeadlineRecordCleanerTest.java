@@ -1,14 +1,17 @@
 package io.sierra.server.retention;
 
 import static io.sierra.server.testing.RealCluster.await;
+import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.sierra.server.cli.CommandLineResult;
 import io.sierra.testing.IntegrationTest;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.regex.Pattern;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -59,6 +62,35 @@ class DeadlineRecordCleanerTest extends AbstractSingleNodeTest {
         assertThat(recordStreams()).containsExactly("$deadline-{a}old");
         calls.ok("ELATER +100d {a}paid Archived");
         assertThat(pending()).isEqualTo(2);
+    }
+
+    @Test
+    void erasure_removesThePayloadFromTheFiles_evenAfterAllEventsHaveExpired(@TempDir Path home)
+            throws Exception {
+        for (String stream : List.of("kept", "expired", "deleted")) {
+            calls.ok("EAPPEND " + stream + " Placed");
+            calls.ok("ELATER +100d " + stream + " Expired personal-data");
+        }
+        calls.ok("ETRIM expired KEEP 0");
+
+        assertThat(calls.ok("EERASE kept - +").get("events").number()).isOne();
+        assertThat(calls.ok("EERASE expired - +").get("events").number()).isZero();
+        calls.ok("ETRIM deleted ALL");
+
+        assertThat(pending()).isZero();
+        clock.shift(Duration.ofHours(2));
+        await("the files are compacted", () -> server.node().eraseStatus().waiting() == 0);
+        stop();
+        try (Stream<Path> files = Files.walk(directory)) {
+            for (Path file : files.filter(Files::isRegularFile).toList()) {
+                assertThat(Files.readString(file, ISO_8859_1).contains("personal-data"))
+                        .as("%s", file)
+                        .isFalse();
+            }
+        }
+        assertThat(CommandLineResult.of(home, "verify", "--dir", "" + directory).exitCode())
+                .isZero();
+        start();
     }
 
     @Test

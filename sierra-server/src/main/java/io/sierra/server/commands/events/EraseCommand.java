@@ -1,6 +1,10 @@
 package io.sierra.server.commands.events;
 
+import io.sierra.protocol.event.NewEvent;
+import io.sierra.protocol.event.internal.Deadline;
+import io.sierra.protocol.id.PartitionKey;
 import io.sierra.protocol.id.StreamId;
+import io.sierra.protocol.version.ExpectedVersion;
 import io.sierra.server.commands.Client;
 import io.sierra.server.commands.ServerCommand;
 import io.sierra.server.commands.Words;
@@ -10,6 +14,7 @@ import io.sierra.storage.erase.Erasure;
 import io.sierra.storage.read.EraseOrder;
 import io.sierra.storage.read.EventReader;
 import java.io.IOException;
+import java.nio.charset.StandardCharsets;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -48,16 +53,51 @@ public final class EraseCommand implements ServerCommand {
                         "event %d of stream %s%s: it is the latest checkpoint of a consumer group or processor, so only earlier events can be erased"
                                 .formatted(positions, streamId, PositionStreams.STAYS));
             }
-            return EraseOrder.of(
-                    reader,
-                    partitionId,
-                    streamId,
-                    order.key(),
-                    watermark,
-                    first,
-                    Math.min(last, positions - 1),
-                    order.id(),
-                    user);
+            EraseOrder tombstone =
+                    EraseOrder.of(
+                            reader,
+                            partitionId,
+                            streamId,
+                            order.key(),
+                            watermark,
+                            first,
+                            Math.min(last, positions - 1),
+                            order.id(),
+                            user);
+            return tombstone != null
+                    ? tombstone
+                    : forDeadlinesOnly(reader, partitionId, watermark, user);
+        }
+
+        /**
+         * Returns a tombstone with an empty range if the stream's events have all expired but its
+         * deadline records have not. The leader erases the records along with it.
+         */
+        private @Nullable EraseOrder forDeadlinesOnly(
+                EventReader reader, int partitionId, long watermark, String user)
+                throws IOException {
+            StreamId stream = order.streamId();
+            PartitionKey key = order.key();
+            if (!Deadline.isAllowedOn(stream)
+                    || reader.firstVersion(Deadline.recordStreamOf(stream), key, watermark) < 0) {
+                return null;
+            }
+            long end = reader.streamVersion(stream, key, watermark) + 1;
+            if (first >= end || last < end - 1) {
+                return null;
+            }
+            byte[] payload =
+                    Erasure.payload(stream, key, end, end - 1, watermark, watermark - 1, user);
+            NewEvent event =
+                    new NewEvent(
+                            Erasure.STREAM,
+                            Erasure.EVENT_NAME.getBytes(StandardCharsets.UTF_8),
+                            order.id(),
+                            ExpectedVersion.any(),
+                            NewEvent.NOW,
+                            payload,
+                            /* metadata= */ new byte[0]);
+            return new EraseOrder(end, end - 1, Erasure.keyOf(partitionId), event);
         }
     }
 }
