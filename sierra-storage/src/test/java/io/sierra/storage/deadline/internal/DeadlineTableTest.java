@@ -18,7 +18,7 @@ final class DeadlineTableTest {
         DeadlineTable table = new DeadlineTable(10_000);
         Map<Long, Entry> model = new HashMap<>();
         for (int step = 0; step < 60_000; step++) {
-            long key = 1 + random.nextInt(3_000);
+            long key = 1L + random.nextInt(3_000);
             boolean isGrowing = step / 15_000 % 2 == 0;
             if (random.nextInt(100) < (isGrowing ? 80 : 2)) {
                 Entry entry = new Entry(key, random.nextLong(1L << 43), random.nextLong(1L << 50));
