@@ -21,12 +21,14 @@ final class DeadlineReport {
               For a trial copy, set deadlines.enabled = false (SIERRA_DEADLINES_ENABLED=false).\
             """;
 
-    /** How long the count may delay a restore while the stream catalogue is built. */
+    /** How long the count may delay a restore. */
     private static final long MAX_WAIT_NANOS = TimeUnit.SECONDS.toNanos(30);
 
     private static final long PAUSE_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
 
     private final long nowMillis = System.currentTimeMillis();
+    private final long startNanos = System.nanoTime();
+    private boolean isPartial;
     private String lastStream = "";
     private long pending;
     private long overdue;
@@ -47,21 +49,21 @@ final class DeadlineReport {
             return;
         }
         if (report.pending > 0) {
+            String bound = report.isPartial ? "at least " : "";
             out.printf(
-                    "Pending deadlines: %,d; overdue: %,d.%n%s%n",
-                    report.pending, report.overdue, ADVICE);
+                    "Pending deadlines: %s%,d; overdue: %s%,d.%n%s%n",
+                    bound, report.pending, bound, report.overdue, ADVICE);
         }
     }
 
     private void count(EventReader reader, long[] watermarks) throws IOException {
-        long startNanos = System.nanoTime();
         while (true) {
             try {
                 PendingDeadline.forEach(
                         reader, watermarks, /* prefix= */ "", lastStream, this::add);
                 return;
             } catch (ListIncompleteException | PartitionLoadingException e) {
-                if (System.nanoTime() - startNanos > MAX_WAIT_NANOS) {
+                if (isOutOfTime()) {
                     throw e;
                 }
                 LockSupport.parkNanos(PAUSE_NANOS);
@@ -73,6 +75,11 @@ final class DeadlineReport {
         lastStream = deadline.streamId().toString();
         pending++;
         overdue += deadline.dueMillis() <= nowMillis ? 1 : 0;
-        return true;
+        isPartial = isOutOfTime();
+        return !isPartial;
+    }
+
+    private boolean isOutOfTime() {
+        return System.nanoTime() - startNanos > MAX_WAIT_NANOS;
     }
 }
