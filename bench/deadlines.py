@@ -24,6 +24,13 @@ ROUNDS = 5
 ORDERS_PER_REQUEST = 500
 
 
+def name_of(thread: Path) -> str:
+    try:
+        return (thread / "comm").read_text()
+    except OSError:  # the thread has ended
+        return ""
+
+
 class Server:
     def __init__(self, process: subprocess.Popen[bytes], port: int) -> None:
         self.process, self.port, self.started = process, port, time.perf_counter()
@@ -58,6 +65,12 @@ class Server:
         jcmd = Path(os.environ["JAVA_HOME"], "bin/jcmd") if "JAVA_HOME" in os.environ else "jcmd"
         histogram = subprocess.check_output([jcmd, str(self.process.pid), "GC.class_histogram"])
         return int(histogram.split()[-1]) / 1e6
+
+    def processor_seconds(self) -> float:
+        """Returns the time that the event loops and bucket threads have used. Needs Linux."""
+        threads = Path(f"/proc/{self.process.pid}/task").iterdir()
+        own = [each for each in threads if re.match("sierra-(bucket|client)", name_of(each))]
+        return sum(int((each / "schedstat").read_text().split()[0]) for each in own) / 1e9
 
     def place(self, prefix: str, due: list[object]) -> None:
         """Appends one order for each due time, in a transaction with its deadline."""
@@ -131,18 +144,17 @@ def burst(server: Server) -> None:
 
 
 def append_rate(launchers: list[str], port: int) -> None:
-    """Compares the processor time of pipelined appends without deadlines. Needs Linux."""
+    """Compares the processor time of pipelined appends without deadlines."""
     micros: dict[str, list[float]] = {launcher: [] for launcher in launchers}
     batch: list[list[object]] = [["EAPPEND", f"stream-{i}", "Changed", "x" * 128] for i in range(2000)]
-    for launcher in launchers * 3:
+    for launcher in launchers * 4:
         with tempfile.TemporaryDirectory() as directory, serve(launcher, directory, port) as server:
             used = []
-            for _ in range(2):  # the first half warms up
+            for _ in range(3):  # the first two thirds warm up
                 for _ in range(250):
                     server.call(*batch)
-                fields = Path(f"/proc/{server.process.pid}/stat").read_text().rsplit(")", 1)[1].split()
-                used.append((int(fields[11]) + int(fields[12])) / os.sysconf("SC_CLK_TCK"))
-            micros[launcher].append(1e6 * (used[1] - used[0]) / (250 * len(batch)))
+                used.append(server.processor_seconds())
+            micros[launcher].append(1e6 * (used[2] - used[1]) / (250 * len(batch)))
     for launcher, values in micros.items():
         print(f"processor time per append, µs: {', '.join(f'{value:.2f}' for value in values)} ({launcher})")
 
