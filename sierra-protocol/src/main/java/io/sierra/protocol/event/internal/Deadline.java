@@ -128,7 +128,7 @@ public record Deadline(
             return text.startsWith(VERSION_START) && text.endsWith("}")
                     ? Long.parseLong(text, VERSION_START.length(), text.length() - 1, 10)
                     : -1;
-        } catch (NumberFormatException _) {
+        } catch (NumberFormatException e) {
             return -1;
         }
     }
@@ -145,7 +145,7 @@ public record Deadline(
                             take(in, in.getInt()),
                             take(in, in.getInt()),
                             take(in, in.remaining()));
-        } catch (BufferUnderflowException _) {
+        } catch (BufferUnderflowException e) {
             return null;
         }
     }
