@@ -194,7 +194,7 @@ public final class DeadlineScheduler {
     /** Fires a batch of due deadlines. Returns true if events may be waiting to be committed. */
     public boolean runRound(long nowNanos, Leadership log) {
         boolean hasClients = millisSince(lastAppendNanos, nowNanos) < ROUND_MILLIS;
-        long paced = PACED_PER_MILLI * millisSince(lastRoundNanos, nowNanos);
+        long paced = TimeUnit.NANOSECONDS.toMillis(PACED_PER_MILLI * (nowNanos - lastRoundNanos));
         budget = hasClients ? Math.clamp(paced, 1, BUCKET_BATCH) : BUCKET_BATCH;
         backlogDelayMillis = hasClients ? ROUND_MILLIS : 1;
         lastRoundNanos = nowNanos;
