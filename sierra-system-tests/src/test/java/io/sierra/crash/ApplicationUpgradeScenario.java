@@ -189,7 +189,7 @@ final class ApplicationUpgradeScenario implements AutoCloseable {
                     if (attempt == REBUILD_ATTEMPTS) {
                         throw e;
                     }
-                    run.log("%s", e.getMessage()); // a suspended instance may hold a lock
+                    run.log("%s", e); // a suspended instance may hold a lock
                 }
             }
         }

@@ -103,17 +103,19 @@ class FieldsOptionTest extends AbstractServerTest<RealServer> {
                                 "ESCAN s + - NAMES 1 FIELDS fields 2 PAYLOAD stream_version"
                                         .split(" ")))
                 .isEqualTo(
-                        "%3\r\n"
-                                + "+has_more\r\n"
-                                + "#f\r\n"
-                                + "+events\r\n"
-                                + "*1\r\n"
-                                + "*2\r\n"
-                                + "$1\r\n"
-                                + "a\r\n"
-                                + ":0\r\n"
-                                + "+next\r\n"
-                                + "_\r\n");
+                        """
+                        %3\r
+                        +has_more\r
+                        #f\r
+                        +events\r
+                        *1\r
+                        *2\r
+                        $1\r
+                        a\r
+                        :0\r
+                        +next\r
+                        _\r
+                        """);
     }
 
     @Test

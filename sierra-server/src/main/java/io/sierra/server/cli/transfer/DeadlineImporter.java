@@ -44,8 +44,11 @@ final class DeadlineImporter implements AutoCloseable {
             RetryBackoff backoff,
             BiConsumer<ImportBatch.Item, String> onRejected)
             throws IOException {
-        List<ImportBatch.Item> items;
-        while (deferred != null && !(items = deferred.takeBatch()).isEmpty()) {
+        while (deferred != null) {
+            List<ImportBatch.Item> items = deferred.takeBatch();
+            if (items.isEmpty()) {
+                break;
+            }
             apply(items, link, backoff, onRejected);
         }
     }
