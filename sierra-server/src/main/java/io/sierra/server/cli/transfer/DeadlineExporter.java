@@ -1,28 +1,45 @@
 package io.sierra.server.cli.transfer;
 
 import io.sierra.client.resp.RespValue;
+import io.sierra.protocol.event.internal.Deadline;
+import io.sierra.protocol.id.EventId;
 import java.io.IOException;
 import java.io.PrintWriter;
-import java.util.LinkedHashMap;
+import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.List;
-import java.util.Map;
 import java.util.UUID;
-import org.agrona.collections.LongHashSet;
+import org.agrona.collections.Long2LongHashMap;
 import org.jspecify.annotations.Nullable;
 
 /**
  * Writes pending deadlines as lines. A deadline is exported if the last event of its stream is, and
  * names that event, so that an import can tell whether the deadline is still pending.
+ *
+ * <p>The deadlines come from the records that a scan passes, so they are exactly those that are
+ * pending after the scan's last event. Scans omit the records that the user cannot read, so an
+ * export that has seen none takes the deadlines that {@code ELATERS} lists at its end.
  */
 final class DeadlineExporter {
+    private static final long ABSENT = -1;
+
+    /** Bounds the memory of a batch with large deadlines. */
+    private static final int BATCH_BYTES = 8 << 20;
+
     private final ReconnectingClient link;
     private final RetryBackoff backoff;
     private final String prefix;
     private final Selection selection;
 
-    /** Hashes of the event ids of the deadlines that were already examined. */
-    private final LongHashSet seen = new LongHashSet();
+    /** By stream hash, the position in the scan of the record of each pending deadline. */
+    private final Long2LongHashMap positions = new Long2LongHashMap(ABSENT);
 
+    /** By stream hash, the version that each pending deadline requires. */
+    private final Long2LongHashMap versions = new Long2LongHashMap(ABSENT);
+
+    private boolean hasSeenRecord;
+    private long lastVersion = ABSENT;
+    private int maxRecordBytes = 1;
     private long written;
     private long withoutEvents;
     private @Nullable String refusal;
@@ -32,6 +49,10 @@ final class DeadlineExporter {
         boolean includes(RespValue.Dictionary event) throws IOException;
     }
 
+    /** A deadline that fires if its stream stays at {@code version}. */
+    record Pending(
+            StreamRef stream, long version, long dueMillis, String eventId, Deadline event) {}
+
     DeadlineExporter(
             ReconnectingClient link, RetryBackoff backoff, String prefix, Selection selection) {
         this.link = link;
@@ -40,11 +61,100 @@ final class DeadlineExporter {
         this.selection = selection;
     }
 
-    /** Writes the pending deadlines that no earlier call has written. */
-    void export(EventLineWriter writer) throws IOException {
-        List<Object> command = List.of("ELATERS", "PREFIX", prefix);
-        while (true) {
-            RespValue reply = link.callAll(List.of(command), backoff).getFirst();
+    /** Notes an event of a scan. The scan of a stream's records must follow that of its events. */
+    void onRead(RespValue.Dictionary event, ExportScanSpec scan) throws IOException {
+        String name = event.text("stream_id");
+        if (name.startsWith(Deadline.PREFIX + prefix)) {
+            hasSeenRecord = true;
+            onRecord(event, scan);
+            return;
+        }
+        lastVersion = event.number("stream_version");
+        if (!positions.isEmpty()) {
+            long hash = streamOf(event, name).hash();
+            // A record can precede the events of its own transaction.
+            if (versions.get(hash) < lastVersion) {
+                forget(hash);
+            }
+        }
+    }
+
+    private void onRecord(RespValue.Dictionary record, ExportScanSpec scan) throws IOException {
+        long version = Deadline.streamVersionIn(record.bytes("metadata"));
+        if (scan.isOfStream() && version > lastVersion) {
+            return; // stored after the scan of the stream's events
+        }
+        long hash = ownerOf(record).hash();
+        if (pendingIn(record) == null || (scan.isOfStream() && version < lastVersion)) {
+            forget(hash);
+        } else {
+            positions.put(hash, record.number(scan.position()));
+            versions.put(hash, version);
+            maxRecordBytes = Math.max(maxRecordBytes, record.bytes("payload").length);
+        }
+    }
+
+    private void forget(long hash) {
+        positions.remove(hash);
+        versions.remove(hash);
+    }
+
+    /**
+     * Writes the deadlines that are pending at the end of a scan. Their records are read again, so
+     * that no payload is kept in memory, and none is written that was erased meanwhile.
+     */
+    void onEnd(ExportScanSpec scan, EventLineWriter writer) throws IOException {
+        long[] sorted = positions.values().stream().mapToLong(Long::longValue).sorted().toArray();
+        positions.clear();
+        versions.clear();
+        int batch = Math.clamp(BATCH_BYTES / maxRecordBytes, 1, Importer.BATCH_LINES);
+        for (int start = 0; start < sorted.length; start += batch) {
+            var _ = call(scan.lastPosition()); // makes a follower catch up before the reads
+            List<List<Object>> reads =
+                    Arrays.stream(sorted, start, Math.min(start + batch, sorted.length))
+                            .mapToObj(scan::eventAt)
+                            .toList();
+            List<Pending> deadlines = new ArrayList<>();
+            for (RespValue page : link.callAll(reads, backoff)) {
+                for (RespValue.Dictionary record : StreamRef.eventsOf(page)) {
+                    Pending pending = pendingIn(record);
+                    if (pending != null) {
+                        deadlines.add(pending);
+                    }
+                }
+            }
+            write(deadlines, writer);
+        }
+    }
+
+    /** Returns the deadline that a record sets, or null if it cancels one or is erased. */
+    private static @Nullable Pending pendingIn(RespValue.Dictionary record) throws IOException {
+        Deadline deadline = Deadline.parse(record.bytes("payload"));
+        return deadline == null
+                ? null
+                : new Pending(
+                        ownerOf(record),
+                        Deadline.streamVersionIn(record.bytes("metadata")),
+                        deadline.dueMillis(record.number("timestamp")),
+                        Deadline.pairedId(EventId.of(UUID.fromString(record.text("event_id"))))
+                                .toString(),
+                        deadline);
+    }
+
+    private static StreamRef ownerOf(RespValue.Dictionary record) throws IOException {
+        return streamOf(record, record.text("stream_id").substring(Deadline.PREFIX.length()));
+    }
+
+    private static StreamRef streamOf(RespValue.Dictionary entry, String name) throws IOException {
+        return new StreamRef(name, UUID.fromString(entry.text("partition_key")));
+    }
+
+    /** Writes the deadlines that are pending now, if the scans may have hidden the records. */
+    void finish(EventLineWriter writer) throws IOException {
+        String after = "";
+        boolean hasMore = !hasSeenRecord;
+        while (hasMore) {
+            RespValue reply = call(List.of("ELATERS", "PREFIX", prefix, "AFTER", after));
             if (reply instanceof RespValue.Failed error && error.code().equals("NOPERM")) {
                 refusal = error.message();
                 return;
@@ -53,42 +163,58 @@ final class DeadlineExporter {
                     && error.message().startsWith("ERR unknown command")) {
                 return; // an older release has no deadlines
             }
-            List<RespValue.Dictionary> page = StreamRef.entriesOf(reply, "deadlines");
-            write(page, writer);
-            if (!reply.asDictionary().get("has_more").equals(new RespValue.Bool(true))) {
-                return;
+            List<Pending> deadlines = new ArrayList<>();
+            for (RespValue.Dictionary entry : StreamRef.entriesOf(reply, "deadlines")) {
+                after = entry.text("stream_id");
+                deadlines.add(listed(entry));
             }
-            command =
-                    List.of("ELATERS", "PREFIX", prefix, "AFTER", page.getLast().text("stream_id"));
+            write(deadlines, writer);
+            hasMore = reply.asDictionary().get("has_more").equals(new RespValue.Bool(true));
         }
     }
 
-    private void write(List<RespValue.Dictionary> page, EventLineWriter writer) throws IOException {
-        Map<StreamRef, RespValue.Dictionary> deadlines = new LinkedHashMap<>();
-        for (RespValue.Dictionary deadline : page) {
-            StreamRef stream =
-                    new StreamRef(
-                            deadline.text("stream_id"),
-                            UUID.fromString(deadline.text("partition_key")));
-            UUID id = UUID.fromString(deadline.text("event_id"));
-            if (seen.add(
-                    (31 * stream.hash() + id.getMostSignificantBits()) * 31
-                            + id.getLeastSignificantBits())) {
-                deadlines.put(stream, deadline);
-            }
-        }
-        Map<StreamRef, RespValue.Dictionary> lastEvents =
-                StreamRef.lastEvents(List.copyOf(deadlines.keySet()), link, backoff);
-        for (Map.Entry<StreamRef, RespValue.Dictionary> deadline : deadlines.entrySet()) {
-            RespValue.Dictionary last = lastEvents.get(deadline.getKey());
-            if (last == null) {
-                withoutEvents++;
-            } else if (last.number("stream_version") == deadline.getValue().number("stream_version")
-                    && selection.includes(last)) {
-                writer.writeDeadline(deadline.getValue(), last.text("event_id"));
+    private static Pending listed(RespValue.Dictionary entry) throws IOException {
+        return new Pending(
+                streamOf(entry, entry.text("stream_id")),
+                entry.number("stream_version"),
+                entry.number("due"),
+                entry.text("event_id"),
+                new Deadline(
+                        /* isRelative= */ false,
+                        entry.number("due"),
+                        entry.bytes("event_name"),
+                        entry.bytes("metadata"),
+                        entry.bytes("payload")));
+    }
+
+    private void write(List<Pending> deadlines, EventLineWriter writer) throws IOException {
+        List<List<Object>> reads =
+                deadlines.stream()
+                        .map(next ->
+                                next.stream.command(
+                                        "ESCAN", next.version, next.version, "PREVIEW", 0))
+                        .toList();
+        var pages = link.callAll(reads, backoff).iterator();
+        for (Pending deadline : deadlines) {
+            List<RespValue.Dictionary> last = StreamRef.eventsOf(pages.next());
+            if (last.isEmpty()) {
+                withoutEvents += isStillAtVersion(deadline) ? 1 : 0;
+            } else if (selection.includes(last.getFirst())) {
+                writer.writeDeadline(deadline, last.getFirst().text("event_id"));
                 written++;
             }
         }
+    }
+
+    /** Returns false if an event has cancelled the deadline, even one that has expired since. */
+    private boolean isStillAtVersion(Pending deadline) throws IOException {
+        return !(call(deadline.stream.command("ESLIFE")) instanceof RespValue.Dictionary life)
+                || life.get("last_version") instanceof RespValue.Null
+                || life.number("last_version") <= deadline.version;
+    }
+
+    private RespValue call(List<Object> command) throws IOException {
+        return link.callAll(List.of(command), backoff).getFirst();
     }
 
     void report(PrintWriter err) {

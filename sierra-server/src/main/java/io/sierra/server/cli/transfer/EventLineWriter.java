@@ -1,5 +1,7 @@
 package io.sierra.server.cli.transfer;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
+
 import com.fasterxml.jackson.core.JsonGenerator;
 import io.sierra.client.resp.RespValue;
 import io.sierra.server.cli.tool.JsonText;
@@ -38,16 +40,17 @@ final class EventLineWriter implements AutoCloseable {
         generator.writeRaw('\n');
     }
 
-    /** Writes an entry of {@code ELATERS} as one line, with the id of its stream's last event. */
-    void writeDeadline(RespValue.Dictionary deadline, String afterEventId) throws IOException {
+    /** Writes a deadline as one line, with the id of its stream's last event. */
+    void writeDeadline(DeadlineExporter.Pending deadline, String afterEventId) throws IOException {
         generator.writeStartObject();
-        generator.writeStringField("stream", deadline.text("stream_id"));
-        generator.writeStringField("deadline", deadline.text("event_name"));
-        generator.writeNumberField("due", deadline.number("due"));
-        writeData("payload", deadline.bytes("payload"));
-        writeData("metadata", deadline.bytes("metadata"));
-        generator.writeStringField("event_id", deadline.text("event_id"));
-        generator.writeStringField("partition_key", deadline.text("partition_key"));
+        generator.writeStringField("stream", deadline.stream().name());
+        generator.writeStringField("deadline", new String(deadline.event().name(), UTF_8));
+        generator.writeNumberField("due", deadline.dueMillis());
+        writeData("payload", deadline.event().payload());
+        writeData("metadata", deadline.event().metadata());
+        generator.writeStringField("event_id", deadline.eventId());
+        generator.writeStringField(
+                "partition_key", String.valueOf(deadline.stream().partitionKey()));
         generator.writeStringField("after_event_id", afterEventId);
         generator.writeEndObject();
         generator.writeRaw('\n');

@@ -1,6 +1,7 @@
 package io.sierra.server.cli.transfer;
 
 import io.sierra.client.resp.RespValue;
+import io.sierra.protocol.event.internal.Deadline;
 import io.sierra.protocol.id.StreamId;
 import io.sierra.server.cli.tool.CommandFailedException;
 import io.sierra.server.cli.tool.Progress;
@@ -14,6 +15,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
 import java.util.zip.GZIPOutputStream;
@@ -129,8 +131,16 @@ final class ExportCommand extends RemoteCommand {
             if (scan.events() == 0) {
                 err().println(noSuchStream(stream));
             }
-            ExportScanSpec snapshots = snapshotsOf(StreamId.of(stream), link);
-            return snapshots == null ? List.of(scan) : List.of(scan, snapshots);
+            StreamId id = StreamId.of(stream);
+            List<ExportScanSpec> scans = new ArrayList<>(List.of(scan));
+            if (Deadline.isAllowedOn(id)) {
+                scans.add(ExportScanSpec.ofStream(link, Deadline.PREFIX + stream, keyOf(id, link)));
+            }
+            ExportScanSpec snapshots = snapshotsOf(id, link);
+            if (snapshots != null) {
+                scans.add(snapshots);
+            }
+            return scans;
         }
         return partition == null
                 ? ExportScanSpec.ofStore(link)
@@ -210,12 +220,7 @@ final class ExportCommand extends RemoteCommand {
             Progress progress)
             throws IOException {
         try (EventLineWriter writer = new EventLineWriter(withCompression(out))) {
-            // A deadline may fire after its partition is read, so deadlines are listed first. The
-            // second listing adds those that were set during the export.
-            deadlines.export(writer);
-            long written = new Exporter(link, filter, writer, progress).export(scans);
-            deadlines.export(writer);
-            return written;
+            return new Exporter(link, filter, writer, deadlines, progress).export(scans);
         }
     }
 

@@ -5,6 +5,7 @@ import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.IntStream;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -72,6 +73,23 @@ record ExportScanSpec(
     /** Returns this scan, limited to the events that existed when it was created. */
     ExportScanSpec bounded() {
         return new ExportScanSpec(command, options, position, events, /* isBounded= */ true);
+    }
+
+    boolean isOfStream() {
+        return command.getFirst().equals("ESCAN");
+    }
+
+    /** Returns the command that reads the event at a position. */
+    List<Object> eventAt(long at) {
+        return Stream.of(command, List.<Object>of(at, at), options).flatMap(List::stream).toList();
+    }
+
+    /** Returns the command that asks the leader for the last position. */
+    List<Object> lastPosition() {
+        return Stream.concat(
+                        Stream.of(isOfStream() ? "ESVER" : "EPSEQ", command.getLast()),
+                        options.stream())
+                .toList();
     }
 
     /** Returns the inclusive end of the range, as a command argument. */

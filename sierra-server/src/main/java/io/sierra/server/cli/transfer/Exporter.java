@@ -14,6 +14,7 @@ final class Exporter {
     private final ReconnectingClient link;
     private final EventFilter filter;
     private final EventLineWriter writer;
+    private final DeadlineExporter deadlines;
     private final Progress progress;
     private long read;
     private long written;
@@ -22,19 +23,23 @@ final class Exporter {
             ReconnectingClient link,
             EventFilter filter,
             EventLineWriter writer,
+            DeadlineExporter deadlines,
             Progress progress) {
         this.link = link;
         this.filter = filter;
         this.writer = writer;
+        this.deadlines = deadlines;
         this.progress = progress;
     }
 
-    /** Writes the events of each scan in order, and returns how many were written. */
+    /** Writes the events and deadlines of each scan in order. Returns the number of events. */
     long export(List<ExportScanSpec> scans) throws IOException {
         long expected = scans.stream().mapToLong(ExportScanSpec::events).sum();
         for (ExportScanSpec scan : scans) {
             export(scan, expected);
+            deadlines.onEnd(scan, writer);
         }
+        deadlines.finish(writer);
         return written;
     }
 
@@ -50,7 +55,7 @@ final class Exporter {
                     link.ask(client -> client.call(command.toArray())).asDictionary();
             more = page.get("has_more") instanceof RespValue.Bool(boolean value) && value;
             long start = next;
-            next = writeAll(page, scan.position(), next);
+            next = writeAll(page, scan, next);
             if (more && next == start) {
                 throw new IOException(
                         "the server reports more events after position "
@@ -61,7 +66,7 @@ final class Exporter {
         }
     }
 
-    private long writeAll(RespValue.Dictionary page, String position, long next)
+    private long writeAll(RespValue.Dictionary page, ExportScanSpec scan, long next)
             throws IOException {
         if (!(page.get("events") instanceof RespValue.Array(List<RespValue> events))) {
             throw new IOException("unexpected reply: the field events is not an array");
@@ -74,7 +79,8 @@ final class Exporter {
                 writer.write(event);
                 written++;
             }
-            end = event.number(position) + 1;
+            deadlines.onRead(event, scan);
+            end = event.number(scan.position()) + 1;
             read++;
         }
         return end;

@@ -2,14 +2,18 @@ package io.sierra.server.cli.transfer;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.sierra.protocol.id.StreamId;
 import io.sierra.server.cli.CommandLineResult;
+import io.sierra.server.testing.RealCluster;
 import io.sierra.testing.IntegrationTest;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.stream.Collectors;
+import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -160,6 +164,137 @@ final class DeadlineTransferTest {
         assertThat(target.payloads("paid")).containsExactly("placed", "paid");
     }
 
+    /** Returns a stream id in a partition of the source. */
+    private static String streamIn(int partition, String name) {
+        return IntStream.range(0, 100)
+                .mapToObj(i -> name + "-" + i)
+                .filter(id -> StreamId.of(id).defaultPartitionKey().hash() % 2 == partition)
+                .findFirst()
+                .orElseThrow();
+    }
+
+    @Test
+    void exportDuringWrites_hasTheDeadlinesThatArePendingAfterItsEvents() throws Exception {
+        String cancelled = streamIn(0, "cancelled");
+        String replaced = streamIn(0, "replaced");
+        String fired = streamIn(0, "fired");
+        place(cancelled);
+        place(replaced);
+        Map<String, CommandInterceptor.Action> writes =
+                Map.of(
+                        "EPSCAN 0",
+                        () -> {
+                            source.call("ELATER", "never", cancelled);
+                            source.call("ELATER", "+2h", replaced, "Reminded");
+                            place(fired);
+                        },
+                        "EPSCAN 1",
+                        () -> {
+                            source.call("ELATER", "2020-01-01", fired, "Expired");
+                            source.call("EAPPEND", fired, "Noted");
+                        });
+        Path file = directory.resolve("events.jsonl");
+
+        try (CommandInterceptor proxy = new CommandInterceptor(source.address(), writes)) {
+            exportFrom(proxy.address(), file);
+        }
+        importFrom(file);
+
+        assertThat(Files.readAllLines(file)).filteredOn(line -> line.contains("due")).hasSize(2);
+        assertThat(pending(target, "stream_id", "event_name"))
+                .containsExactly(fired + " Expired", replaced + " Reminded");
+    }
+
+    @Test
+    void streamExportDuringWrites_hasTheDeadlineOfItsLastEvent() throws Exception {
+        place("a");
+        CommandInterceptor.Action payPartly =
+                () -> {
+                    source.call("EAPPEND", "a", "PartlyPaid");
+                    source.call("ELATER", "+2h", "a", "Reminded");
+                };
+        Path file = directory.resolve("events.jsonl");
+
+        try (CommandInterceptor proxy =
+                new CommandInterceptor(source.address(), Map.of("ESCAN $deadline-a", payPartly))) {
+            exportFrom(proxy.address(), file, "--stream=a");
+        }
+        importFrom(file);
+
+        assertThat(source.lastVersion("a")).isEqualTo(1);
+        assertThat(pending(target, "stream_id", "event_name")).containsExactly("a Expired");
+    }
+
+    private String exportFrom(String address, Path file, String... options) {
+        String[] arguments =
+                Stream.concat(
+                                Stream.of("export", "--address=" + address, "--output=" + file),
+                                Stream.of(options))
+                        .toArray(String[]::new);
+        CommandLineResult result = CommandLineResult.of(directory, arguments);
+        assertThat(result.exitCode()).as(result.err()).isZero();
+        return result.err();
+    }
+
+    @Test
+    void deadlineBeforeTheEventsOfItsTransaction_isExported() throws IOException {
+        source.call("MULTI");
+        source.call("ELATER", "+1h", "a", "Expired");
+        source.call("EAPPEND", "a", "Placed");
+        source.call("EXEC");
+
+        importFrom(export());
+
+        assertThat(pending(target, "stream_id")).containsExactly("a");
+    }
+
+    @Test
+    void deadlineOfAStreamWithoutEvents_isReportedOnlyIfItIsPending() throws IOException {
+        place("pending");
+        place("paid");
+        source.call("EAPPEND", "paid", "Paid");
+        source.call("ETRIM", "pending", "KEEP", 0);
+        source.call("ETRIM", "paid", "KEEP", 0);
+
+        assertThat(exportFrom("127.0.0.1:" + source.address().getPort(), directory.resolve("out")))
+                .contains("skipped 1 pending deadlines");
+    }
+
+    @Test
+    void userWithoutSystemStreams_exportsTheDeadlinesOfTheReadableStreams() throws IOException {
+        for (String stream : List.of("a", "ab", "b")) {
+            place(stream);
+        }
+        source.call("ACL", "SETUSER", "admin", "on", ">secret", "~*", "+@all");
+        source.call("ACL", "SETUSER", "default", "resetkeys", "~a*");
+
+        assertThat(exportedDeadlines("--name=Placed")).containsExactlyInAnyOrder("a", "ab");
+        assertThat(exportedDeadlines("--stream=a")).containsExactly("a");
+    }
+
+    @Test
+    void cluster_importsAndExportsDeadlinesThroughNodesWithoutTheirPartition() throws Exception {
+        for (int i = 0; i < 24; i++) {
+            place("order-" + i);
+        }
+        Path file = directory.resolve("cluster.jsonl");
+        try (RealCluster cluster = new RealCluster(directory.resolve("cluster"), 3, 2)) {
+            cluster.startAll();
+            CommandLineResult result =
+                    CommandLineResult.of(
+                            directory,
+                            "import",
+                            export().toString(),
+                            "--address=" + cluster.address(0));
+            assertThat(result.err()).contains("imported 24 deadlines");
+            exportFrom(cluster.address(1), file);
+        }
+        importFrom(file);
+
+        String[] fields = {"stream_id", "due", "event_id", "event_name", "payload", "metadata"};
+        assertThat(pending(target, fields)).hasSize(24).isEqualTo(pending(source, fields));
+    }
+
     @Test
     void filteredExport_hasTheDeadlinesOfTheStreamsWhoseLastEventItHas() throws IOException {
         place("a");
@@ -171,8 +306,8 @@ final class DeadlineTransferTest {
         source.call("ELATER", "+1h", "changed", "Expired");
 
         assertThat(exportedDeadlines("--stream=a")).containsExactly("a");
-        assertThat(exportedDeadlines("--prefix=a")).containsExactly("a", "ab");
-        assertThat(exportedDeadlines("--name=Placed")).containsExactly("a", "ab");
+        assertThat(exportedDeadlines("--prefix=a")).containsExactlyInAnyOrder("a", "ab");
+        assertThat(exportedDeadlines("--name=Placed")).containsExactlyInAnyOrder("a", "ab");
         assertThat(exportedDeadlines("--to-time=2020-01-01")).containsExactly("changed");
         assertThat(exportedDeadlines("--prefix=$")).isEmpty();
         List<String> ofPartitions = new ArrayList<>(exportedDeadlines("--partition=0"));

@@ -10,6 +10,7 @@ import io.sierra.server.testing.RespReply;
 import io.sierra.storage.StoreOptions;
 import io.sierra.storage.internal.SnapshotStreamNaming;
 import java.io.IOException;
+import java.net.InetSocketAddress;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -45,6 +46,10 @@ final class TransferServerFixture implements AutoCloseable {
         server = RealServer.with(compacts ? options.withEraseDelayMillis(0) : options, directory);
         client = new RespClient(server.address());
         client.call("HELLO", "3");
+    }
+
+    InetSocketAddress address() {
+        return server.address();
     }
 
     RespReply call(Object... command) throws IOException {
