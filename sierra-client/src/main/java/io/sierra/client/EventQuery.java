@@ -9,6 +9,7 @@ import io.sierra.client.internal.request.ScanTarget;
 import io.sierra.client.resp.RespReader;
 import io.sierra.client.resp.RespValue;
 import io.sierra.client.resp.StoredEvent;
+import io.sierra.protocol.event.internal.Deadline;
 import java.io.IOException;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -264,7 +265,7 @@ public final class EventQuery<E> implements Iterable<Recorded<E>> {
                         last = range.numberOf(event);
                         lastId = event.id();
                         count++;
-                        if (types.isVisible(event) && range.includes(event)) {
+                        if (types.isVisible(event) && range.includes(event) && !isHidden(event)) {
                             events.add(event);
                         } else {
                             hasGaps = true;
@@ -280,6 +281,11 @@ public final class EventQuery<E> implements Iterable<Recorded<E>> {
         }
         Checkpoint end = lastId == null ? Checkpoint.START : Checkpoint.afterVersion(last, lastId);
         return new Page(events, hasGaps, last, end, count, hasMore ? next : null);
+    }
+
+    /** Returns true for a deadline record, whose event name an application may also use. */
+    private boolean isHidden(StoredEvent event) {
+        return !range.isStream() && event.stream().startsWith(Deadline.PREFIX);
     }
 
     private static @Nullable String skipped(RespReader in) throws IOException {

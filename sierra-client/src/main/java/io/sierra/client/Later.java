@@ -18,7 +18,10 @@ public record Later<E>(String time, E event) {
         return new Later<>("+" + delay, event);
     }
 
-    /** Creates a deadline that is due at a given time, or at once if that time has passed. */
+    /**
+     * Creates a deadline that is due at a given time, or at once if that time has passed. The
+     * server rejects a time before March 1973 or more than ten years ahead.
+     */
     public static <E> Later<E> at(Instant time, E event) {
         return new Later<>(time.toString(), event);
     }

@@ -6,19 +6,17 @@ import io.sierra.protocol.id.PartitionKey;
 import io.sierra.protocol.id.StreamId;
 import java.time.Duration;
 import java.time.Instant;
+import java.time.format.DateTimeParseException;
 
 /** A deadline in the in-memory store. */
 record MemoryDeadline(PartitionKey key, NewEvent event, long dueMillis) {
     private static final int MAX_STREAM_BYTES = 245;
     private static final Duration MAX_DELAY = Duration.ofDays(3653);
+    private static final Instant MIN_TIME = Instant.ofEpochMilli(100_000_000_000L);
 
     /** Parses {@code ELATER} in the form that the client sends. */
     static MemoryDeadline of(ArgumentParser words, long nowMillis) throws CommandException {
-        String time = words.next("time");
-        Duration delay =
-                time.startsWith("+P")
-                        ? Duration.parse(time)
-                        : Duration.between(Instant.ofEpochMilli(nowMillis), Instant.parse(time));
+        Duration delay = delayOf(words.next("time"), nowMillis);
         ParsedAppendCommand append = ParsedAppendCommand.of("EAPPEND", words);
         NewEvent event = append.events().get(0);
         if (delay.compareTo(MAX_DELAY) > 0) {
@@ -31,5 +29,23 @@ record MemoryDeadline(PartitionKey key, NewEvent event, long dueMillis) {
                             .formatted(MAX_STREAM_BYTES));
         }
         return new MemoryDeadline(append.key(), event, nowMillis + delay.toMillis());
+    }
+
+    private static Duration delayOf(String time, long nowMillis) throws CommandException {
+        try {
+            if (time.startsWith("+P")) {
+                return Duration.parse(time);
+            }
+            Instant due = Instant.parse(time);
+            if (due.isBefore(MIN_TIME)) {
+                throw new CommandException("INVALIDARG time must be after 1973, but got " + time);
+            }
+            return Duration.between(Instant.ofEpochMilli(nowMillis), due);
+        } catch (DateTimeParseException e) {
+            throw new CommandException(
+                    "INVALIDARG the in-memory store takes only the times of Later.in and Later.at,"
+                            + " but got "
+                            + time);
+        }
     }
 }

@@ -12,12 +12,16 @@ import io.sierra.client.EventTypes;
 import io.sierra.client.JacksonCodec;
 import io.sierra.client.Later;
 import io.sierra.client.Metadata;
+import io.sierra.client.Processor;
+import io.sierra.client.RawEvent;
 import io.sierra.client.Recorded;
 import io.sierra.client.RefusedException;
 import io.sierra.client.SierraClient;
+import io.sierra.client.Subscription;
 import io.sierra.client.Transaction;
 import io.sierra.client.TypedEvents;
 import io.sierra.protocol.version.ExpectedVersion;
+import io.sierra.server.testing.RealCluster;
 import io.sierra.server.testing.RealServer;
 import io.sierra.testing.IntegrationTest;
 import java.io.IOException;
@@ -114,6 +118,32 @@ class ClientDeadlineTest {
         }
     }
 
+    @Test
+    void records_reachNoQueryAndDelayNoProcessor() throws Exception {
+        try (RealServer server = new RealServer();
+                SierraClient client = TestStore.open("127.0.0.1:" + server.address().getPort())) {
+            Appended billed =
+                    client.store(TYPES)
+                            .transaction()
+                            .append("{客户}:größe", ExpectedVersion.empty(), new Billed(1))
+                            .later("{客户}:größe", HOUR, new Expired(1))
+                            .commit();
+            TypedEvents<RawEvent> raw = client.store(EventTypes.raw());
+            Processor<RawEvent> processor = raw.processor("all", 1);
+
+            assertThat(raw.readTag("客户")).hasSize(1);
+            assertThat(raw.readPartition(billed.partition())).hasSize(1);
+            int share = billed.partition() % 2;
+            try (Subscription owner = processor.share(share, 2).forEach(stored -> {})) {
+                assertThat(owner.awaitPast(billed, Duration.ofSeconds(30))).isTrue();
+            }
+            client.command("ELATER", "never", billed.stream()).join();
+            try (Subscription other = processor.share(1 - share, 2).forEach(stored -> {})) {
+                RealCluster.await("only records follow the checkpoint", other::hasCaughtUp);
+            }
+        }
+    }
+
     private static void checkCommands(TypedEvents<Event> events) {
         // The deadline is overdue at once, so the next append finds its event.
         var overdue = BILLING.later(open -> open == 0 ? null : Later.at(PAST, new Expired(open)));
@@ -165,6 +195,15 @@ class ClientDeadlineTest {
                     events.transaction()
                             .append("{c}", ExpectedVersion.any(), new Billed(1))
                             .later(invalid.getKey(), invalid.getValue(), new Expired(1));
+            assertThatThrownBy(transaction::commit)
+                    .isInstanceOf(RefusedException.class)
+                    .hasMessageStartingWith("INVALIDARG");
+        }
+        for (String time : List.of("soon", "+P1M", Instant.EPOCH.toString())) {
+            Transaction<Event> transaction =
+                    events.transaction()
+                            .append("{c}", ExpectedVersion.any(), new Billed(1))
+                            .later("{c}", new Later<>(time, new Expired(1)), Metadata.NONE);
             assertThatThrownBy(transaction::commit)
                     .isInstanceOf(RefusedException.class)
                     .hasMessageStartingWith("INVALIDARG");

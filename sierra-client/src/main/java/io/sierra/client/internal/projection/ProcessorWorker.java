@@ -32,7 +32,7 @@ public abstract class ProcessorWorker<E> {
 
     /** The streams that a scan returns, although a subscription or a feed may omit them. */
     private static final Pattern INTERNAL_STREAMS =
-            Pattern.compile("\\$(users|retention|(group|processor|pending)-.*)");
+            Pattern.compile("\\$(users|retention|(group|processor|pending|deadline)-.*)");
 
     final KeyedExecutor executor;
     private final CheckpointStore store;
