@@ -3,6 +3,7 @@ package io.sierra.server.commands;
 import io.sierra.protocol.command.Command;
 import io.sierra.protocol.event.NewEvent;
 import io.sierra.protocol.event.StreamCheck;
+import io.sierra.protocol.event.internal.Deadline;
 import io.sierra.protocol.id.EventId;
 import io.sierra.protocol.id.PartitionKey;
 import io.sierra.protocol.id.StreamId;
@@ -136,7 +137,7 @@ final class TransactionQueue {
         Command.Write write = append.write();
         StreamId stream =
                 write.checks().isEmpty()
-                        ? write.events().getFirst().streamId()
+                        ? Deadline.streamOf(write.events().getFirst().streamId())
                         : write.checks().getFirst().streamId();
         requireSameKey(write.partitionKey(), stream);
         if (firstStream == null) {

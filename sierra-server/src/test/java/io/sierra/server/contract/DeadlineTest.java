@@ -196,7 +196,12 @@ class DeadlineTest {
                         "never order E")) {
             assertThat(call("ELATER " + arguments)).as(arguments).startsWith("-INVALIDARG ");
         }
+        assertThat(call("ELATER 30m order E")).contains("write +30m");
         assertThat(call("ELATER +1m order E EXPECTED_VERSION 1")).startsWith("-WRONGVER ");
+
+        call("MULTI");
+        call("EAPPEND order Changed");
+        assertThat(call("ELATER +1m other E")).contains("and stream other has");
     }
 
     @ParameterizedTest

@@ -89,6 +89,12 @@ public final class LaterCommand implements ServerCommand {
     }
 
     private static long takeTime(Words words) {
+        byte[] word = words.peekWord();
+        String text = word == null ? "" : Excerpt.of(word);
+        if (DurationText.millisOf("+" + text) >= 0) {
+            throw Words.invalidArgument(
+                    "a duration starts with +, but got '%s'; write +%s".formatted(text, text));
+        }
         long millis = words.takeEventTime("ELATER");
         if (millis < MIN_TIME_MILLIS || millis > System.currentTimeMillis() + MAX_AHEAD_MILLIS) {
             throw Words.invalidArgument(
