@@ -2,6 +2,7 @@ package io.sierra.cluster.routing;
 
 import io.sierra.protocol.command.Command;
 import io.sierra.protocol.event.NewEvent;
+import io.sierra.protocol.event.internal.Deadline;
 import io.sierra.protocol.id.EventId;
 import io.sierra.protocol.id.PartitionKey;
 import io.sierra.storage.agent.AppendRequest;
@@ -23,17 +24,24 @@ final class EventIdAssigner {
         this.random = random;
     }
 
-    /** Converts a request to a command in which every event has an id. */
+    /** Converts a request to a command that the leader can recognize by its event ids. */
     Command.Write stamp(AppendRequest request) {
         long nowMillis = clock.millis();
         PartitionKey key = request.partitionKey();
         List<NewEvent> events = request.events();
-        return events.size() == 1 && request.checks().isEmpty()
-                ? new Command.Append(key, stamp(events.getFirst(), key, nowMillis))
-                : new Command.AppendMany(
-                        key,
-                        events.stream().map(event -> stamp(event, key, nowMillis)).toList(),
-                        request.checks());
+        if (events.size() == 1 && request.checks().isEmpty()) {
+            return new Command.Append(key, stamp(events.getFirst(), key, nowMillis));
+        }
+        // A new id for a deadline would make a client's retry differ from its first attempt.
+        boolean hasClientId = events.stream().anyMatch(event -> event.id() != null);
+        List<NewEvent> stamped =
+                events.stream()
+                        .map(event ->
+                                hasClientId && Deadline.isRecordStream(event.streamId())
+                                        ? event
+                                        : stamp(event, key, nowMillis))
+                        .toList();
+        return new Command.AppendMany(key, stamped, request.checks());
     }
 
     private NewEvent stamp(NewEvent event, PartitionKey key, long nowMillis) {

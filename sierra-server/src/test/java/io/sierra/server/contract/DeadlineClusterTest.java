@@ -13,6 +13,7 @@ import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
@@ -67,6 +68,24 @@ class DeadlineClusterTest {
                             .contains(i == led ? "Paid" : "Expired");
                 }
             }
+        }
+    }
+
+    @Test
+    void retryOfATransaction_returnsTheFirstReply_althoughItsDeadlineHasNoId() throws Exception {
+        try (RealCluster cluster = new RealCluster(directory, 3, 3)) {
+            cluster.startAll();
+            String id = "0198c5f1-0000-7000-8000-000000000001";
+            List<String> replies = new ArrayList<>();
+            for (int node = 0; node < 3; node++) {
+                try (RespClient client = cluster.connect(node)) {
+                    call(client, "MULTI");
+                    call(client, "EAPPEND order Placed EVENT_ID " + id);
+                    call(client, "ELATER +1h order Expired");
+                    replies.add(call(client, "EXEC"));
+                }
+            }
+            assertThat(replies).containsOnly(replies.getFirst()).first().asString().contains("due");
         }
     }
 
