@@ -43,6 +43,9 @@ public final class DeadlineScheduler {
 
         /** Returns the end of the partition's log, including uncommitted events. */
         long nextSequence(int partitionId);
+
+        /** Returns true if an uncommitted tombstone of the partition erases records. */
+        boolean isErasingRecords(int partitionId);
     }
 
     private List<PartitionDeadlines> partitions = List.of();
@@ -208,7 +211,7 @@ public final class DeadlineScheduler {
         firstPartition = (firstPartition + 1) % partitions.size();
         for (int i = 0; i < partitions.size(); i++) {
             PartitionDeadlines partition = partitions.get((firstPartition + i) % partitions.size());
-            partition.maintain(nowNanos);
+            partition.maintain(nowNanos, log);
             DeadlineTable table = partition.table;
             if (table == null) {
                 wakeWithin(ROUND_MILLIS);

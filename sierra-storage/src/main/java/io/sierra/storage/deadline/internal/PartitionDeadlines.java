@@ -87,7 +87,7 @@ final class PartitionDeadlines {
     }
 
     /** Starts or completes background loading and saving. */
-    void maintain(long nowNanos) {
+    void maintain(long nowNanos, DeadlineScheduler.Leadership log) {
         DeadlineTable known = table;
         Future<DeadlineTable> load = loading;
         if (known != null) {
@@ -100,6 +100,9 @@ final class PartitionDeadlines {
             }
         } else if (load == null && loader.watermark(id) == 0) {
             table = loader.emptyTable();
+        } else if (load == null && log.isErasingRecords(id)) {
+            // Startup hides these records, but they reappear if a leader replaces the tombstone.
+            nextAttemptNanos = nowNanos;
         } else if (load == null && nowNanos - nextAttemptNanos >= 0) {
             boolean usesFile = mayUseFile;
             loading = background.submit(() -> loader.load(id, usesFile));
