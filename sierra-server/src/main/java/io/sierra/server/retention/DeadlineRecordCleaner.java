@@ -25,7 +25,7 @@ import java.util.function.BooleanSupplier;
  * Removes the records of finished deadlines from the partitions that this node leads, once a day. A
  * tombstone per stream would be larger than the record that it removes, so each partition gets one
  * prefix tombstone. It exempts the oldest pending deadlines, and ends before all other pending
- * ones. Not thread-safe.
+ * ones. It also exempts ordinary streams of earlier releases that have the prefix. Not thread-safe.
  */
 final class DeadlineRecordCleaner {
     /** Times in task intervals: until the first pass or a retry, and between two passes. */
@@ -48,15 +48,31 @@ final class DeadlineRecordCleaner {
     private long dueNanos;
     private long examined;
 
-    /** The record stream of a pending deadline, with the sequences of its first and last record. */
-    private record Pending(String name, long first, long last) {}
+    /** A stream that starts at the sequence {@code first}, and must stay from {@code keptFrom}. */
+    private record Kept(String name, long first, long keptFrom) {}
 
     /** The tombstone of one partition. */
     private static final class Plan {
-        final PriorityQueue<Pending> exempt =
-                new PriorityQueue<>(Comparator.comparingLong(Pending::last).reversed());
+        final PriorityQueue<Kept> exempt =
+                new PriorityQueue<>(Comparator.comparingLong(Kept::keptFrom).reversed());
         long first = Long.MAX_VALUE;
         long end = Long.MAX_VALUE;
+
+        void removeFrom(long sequence) {
+            first = Math.min(first, sequence);
+        }
+
+        void endBefore(Kept stream) {
+            removeFrom(stream.first);
+            end = Math.min(end, stream.keptFrom);
+        }
+
+        void exempt(Kept stream) {
+            exempt.add(stream);
+            if (exempt.size() > MAX_EXEMPT_STREAMS) {
+                endBefore(exempt.remove());
+            }
+        }
     }
 
     /** {@code throttle} pauses during long work, and returns false if the task must stop. */
@@ -99,7 +115,7 @@ final class DeadlineRecordCleaner {
             Plan plan = entry.getValue();
             long end = Math.min(plan.end, ends[id]);
             if (plan.first < end) {
-                List<String> except = plan.exempt.stream().map(Pending::name).sorted().toList();
+                List<String> except = plan.exempt.stream().map(Kept::name).sorted().toList();
                 NewEvent tombstone =
                         ExpiryOrders.prefix(id, Deadline.PREFIX, except, plan.first, end);
                 if (BlockingAppend.to(node, new Command.Append(Erasure.keyOf(id), tombstone))
@@ -113,6 +129,7 @@ final class DeadlineRecordCleaner {
     private void add(ListedStream records, long watermark, Plan plan, long nowMillis)
             throws IOException {
         long[] first = {Long.MAX_VALUE};
+        boolean[] isOrdinary = {false};
         var _ =
                 node.reader()
                         .scanStream(
@@ -124,23 +141,22 @@ final class DeadlineRecordCleaner {
                                 watermark,
                                 event -> {
                                     first[0] = event.partitionSequence();
+                                    isOrdinary[0] = !PendingDeadline.isRecord(event);
                                     return false;
                                 });
-        PendingDeadline pending = PendingDeadline.find(node.reader(), records, watermark);
-        if (pending != null
-                && nowMillis - TimeUnit.NANOSECONDS.toMillis(records.lastNanos()) < RECENT_MILLIS) {
-            // An exemption would keep all records of a stream whose deadline is renewed constantly.
-            plan.end = Math.min(plan.end, pending.sequence());
-        } else if (pending != null) {
-            plan.exempt.add(
-                    new Pending(records.streamId().toString(), first[0], pending.sequence()));
-            if (plan.exempt.size() <= MAX_EXEMPT_STREAMS) {
-                return;
-            }
-            Pending latest = plan.exempt.remove();
-            plan.end = Math.min(plan.end, latest.last);
-            first[0] = latest.first;
+        String name = records.streamId().toString();
+        if (isOrdinary[0]) {
+            plan.exempt(new Kept(name, first[0], first[0]));
+            return;
         }
-        plan.first = Math.min(plan.first, first[0]);
+        PendingDeadline pending = PendingDeadline.find(node.reader(), records, watermark);
+        if (pending == null) {
+            plan.removeFrom(first[0]);
+        } else if (nowMillis - TimeUnit.NANOSECONDS.toMillis(records.lastNanos()) < RECENT_MILLIS) {
+            // An exemption would keep all records of a stream whose deadline is renewed constantly.
+            plan.endBefore(new Kept(name, first[0], pending.sequence()));
+        } else {
+            plan.exempt(new Kept(name, first[0], pending.sequence()));
+        }
     }
 }

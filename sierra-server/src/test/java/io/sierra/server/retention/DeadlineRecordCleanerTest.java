@@ -4,12 +4,19 @@ import static io.sierra.server.testing.RealCluster.await;
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.sierra.cluster.BlockingAppend;
+import io.sierra.protocol.command.Command;
+import io.sierra.protocol.event.NewEvent;
+import io.sierra.protocol.event.internal.Deadline;
+import io.sierra.protocol.id.PartitionKey;
+import io.sierra.protocol.reply.AppendResult;
 import io.sierra.server.cli.CommandLineResult;
 import io.sierra.testing.IntegrationTest;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
+import java.util.UUID;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
@@ -91,6 +98,44 @@ class DeadlineRecordCleanerTest extends AbstractSingleNodeTest {
         assertThat(CommandLineResult.of(home, "verify", "--dir", "" + directory).exitCode())
                 .isZero();
         start();
+    }
+
+    @Test
+    void unusualIds_areExempted() throws Exception {
+        place("{a}paid");
+        List<String> ids =
+                List.of("{a}\"\\", "{a}\u00e9\ud83d\ude00", "{a}\u0001,]", "{a}x*y", "{a}z*");
+        ids.forEach(this::place);
+        place("{a}last");
+        calls.ok("EAPPEND {a}paid Paid");
+
+        clean(2);
+
+        assertThat(pending()).isEqualTo(ids.size() + 1);
+        assertThat(recordStreams()).hasSize(ids.size() + 1);
+    }
+
+    @Test
+    void ordinaryStreamOfAnEarlierRelease_isNeitherRemovedNorErased() throws Exception {
+        place("{a}first");
+        String keyText = calls.ok("EAPPEND {a} Placed").get("partition_key").text();
+        PartitionKey key = PartitionKey.of(UUID.fromString(keyText));
+        // The metadata keeps the leader from taking the event for a new record.
+        NewEvent event =
+                Deadline.withStreamVersion(NewEvent.of("$deadline-{a}", "Noted", "mine"), 0);
+        assertThat(BlockingAppend.to(server.node(), new Command.Append(key, event)))
+                .isInstanceOf(AppendResult.Appended.class);
+        place("{a}last");
+        calls.ok("EAPPEND {a}first Paid");
+        calls.ok("EAPPEND {a}last Paid");
+
+        calls.ok("EERASE {a} - +");
+        clean(0);
+
+        assertThat(recordStreams()).containsExactly("$deadline-{a}");
+        assertThat(calls.ok("ESCAN $deadline-{a} - +").get("events").elements())
+                .extracting(stored -> stored.get("payload").text())
+                .containsExactly("mine");
     }
 
     @Test

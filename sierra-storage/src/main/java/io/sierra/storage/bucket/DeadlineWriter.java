@@ -392,7 +392,8 @@ final class DeadlineWriter {
             long version = reader.lastVersionUpTo(key, Long.MAX_VALUE, found);
             try (FrameCursor cursor = reader.cursorOfWriter()) {
                 if (version < 0
-                        || reader.moveToLast(cursor, records, key, version, found) != version) {
+                        || reader.moveToLast(cursor, records, key, version, found) != version
+                        || !PendingDeadline.isRecord(cursor)) {
                     return null;
                 }
                 return new LastRecord(

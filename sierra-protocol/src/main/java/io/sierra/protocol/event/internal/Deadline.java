@@ -109,6 +109,11 @@ public record Deadline(
         return event.name() == SET || event.name() == CANCELLED;
     }
 
+    /** Returns true if a record can have this event name. */
+    public static boolean isRecordName(byte[] name) {
+        return Arrays.equals(name, SET) || Arrays.equals(name, CANCELLED);
+    }
+
     /** Returns a copy of a record that requires its stream to keep the given version. */
     public static NewEvent withStreamVersion(NewEvent record, long version) {
         return new NewEvent(
