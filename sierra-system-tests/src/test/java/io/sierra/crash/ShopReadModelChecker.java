@@ -83,7 +83,7 @@ final class ShopReadModelChecker {
                 database
                         .query(
                                 "SELECT id FROM handled UNION ALL SELECT customer || '=' || cents"
-                                    + " FROM balances")
+                                        + " FROM balances")
                         .stream()
                         .collect(Collectors.partitioningBy(row -> row.contains("=")));
         return new ReadModel(
