@@ -81,8 +81,9 @@ class Build(Aggregates):
             os.sync()
         few = copy.copy(self)  # compiles the server's code, but maps few pages
         few.versions = self.versions.with_name("few-versions")
-        few.versions.write_bytes(array("i", [self.events] * clients).tobytes())
-        few.load(clients)
+        few.events -= 1  # a load that stops before the stream's end is not cached, so it exercises the file reads
+        few.versions.write_bytes(array("i", [few.events] * clients).tobytes())
+        few.generate(clients, "ESCAN $1 $2 $3", "")
         for path in self.store.data.rglob("*"):
             if path.is_file():
                 with path.open("rb") as file:

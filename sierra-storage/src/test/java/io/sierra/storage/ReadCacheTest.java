@@ -110,6 +110,17 @@ final class ReadCacheTest {
     }
 
     @Test
+    void dropsAStreamThatIsWrittenTwiceWithoutARead() throws IOException {
+        disk.fill(1);
+        assertThat(loadThreeTimes()).endsWith(true);
+
+        disk.append(NAME);
+        disk.append(NAME);
+
+        assertThat(loadThreeTimes()).containsExactly(false, true, true);
+    }
+
+    @Test
     void doesNotCacheWhatAReadBelowATrimStillSees() throws IOException {
         disk.fill(3);
         long before = disk.end();

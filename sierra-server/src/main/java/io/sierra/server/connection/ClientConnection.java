@@ -119,7 +119,13 @@ public final class ClientConnection extends ChannelInboundHandlerAdapter {
         this.sequencer = new ReadSequencer(frontEnd.node().reader()::watermark);
         this.reads =
                 new ReadDispatcher(
-                        options, frontEnd.readers(), sequencer, channel, replies, metrics);
+                        options,
+                        frontEnd.readers(),
+                        sequencer,
+                        channel,
+                        replies,
+                        metrics,
+                        completions.pacer());
         this.inFlight = new InFlightLimiter(options);
         this.unsent = new OutputBufferMonitor(channel, options, this::updateMemoryUsage);
         this.slowLogRecorder =
@@ -442,6 +448,15 @@ public final class ClientConnection extends ChannelInboundHandlerAdapter {
     void afterCompletions() {
         touched = false;
         releaseReplies();
+    }
+
+    /** Resumes reads that have waited in the {@link CachedReadPacer}. */
+    void onTurn() {
+        try {
+            releaseReplies();
+        } catch (RuntimeException | OutOfMemoryError e) {
+            closeSoon(e);
+        }
     }
 
     /** Writes the replies that are no longer blocked, and resumes processing. */

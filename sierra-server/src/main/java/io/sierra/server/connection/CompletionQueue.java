@@ -34,9 +34,17 @@ public final class CompletionQueue implements AppendSink {
     private final AtomicBoolean drainScheduled = new AtomicBoolean();
     private final List<ClientConnection> touched = new ArrayList<>();
 
+    private final CachedReadPacer pacer;
+
     CompletionQueue(EventExecutor eventLoop, MemoryBudget memory) {
         this.eventLoop = eventLoop;
         this.memory = memory;
+        this.pacer = new CachedReadPacer(eventLoop);
+    }
+
+    /** Returns the pacer of this queue's event loop. */
+    CachedReadPacer pacer() {
+        return pacer;
     }
 
     @Override

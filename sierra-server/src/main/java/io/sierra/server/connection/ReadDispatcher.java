@@ -21,6 +21,7 @@ final class ReadDispatcher {
     private final Channel channel;
     private final ReplyQueue replies;
     private final LoopMetrics metrics;
+    private final CachedReadPacer pacer;
 
     /** Estimated size of the next page, taken from the previous page. */
     private long expectedPageBytes;
@@ -28,6 +29,7 @@ final class ReadDispatcher {
     /** Reads to submit as one batch. */
     private final List<PendingRead> started = new ArrayList<>(MAX_RUNNING);
 
+    private boolean isAwaitingTurn;
     private int running;
     private int runningPages;
     private int unfinished;
@@ -41,12 +43,14 @@ final class ReadDispatcher {
             ReadSequencer sequencer,
             Channel channel,
             ReplyQueue replies,
-            LoopMetrics metrics) {
+            LoopMetrics metrics,
+            CachedReadPacer pacer) {
         this.readers = readers;
         this.sequencer = sequencer;
         this.channel = channel;
         this.replies = replies;
         this.metrics = metrics;
+        this.pacer = pacer;
         this.expectedPageBytes = options.pageBytes();
     }
 
@@ -74,8 +78,9 @@ final class ReadDispatcher {
     /** Starts the reads that are ready. Returns true if any read completed inline. */
     private boolean start() {
         boolean done = false;
+        boolean hasUsedTurn = false;
         PendingRead read = next == null ? sequencer.pollReady() : next;
-        while (read != null && hasCapacityFor(read)) {
+        while (read != null && hasCapacityFor(read) && hasTurnFor(read)) {
             running++;
             runningPages += read.read().isPage() ? 1 : 0;
             if (read.error() != null) {
@@ -87,6 +92,7 @@ final class ReadDispatcher {
                 done = true;
             } else if (read.read().isCacheable() && answerFromCache(read)) {
                 read.onEventLoop();
+                hasUsedTurn = true;
                 done = true;
             } else {
                 started.add(read);
@@ -94,7 +100,25 @@ final class ReadDispatcher {
             read = sequencer.pollReady();
         }
         next = read;
+        if (hasUsedTurn) {
+            pacer.onTurnUsed();
+        }
         return done;
+    }
+
+    /** Returns false if a read that may be cached has to wait for the connection's turn. */
+    private boolean hasTurnFor(PendingRead read) {
+        if (!read.read().isCacheable()) {
+            return true;
+        }
+        if (!isAwaitingTurn && !pacer.hasTurn()) {
+            isAwaitingTurn = true;
+            pacer.await(() -> {
+                isAwaitingTurn = false;
+                read.connection().onTurn();
+            });
+        }
+        return !isAwaitingTurn;
     }
 
     /** Answers a read if its data is cached and the output has room, and returns true if so. */

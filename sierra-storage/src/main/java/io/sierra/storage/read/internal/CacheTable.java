@@ -1,5 +1,6 @@
 package io.sierra.storage.read.internal;
 
+import io.sierra.storage.index.FrameLocation;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.atomic.AtomicReferenceArray;
 import org.jspecify.annotations.Nullable;
@@ -52,6 +53,9 @@ final class CacheTable {
         /** The number of reads to let pass before the next attempt to fill this entry. */
         int backoff;
 
+        /** The frame that was added since the key was last looked up, if any. */
+        long unreadFrame = FrameLocation.NONE;
+
         private boolean isReferenced = true;
 
         private Entry(long keyHigh, long keyLow, long generation, @Nullable CachedEvents events) {
@@ -97,8 +101,9 @@ final class CacheTable {
         for (int slot = first; slot < first + WAYS; slot++) {
             Entry entry = slots.get(slot);
             if (entry != null && entry.hasKey(keyHigh, keyLow, generation)) {
-                if (!entry.isReferenced) {
+                if (!entry.isReferenced || entry.unreadFrame != FrameLocation.NONE) {
                     entry.isReferenced = true;
+                    entry.unreadFrame = FrameLocation.NONE;
                 }
                 return entry;
             }
@@ -138,6 +143,7 @@ final class CacheTable {
         Entry next = new Entry(old.keyHigh, old.keyLow, old.generation, fits ? events : null);
         next.backoff = fits ? 0 : old.backoff;
         next.isReferenced = old.isReferenced;
+        next.unreadFrame = fits ? old.unreadFrame : FrameLocation.NONE;
         int first = firstSlotOf(old.keyHigh, old.keyLow);
         for (int slot = first; slot < first + WAYS; slot++) {
             if (swap(slot, old, next)) {

@@ -188,19 +188,26 @@ public final class ReadCache {
         if (item instanceof EventSink.Loss) {
             table = null; // a replica learns of expired events without their tombstone
         } else if (current != null && item instanceof EventSink.Event event) {
+            long location = FrameLocation.pack(segmentNumber, event.frameFileOffset());
             update(
                     current,
                     event.streamKeyHigh(),
                     event.streamKeyLow(),
-                    copy ->
-                            frameBytes > MAX_FRAME_BYTES
-                                    ? null
-                                    : extend(
-                                            copy,
-                                            event,
-                                            segmentNumber,
-                                            cursors,
-                                            current.maxEntryBytes()));
+                    entry -> {
+                        // A stream that is written more often than read is not worth the copying.
+                        boolean isRead =
+                                entry.unreadFrame == FrameLocation.NONE
+                                        || entry.unreadFrame == location;
+                        entry.unreadFrame = location;
+                        return entry.events == null || !isRead || frameBytes > MAX_FRAME_BYTES
+                                ? null
+                                : extend(
+                                        entry.events,
+                                        event,
+                                        location,
+                                        cursors,
+                                        current.maxEntryBytes());
+                    });
         }
     }
 
@@ -208,13 +215,12 @@ public final class ReadCache {
     private @Nullable CachedEvents extend(
             CachedEvents copy,
             EventSink.Event event,
-            int segmentNumber,
+            long location,
             Supplier<FrameCursor> cursors,
             int maxBytes) {
         try (FrameCursor cursor = cursors.get()) {
             return MappedPages.<@Nullable CachedEvents>read(() -> {
-                FrameReader frame =
-                        cursor.moveTo(FrameLocation.pack(segmentNumber, event.frameFileOffset()));
+                FrameReader frame = cursor.moveTo(location);
                 frame.moveToEvent((int) (event.partitionSequence() - frame.firstSequence()));
                 return CacheFill.extend(copy, cursor, erasures, maxBytes);
             });
@@ -225,17 +231,13 @@ public final class ReadCache {
 
     /** Replaces every entry of a stream, even if a fill replaces that entry at the same time. */
     private static void update(
-            CacheTable table,
-            long high,
-            long low,
-            Function<CachedEvents, @Nullable CachedEvents> change) {
+            CacheTable table, long high, long low, Function<Entry, @Nullable CachedEvents> change) {
         int first = table.firstSlotOf(high, low);
         for (int slot = first; slot < first + CacheTable.WAYS; slot++) {
             Entry entry = table.at(slot);
             while (entry != null
                     && entry.hasKey(high, low, CacheTable.STREAM)
-                    && !table.replace(
-                            entry, entry.events == null ? null : change.apply(entry.events))) {
+                    && !table.replace(entry, change.apply(entry))) {
                 entry = table.at(slot);
             }
         }
