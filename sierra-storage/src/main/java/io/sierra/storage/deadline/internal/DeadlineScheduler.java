@@ -118,13 +118,13 @@ public final class DeadlineScheduler {
             return false;
         }
         DeadlineTable table = partition(partitionId).table;
-        return table == null || table.pending() > 0;
+        return table == null || table.unreadable != null || table.pending() > 0;
     }
 
     /** Returns a time before which the stream has no committed deadline. Requires a start. */
     public long notDueBefore(int partitionId, StreamId stream) {
         DeadlineTable table = partition(partitionId).table;
-        if (table == null) {
+        if (table == null || table.unreadable != null) {
             return 0;
         }
         long key = DeadlineTableLoader.keyOf(stream, partitionId);

@@ -1,11 +1,13 @@
 package io.sierra.storage.deadline.internal;
 
+import io.sierra.storage.read.ListedStream;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Comparator;
 import java.util.List;
 import java.util.stream.IntStream;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The pending deadlines of one partition, as of the sequence {@link #end}: a hash table with linear
@@ -49,6 +51,9 @@ final class DeadlineTable {
 
     /** No dropped deadline is due before this time. */
     long horizon = NEVER;
+
+    /** A record stream that could not be read. If set, the table may lack any deadline. */
+    @Nullable ListedStream unreadable;
 
     private long dropped;
 

@@ -10,6 +10,7 @@ import io.sierra.storage.io.DeviceFile;
 import io.sierra.storage.read.EventReader;
 import io.sierra.storage.read.EventView;
 import io.sierra.storage.read.EventVisitor;
+import io.sierra.storage.read.ListedStream;
 import io.sierra.storage.read.StreamKey;
 import io.sierra.storage.segment.SegmentId;
 import java.io.IOException;
@@ -86,6 +87,13 @@ final class DeadlineTableLoader {
         return table;
     }
 
+    /** Loads a table again, but fails at once if a record stream is still unreadable. Blocks. */
+    DeadlineTable reload(int partitionId, ListedStream unreadable) throws IOException {
+        requireOpen();
+        var _ = PendingDeadline.find(reader, unreadable, watermark(partitionId));
+        return load(partitionId, /* mayUseFile= */ false);
+    }
+
     private void requireOpen() {
         if (isClosed.getAsBoolean()) {
             throw new CancellationException();
@@ -105,10 +113,14 @@ final class DeadlineTableLoader {
                 /* after= */ "",
                 records -> {
                     requireOpen();
-                    PendingDeadline found = PendingDeadline.find(reader, records, table.end);
-                    if (found != null) {
-                        long key = keyOf(found.streamId(), partitionId);
-                        table.put(key, found.dueMillis(), found.sequence());
+                    try {
+                        PendingDeadline found = PendingDeadline.find(reader, records, table.end);
+                        if (found != null) {
+                            long key = keyOf(found.streamId(), partitionId);
+                            table.put(key, found.dueMillis(), found.sequence());
+                        }
+                    } catch (IOException _) {
+                        table.unreadable = records; // the reload reports the failure
                     }
                     return true;
                 });

@@ -3,6 +3,7 @@ package io.sierra.storage.deadline.internal;
 import io.sierra.storage.concurrent.OwnedBy;
 import io.sierra.storage.log.UnconfirmedEntry;
 import io.sierra.storage.read.ListIncompleteException;
+import io.sierra.storage.read.ListedStream;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
@@ -75,7 +76,8 @@ final class PartitionDeadlines {
         try {
             loader.replay(known, id, lagMillis);
         } catch (IOException e) {
-            onFailure(e);
+            table = null;
+            logFailure(e);
         }
         return true;
     }
@@ -86,11 +88,15 @@ final class PartitionDeadlines {
         mayUseFile = false;
     }
 
-    /** Starts or completes background loading and saving. */
+    /**
+     * Starts or completes background loading and saving. A table that lacks unreadable records
+     * stays in use until a reload replaces it, and is never saved.
+     */
     void maintain(long nowNanos, DeadlineScheduler.Leadership log) {
         DeadlineTable known = table;
         Future<DeadlineTable> load = loading;
-        if (known != null) {
+        ListedStream unreadable = known == null ? null : known.unreadable;
+        if (known != null && unreadable == null) {
             if (known.size() > 0
                     && known.end - savedEnd >= DeadlineTableLoader.REPLAY_EVENTS + known.size()
                     && nowNanos - nextAttemptNanos >= 0
@@ -105,22 +111,26 @@ final class PartitionDeadlines {
             nextAttemptNanos = nowNanos;
         } else if (load == null && nowNanos - nextAttemptNanos >= 0) {
             boolean usesFile = mayUseFile;
-            loading = background.submit(() -> loader.load(id, usesFile));
+            loading =
+                    background.submit(() ->
+                            unreadable == null
+                                    ? loader.load(id, usesFile)
+                                    : loader.reload(id, unreadable));
         } else if (load != null && load.isDone()) {
             loading = null;
             nextAttemptNanos = nowNanos;
             if (load.state() == Future.State.SUCCESS) {
                 table = load.resultNow();
+                nextAttemptNanos += table.unreadable == null ? 0 : RETRY_NANOS;
                 var _ = catchUp(/* lagMillis= */ 0);
             } else {
                 nextAttemptNanos += RETRY_NANOS;
-                onFailure(load.exceptionNow());
+                logFailure(load.exceptionNow());
             }
         }
     }
 
-    private void onFailure(Throwable failure) {
-        table = null;
+    private void logFailure(Throwable failure) {
         if (!hasLoggedFailure && !(failure instanceof ListIncompleteException)) {
             hasLoggedFailure = true;
             LOG.warn(
@@ -140,7 +150,7 @@ final class PartitionDeadlines {
     /** Saves the table on the calling thread. */
     void save() {
         DeadlineTable known = table;
-        if (known != null && known.end > savedEnd) {
+        if (known != null && known.unreadable == null && known.end > savedEnd) {
             saver(known).run();
         }
     }
