@@ -131,6 +131,19 @@ final class DeadlineStorageTest {
         assertEachFiredOnce();
     }
 
+    @Test
+    void moreUnreadableDeadlinesThanFitInARound_doNotStarveALaterOne() throws Exception {
+        for (int i = 0; i < 40; i++) {
+            place("early-" + i);
+        }
+        placeColdAndLocalDeadlines(/* keepsTable= */ true);
+        Files.move(home.resolve("archive"), home.resolve("unmounted"));
+        passAnHour();
+        start();
+
+        await("the local one has fired", () -> status().fired() == 1);
+    }
+
     /** With enough later events, the older log has another transaction where the table ends. */
     @ParameterizedTest
     @ValueSource(ints = {0, 3, 10})
@@ -169,14 +182,15 @@ final class DeadlineStorageTest {
     /** Leaves the server stopped, with two pending deadlines in cold storage and one local. */
     private void placeColdAndLocalDeadlines(boolean keepsTable) throws Exception {
         place("cold-1");
+        await("the table is loaded", () -> status().pending() > 0);
         place("cold-2");
         place("cold-paid");
         call("EAPPEND cold-paid Paid");
         for (int i = 0; i < 20; i++) {
             call("EAPPEND filler Filled PAYLOAD " + "x".repeat(9_000));
         }
+        millis.incrementAndGet();
         place("local");
-        await("the table is loaded", () -> status().pending() == 3);
         stop();
         Path archive = Files.createDirectory(home.resolve("archive"));
         Files.createFile(archive.resolve(Archiver.MARKER));

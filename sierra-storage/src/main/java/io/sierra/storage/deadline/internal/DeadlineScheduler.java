@@ -265,13 +265,15 @@ public final class DeadlineScheduler {
             PartitionDeadlines partition, DeadlineTable table, Leadership log, Reading now) {
         int limit = Math.min(budget, PARTITION_BATCH);
         if (partition.batch.isEmpty() && limit > 0) {
-            for (DeadlineTable.Entry entry : table.due(now.safeMillis(), limit)) {
+            for (DeadlineTable.Entry entry :
+                    table.due(now.safeMillis(), limit, partition.failedRounds)) {
                 budget--;
                 if (log.fire(partition.id, entry.sequence(), now)) {
                     partition.batch.add(entry);
                 }
             }
             partition.batchEnd = log.nextSequence(partition.id);
+            partition.failedRounds = partition.batch.isEmpty() ? partition.failedRounds + 1 : 0;
             if (partition.batch.isEmpty()) {
                 partition.resumeNanos =
                         lastRoundNanos + TimeUnit.MILLISECONDS.toNanos(WAITING_MILLIS);

@@ -4,8 +4,10 @@ import io.sierra.storage.read.ListedStream;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.Collections;
 import java.util.Comparator;
 import java.util.List;
+import java.util.SplittableRandom;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
@@ -124,8 +126,11 @@ final class DeadlineTable {
         return earliest;
     }
 
-    /** Returns up to {@code limit} entries that are due, sorted by due time. */
-    List<Entry> due(long nowMillis, int limit) {
+    /**
+     * Returns up to {@code limit} entries that are due, sorted by due time. After rounds that fired
+     * nothing, it picks them at random, so that failing entries cannot starve later ones.
+     */
+    List<Entry> due(long nowMillis, int limit, long failedRounds) {
         List<Entry> due = new ArrayList<>();
         for (int i = 0; i < blockMinimums.length && due.size() < limit; i++) {
             nextBlock = (nextBlock + 1) % blockMinimums.length;
@@ -137,6 +142,9 @@ final class DeadlineTable {
             }
         }
         due.sort(Comparator.comparingLong(Entry::dueMillis).thenComparingLong(Entry::sequence));
+        if (failedRounds > 0 && due.size() > limit) {
+            Collections.shuffle(due, new SplittableRandom(failedRounds));
+        }
         return due.subList(0, Math.min(limit, due.size()));
     }
 

@@ -36,6 +36,9 @@ final class PartitionDeadlines {
     long batchTerm;
     long batchEnd;
 
+    /** Number of consecutive rounds in which no due deadline could fire. */
+    long failedRounds;
+
     /** When firing may resume after a failure. */
     long resumeNanos = System.nanoTime();
 

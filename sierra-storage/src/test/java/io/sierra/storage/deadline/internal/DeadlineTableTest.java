@@ -44,7 +44,7 @@ final class DeadlineTableTest {
                                 .mapToLong(Entry::dueMillis)
                                 .min()
                                 .orElse(DeadlineTable.NEVER));
-        assertThat(table.due(1L << 38, Integer.MAX_VALUE))
+        assertThat(table.due(1L << 38, Integer.MAX_VALUE, /* failedRounds= */ 0))
                 .containsExactlyInAnyOrderElementsOf(
                         model.values().stream()
                                 .filter(entry -> entry.dueMillis() <= 1L << 38)
