@@ -82,7 +82,7 @@ class Server:
             self.call(*commands)
 
     def append_p99_millis(self, until: float) -> float:
-        latencies = []
+        latencies: list[float] = []
         while time.time() < until:
             start = time.perf_counter()
             self.call(["EAPPEND", f"other-{len(latencies) % 1000}", "Changed"])
@@ -110,7 +110,7 @@ def memory_and_startup(launcher: str, port: int, count: int) -> None:
             for first in range(0, count, ORDERS_PER_REQUEST):
                 commands: list[list[object]] = []
                 for i in range(first, min(first + ORDERS_PER_REQUEST, count)):
-                    other = ["EAPPEND", f"reminders-{{order-{i}}}", "DeadlineSet", "x" * 48]
+                    other: list[object] = ["EAPPEND", f"reminders-{{order-{i}}}", "DeadlineSet", "x" * 48]
                     commands += [["MULTI"], ["EAPPEND", f"order-{i}", "Placed"], other, ["EXEC"]]
                 server.call(*commands)
         figures: dict[str, list[tuple[float, float, float]]] = {pending: [], plain: []}
