@@ -30,6 +30,9 @@ import org.jspecify.annotations.Nullable;
 public final class LaterCommand implements ServerCommand {
     private static final long MAX_AHEAD_MILLIS = TimeUnit.DAYS.toMillis(3_653);
 
+    /** The record is a copy of the data, which no memory budget covers. */
+    private static final int MAX_DATA_BYTES = 1 << 20;
+
     /** Smaller numbers, up to March 1973, are most likely durations or Unix seconds. */
     private static final long MIN_TIME_MILLIS = 100_000_000_000L;
 
@@ -58,6 +61,12 @@ public final class LaterCommand implements ServerCommand {
         PartitionKey key = words.keyOf(stream, takeOptions(words, draft, cancels));
 
         NewEvent event = draft.toEvent();
+        long dataBytes = (long) event.payload().length + event.metadata().length;
+        if (dataBytes > MAX_DATA_BYTES) {
+            throw Words.invalidArgument(
+                    "payload and metadata of a deadline must not exceed %d bytes, but got %d"
+                            .formatted(MAX_DATA_BYTES, dataBytes));
+        }
         Deadline deadline =
                 new Deadline(isRelative, millis, event.name(), event.metadata(), event.payload());
         NewEvent record =
