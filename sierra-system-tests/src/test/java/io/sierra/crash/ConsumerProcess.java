@@ -62,7 +62,7 @@ final class ConsumerProcess implements AutoCloseable {
         }
     }
 
-    /** Waits until the process ends by itself, which it must do with the given exit code. */
+    /** Waits for the process to exit, and checks its exit code. */
     void awaitExit(int exitCode, int seconds) throws IOException, InterruptedException {
         requireWithin(seconds, () -> !process.isAlive(), () -> "the consumer has not ended");
         if (process.exitValue() != exitCode) {
