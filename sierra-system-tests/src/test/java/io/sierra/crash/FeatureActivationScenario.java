@@ -23,7 +23,7 @@ final class FeatureActivationScenario implements AutoCloseable {
     /** A release that supports erasures and long ids, but stores them without asking its peers. */
     private static final String WITHOUT_PROPOSALS = "f8244ad8";
 
-    /** The previous release, 0.2.0. It trims, but its tombstones record no time. */
+    /** Release 0.2.0, which trims, but its tombstones record no time. */
     private static final String WITHOUT_TRIM_TIMES = "6e0bf516";
 
     /** Enough streams for each node to lead some of them. */
