@@ -90,6 +90,21 @@ class StreamCheckpointStoreTest {
     }
 
     @Test
+    void bufferedCheckpoint_doesNotUndoRewind() throws Exception {
+        store.transact(changes -> {
+            changes.begin(7);
+            return changes.move(7, 0, 5);
+        });
+        StreamCheckpointStore other =
+                new StreamCheckpointStore(client.checkpointStreams(), name, Long.MAX_VALUE);
+        assertThat(other.<Boolean>transact(changes -> changes.move(7, 5, 8))).isTrue();
+        move(5, 2);
+        store.flush();
+        other.flush();
+        assertThat(other.transact(CheckpointStore.Operations::positions)).containsEntry(7, 2L);
+    }
+
+    @Test
     void parkedReason_omitsExceptionMessages() throws Exception {
         List<String> reasons =
                 List.of(

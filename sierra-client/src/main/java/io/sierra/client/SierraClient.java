@@ -54,6 +54,8 @@ import org.jspecify.annotations.Nullable;
  * UnavailableException} if nothing was stored, and {@link OutcomeUnknownException} otherwise.
  */
 public final class SierraClient implements AutoCloseable {
+    private static final Duration CLOSE_TIMEOUT = Duration.ofSeconds(5);
+
     private static final Set<String> CONNECTION_STATE_COMMANDS =
             Set.of(
                     "MULTI",
@@ -290,10 +292,16 @@ public final class SierraClient implements AutoCloseable {
         return context;
     }
 
-    /** Closes all subscriptions and connections. Calls in flight fail. */
+    /**
+     * Closes all subscriptions, waits up to five seconds for processors to store their checkpoints,
+     * and closes the connections. Calls in flight fail.
+     */
     @Override
     public void close() {
-        context.subscriptions().forEach(SubscriptionTask::close);
+        List<SubscriptionTask> tasks = List.copyOf(context.subscriptions());
+        tasks.forEach(SubscriptionTask::close);
+        long deadline = System.nanoTime() + CLOSE_TIMEOUT.toNanos();
+        tasks.forEach(task -> task.awaitCheckpoints(deadline - System.nanoTime()));
         dispatcher.close();
         onClose.run();
     }

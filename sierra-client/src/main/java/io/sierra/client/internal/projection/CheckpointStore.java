@@ -51,7 +51,7 @@ public interface CheckpointStore {
     /** Records that an event was handled, which makes the next checkpoint worth storing. */
     default void onHandled(StoredEvent event) {}
 
-    /** Stores any buffered checkpoints, and stops polling. */
+    /** Stores any buffered checkpoints, drops cached state, and pauses background polling. */
     default void flush() throws Exception {}
 
     @FunctionalInterface

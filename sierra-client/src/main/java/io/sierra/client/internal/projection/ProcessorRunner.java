@@ -276,7 +276,7 @@ public final class ProcessorRunner extends SubscriptionTask {
             startOver();
         }
         unsubscribe();
-        release(Set.copyOf(partitions.keySet()), HANDOVER_MILLIS, /* saves= */ true);
+        release(Set.copyOf(partitions.keySet()));
         if (present.supersedes(registration.own) && !isSuperseded()) {
             LOG.log(
                     Level.INFO,
@@ -296,7 +296,7 @@ public final class ProcessorRunner extends SubscriptionTask {
                     "{0} is starting over, because its checkpoints were deleted",
                     name());
             startOver();
-            release(Set.copyOf(partitions.keySet()), HANDOVER_MILLIS, /* saves= */ true);
+            release(Set.copyOf(partitions.keySet()));
         }
     }
 
@@ -383,33 +383,45 @@ public final class ProcessorRunner extends SubscriptionTask {
             added.addAll(own);
         }
         unsubscribe();
-        release(lost, HANDOVER_MILLIS, /* saves= */ true);
+        release(lost);
         if (!added.isEmpty()) {
             partitions.putAll(worker.open(added, view.selections(), memory));
         }
         return true;
     }
 
-    /** Gives up partitions, waiting up to the timeout for their running handlers. */
-    private void release(Set<Integer> lost, long timeoutMillis, boolean saves) {
-        List<PartitionQueue> queues = lost.stream().map(partitions::get).toList();
+    /** Gives up partitions, waiting briefly for their running handlers. */
+    private void release(Set<Integer> lost) {
+        List<PartitionQueue> queues = closeQueues(lost);
+        var unused = awaitIdle(queues, HANDOVER_MILLIS);
+        worker.saveLast(queues);
+        queues.forEach(this::forget);
+    }
+
+    /** Returns the closed queues in the order in which transactions lock their checkpoints. */
+    private List<PartitionQueue> closeQueues(Set<Integer> lost) {
+        List<PartitionQueue> queues = lost.stream().sorted().map(partitions::get).toList();
         queues.forEach(PartitionQueue::close);
+        return queues;
+    }
+
+    private void forget(PartitionQueue queue) {
+        queue.clear();
+        partitions.remove(queue.partition);
+    }
+
+    /** Returns false if a handler is still running after the timeout. */
+    private static boolean awaitIdle(List<PartitionQueue> queues, long timeoutMillis) {
         long start = System.nanoTime();
         try {
             while (!queues.stream().allMatch(PartitionQueue::isIdle)
-                    && System.nanoTime() - start < timeoutMillis * 1_000_000) {
+                    && System.nanoTime() - start < TimeUnit.MILLISECONDS.toNanos(timeoutMillis)) {
                 TimeUnit.MILLISECONDS.sleep(IDLE_MILLIS);
             }
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
         }
-        for (PartitionQueue queue : queues) {
-            if (saves && queue.isIdle()) { // a running transaction may hold the checkpoint's lock
-                worker.savePosition(queue);
-            }
-            queue.clear();
-            partitions.remove(queue.partition);
-        }
+        return queues.stream().allMatch(PartitionQueue::isIdle);
     }
 
     private void subscribe() {
@@ -508,12 +520,17 @@ public final class ProcessorRunner extends SubscriptionTask {
             unsubscribe();
         } finally {
             worker.executor.end();
-            release(Set.copyOf(partitions.keySet()), Long.MAX_VALUE / 1_000_000, !hasDiverged);
+            List<PartitionQueue> queues = closeQueues(partitions.keySet());
+            if (!awaitIdle(queues, HANDOVER_MILLIS) && !hasDiverged) {
+                worker.saveLast(queues); // the application may exit before a slow handler returns
+            }
+            var unused = awaitIdle(queues, Long.MAX_VALUE);
+            if (!hasDiverged) {
+                worker.saveLast(queues);
+            }
+            queues.forEach(this::forget);
             try {
                 registration.end(view.selections());
-                if (!hasDiverged) {
-                    worker.end();
-                }
                 share.end();
             } catch (Exception e) {
                 LOG.log(
@@ -657,6 +674,22 @@ public final class ProcessorRunner extends SubscriptionTask {
     @Override
     public void join() {
         join(end);
+    }
+
+    @Override
+    public void awaitCheckpoints(long timeoutNanos) {
+        // Ignores an interrupt, which is often what makes an application shut down.
+        boolean hasEnded =
+                end.thenApply(failure -> true)
+                        .completeOnTimeout(false, timeoutNanos, TimeUnit.NANOSECONDS)
+                        .join();
+        if (!hasEnded) {
+            LOG.log(
+                    Level.WARNING,
+                    "{0} has not stopped before its client closed, so its last checkpoints may not"
+                            + " be stored",
+                    name());
+        }
     }
 
     @Override

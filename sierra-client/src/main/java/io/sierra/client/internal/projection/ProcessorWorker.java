@@ -13,6 +13,7 @@ import io.sierra.client.resp.StoredEvent;
 import java.lang.System.Logger.Level;
 import java.time.Duration;
 import java.util.Collection;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -34,6 +35,11 @@ public abstract class ProcessorWorker<E> {
     private static final Pattern INTERNAL_STREAMS =
             Pattern.compile("\\$(users|retention|(group|processor|pending|deadline)-.*)");
 
+    /** The last checkpoints are retried this often, unless the attempts take too long. */
+    private static final int LAST_SAVE_ATTEMPTS = 3;
+
+    private static final long LAST_SAVE_NANOS = TimeUnit.SECONDS.toNanos(5);
+
     final KeyedExecutor executor;
     private final CheckpointStore store;
     private final EventDecoder<E> decoder;
@@ -51,6 +57,9 @@ public abstract class ProcessorWorker<E> {
 
     /** Event names already logged as needing another version of the application. */
     private final Set<String> loggedNames = ConcurrentHashMap.newKeySet();
+
+    /** The queues whose task is storing a checkpoint. */
+    private final Set<PartitionQueue> saving = ConcurrentHashMap.newKeySet();
 
     /** Why the retry of parked events is blocked; empty if it is not. */
     private final AtomicReference<String> retryBlockedReason = new AtomicReference<>("");
@@ -97,6 +106,11 @@ public abstract class ProcessorWorker<E> {
 
     /** Returns true if the events of all partitions must be received and handled in time order. */
     boolean isInTimeOrder() {
+        return false;
+    }
+
+    /** Returns true if handlers commit with their checkpoints, so that no event is repeated. */
+    boolean isTransactional() {
         return false;
     }
 
@@ -426,65 +440,126 @@ public abstract class ProcessorWorker<E> {
         return store.transact(changes -> changes.firstOf(partition, stream));
     }
 
-    /** Flushes buffered checkpoints at shutdown. */
-    void end() throws Exception {
-        store.flush();
-    }
-
     long retries() {
         return retried.get();
     }
 
     /** Stores the checkpoint unless the queue is closed. Runs as the partition's task. */
     private long saveIfOpen(PartitionQueue queue) {
+        saving.add(queue);
         if (queue.begin()) { // makes the final checkpoint wait for this one, avoiding a conflict
             try {
-                savePosition(queue);
+                if (!save(List.of(queue))
+                        || (queue.unsupported() != null
+                                && position(queue.partition) != queue.stored())) {
+                    reopen(queue); // another instance or an operator has moved the checkpoint
+                }
+            } catch (Exception e) {
+                LOG.log(
+                        Level.DEBUG,
+                        "{0} cannot store the checkpoint at {1}: {2}",
+                        executor.name,
+                        queue,
+                        e);
             } finally {
                 queue.end();
             }
         }
+        saving.remove(queue);
         return KeyedExecutor.DONE;
     }
 
-    /** Stores the checkpoint, in the partition's task or once the queue is closed and idle. */
-    void savePosition(PartitionQueue queue) {
-        long from = queue.stored();
-        Checkpoint done = queue.handledCheckpoint();
-        try {
-            if (!done.equals(queue.storedCheckpoint())) {
-                if (store.transact(changes -> move(queue, from, done, changes))) {
-                    queue.moveTo(done);
-                } else {
-                    reopen(queue);
+    /** Durably stores the last checkpoints of closed queues, or logs why that is impossible. */
+    void saveLast(List<PartitionQueue> queues) {
+        List<PartitionQueue> unlocked = // a running transaction may hold a checkpoint's lock
+                queues.stream()
+                        .filter(queue ->
+                                queue.isIdle() || !(isTransactional() || saving.contains(queue)))
+                        .toList();
+        long start = System.nanoTime();
+        for (int attempt = 1; ; attempt++) {
+            try {
+                if (!save(unlocked)) {
+                    for (PartitionQueue queue : unlocked) {
+                        saveOverLower(queue);
+                    }
                 }
-            } else if (queue.unsupported() != null && position(queue.partition) != from) {
-                reopen(queue); // another application version has moved the checkpoint
+                store.flush();
+                return;
+            } catch (Exception e) {
+                boolean isOutdated = e instanceof ConcurrentUpdateException;
+                if (isOutdated
+                        || attempt == LAST_SAVE_ATTEMPTS
+                        || System.nanoTime() - start > LAST_SAVE_NANOS) {
+                    boolean isHarmless =
+                            isOutdated
+                                    && (isTransactional()
+                                            || queues.stream()
+                                                    .allMatch(PartitionQueue::hasOnlySkipped));
+                    LOG.log(
+                            isHarmless ? Level.DEBUG : Level.WARNING,
+                            "{0} cannot store its last checkpoints, so the events after the stored"
+                                    + " checkpoints will be read again: {1}",
+                            executor.name,
+                            e);
+                    return;
+                }
             }
-        } catch (Exception e) {
-            LOG.log(
-                    Level.DEBUG,
-                    "{0} cannot store the checkpoint at {1}: {2}",
-                    executor.name,
-                    queue,
-                    e);
+        }
+    }
+
+    /** Stores a checkpoint if another instance has advanced the stored one, but not as far. */
+    private void saveOverLower(PartitionQueue queue) throws Exception {
+        while (queue.handledPosition() > queue.stored()) {
+            Optional<Checkpoint> advanced =
+                    store.transact(changes -> {
+                        Checkpoint anchor = changes.anchor(queue.partition);
+                        long position = changes.positions().getOrDefault(queue.partition, 0L);
+                        boolean isRewound =
+                                position <= queue.stored()
+                                        || (anchor != null && anchor.position() > position);
+                        return isRewound
+                                ? Optional.<Checkpoint>empty()
+                                : Optional.of(checkpointOf(position, anchor));
+                    });
+            if (advanced.isEmpty()) {
+                return;
+            }
+            queue.moveTo(advanced.get());
+            var unused = save(List.of(queue));
         }
     }
 
     /**
-     * Compares and sets a checkpoint. Returns false if it is no longer {@code from}.
+     * Compares and sets the checkpoints that have advanced, in one transaction.
      *
+     * @return false if a checkpoint was left out, because its stored value has changed
      * @throws ConcurrentUpdateException if the selections changed, so they may include skipped
      *     events
      */
-    static boolean move(
-            PartitionQueue queue, long from, Checkpoint to, CheckpointStore.Operations changes)
-            throws Exception {
-        if (!moveUnchecked(queue, from, to, changes)) {
-            return false;
+    private boolean save(List<PartitionQueue> queues) throws Exception {
+        List<PartitionQueue> due =
+                queues.stream()
+                        .filter(queue ->
+                                !queue.handledCheckpoint().equals(queue.storedCheckpoint()))
+                        .toList();
+        if (due.isEmpty()) {
+            return true;
         }
-        requireSameSelections(List.of(queue), changes);
-        return true;
+        Map<PartitionQueue, Checkpoint> saved =
+                store.transact(changes -> {
+                    Map<PartitionQueue, Checkpoint> moved = new HashMap<>();
+                    for (PartitionQueue queue : due) {
+                        Checkpoint done = queue.handledCheckpoint();
+                        if (moveUnchecked(queue, queue.stored(), done, changes)) {
+                            moved.put(queue, done);
+                        }
+                    }
+                    requireSameSelections(due, changes);
+                    return moved;
+                });
+        saved.forEach(PartitionQueue::moveTo);
+        return saved.size() == due.size();
     }
 
     /** Compares and sets a checkpoint. The caller must then {@link #requireSameSelections}. */

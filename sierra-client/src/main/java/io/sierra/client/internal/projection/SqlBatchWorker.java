@@ -100,6 +100,11 @@ public final class SqlBatchWorker<E> extends ProcessorWorker<E> {
     }
 
     @Override
+    boolean isTransactional() {
+        return true;
+    }
+
+    @Override
     Object executorKeyOf(int partition, String stream) {
         return partition;
     }

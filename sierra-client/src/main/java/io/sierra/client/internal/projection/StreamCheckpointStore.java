@@ -80,15 +80,9 @@ public final class StreamCheckpointStore implements CheckpointStore {
         this.readNanos = System.nanoTime() - CACHE_NANOS;
     }
 
-    @Override
-    public <T> T transact(Transaction<T> transaction) throws Exception {
-        return transact(transaction, /* storesPositions= */ false);
-    }
-
     /** Runs one transaction at a time, on the caller's thread. */
-    private synchronized <T> T transact(Transaction<T> transaction, boolean storesPositions)
-            throws Exception {
-        isUrgent |= storesPositions && !unsaved.isEmpty();
+    @Override
+    public synchronized <T> T transact(Transaction<T> transaction) throws Exception {
         for (int attempt = 1; ; attempt++) {
             if (System.nanoTime() - readNanos >= CACHE_NANOS) {
                 read();
@@ -171,17 +165,19 @@ public final class StreamCheckpointStore implements CheckpointStore {
                 unsaved.clear(); // buffered checkpoints may be past newly selected events
             }
             version = last.get(0).version();
-            storedPositions = new CheckpointProperties(properties).positions();
-            storedPositions.forEach(this::dropIfOvertaken);
+            Map<Integer, Long> latest = new CheckpointProperties(properties).positions();
+            storedPositions.forEach((partition, known) ->
+                    dropIfOutdated(partition, known, latest.getOrDefault(partition, -1L)));
+            storedPositions = latest;
         }
         properties.putAll(unsaved);
         readNanos = System.nanoTime();
     }
 
-    /** Discards a buffered checkpoint that another instance has passed. */
-    private void dropIfOvertaken(int partition, long stored) {
+    /** Discards a buffered checkpoint that another instance has passed, or after a rewind. */
+    private void dropIfOutdated(int partition, long known, long stored) {
         String buffered = unsaved.get(CheckpointProperties.POSITION + partition);
-        if (buffered != null && Long.parseLong(buffered) < stored) {
+        if (stored < known || (buffered != null && Long.parseLong(buffered) < stored)) {
             unsaved.remove(CheckpointProperties.POSITION + partition);
             unsaved.remove(CheckpointProperties.ANCHOR + partition);
         }
@@ -205,8 +201,12 @@ public final class StreamCheckpointStore implements CheckpointStore {
     }
 
     @Override
-    public void flush() throws Exception {
-        var unused = transact(Operations::positions, /* storesPositions= */ true);
+    public synchronized void flush() throws Exception {
+        if (!unsaved.isEmpty()) {
+            isUrgent = true;
+            var unused = transact(Operations::positions);
+        }
+        readNanos = System.nanoTime() - CACHE_NANOS;
     }
 
     /**

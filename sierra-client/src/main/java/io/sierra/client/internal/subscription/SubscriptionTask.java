@@ -38,6 +38,9 @@ public abstract class SubscriptionTask implements AutoCloseable {
 
     public abstract void join();
 
+    /** Waits until a closed task has stored its last checkpoints, if the task stores any. */
+    public void awaitCheckpoints(long timeoutNanos) {}
+
     /** Waits for {@code end} and throws the failure that it holds. Returns early if interrupted. */
     protected static void join(Future<Optional<RuntimeException>> end) {
         try {

@@ -8,7 +8,9 @@ import io.sierra.client.Transaction;
 import io.sierra.client.internal.connection.NodeAddress;
 import io.sierra.client.internal.connection.NodeConnector;
 import io.sierra.client.internal.connection.RetryingDispatcher;
+import io.sierra.client.internal.history.Checkpoint;
 import io.sierra.client.internal.request.EventLookup;
+import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
@@ -17,7 +19,10 @@ import java.util.Properties;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
+import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 class ProcessorWorkerTest {
     private static final int PARTITION = 3;
@@ -36,24 +41,79 @@ class ProcessorWorkerTest {
                         taskIsStoring.complete(null);
                         taskMayStore.get(1, TimeUnit.MINUTES);
                     }
+                    if (failures-- > 0) {
+                        throw new IOException("the disk is full");
+                    }
                     return transaction.run(lines);
                 }
             };
 
+    private final KeyedExecutor executor = new KeyedExecutor(1, "größe");
+    private final RetryingDispatcher dispatcher = unusedDispatcher();
+    private final ProcessorWorker<RawEvent> worker =
+            new SingleEventWorker<>(
+                    store,
+                    executor,
+                    ClientFixtures.RAW_DECODER,
+                    new EventSelection("", Map.of()),
+                    new EventLookup(dispatcher),
+                    new ProcessorWorker.RetryPolicy(0, Duration.ZERO),
+                    event -> {});
+    private int failures;
+
+    @AfterEach
+    void close() {
+        executor.end();
+        dispatcher.close();
+    }
+
+    /** Returns a queue that has advanced from the stored position 10 to 20. */
+    private PartitionQueue advancedQueue() {
+        lines.begin(PARTITION);
+        assertThat(lines.move(PARTITION, 0, 10)).isTrue();
+        PartitionQueue queue =
+                new PartitionQueue(PARTITION, 10, lines.selections(), new MemoryBudget());
+        queue.skipTo(20);
+        return queue;
+    }
+
+    /** Instances change the position and the anchor, and operators only the position. */
+    @ParameterizedTest
+    @CsvSource({"15, 15, 20", "15, 10, 20", "25, 25, 25", "5, 10, 5", "0, 0, 0", "12, 18, 12"})
+    void finalCheckpoint_replacesLowerCheckpoint_unlessRewound(
+            long position, long anchor, long expected) {
+        PartitionQueue queue = advancedQueue();
+        assertThat(lines.move(PARTITION, 10, position)).isTrue();
+        lines.setAnchor(PARTITION, Checkpoint.at(anchor));
+        queue.close();
+        worker.saveLast(List.of(queue));
+        assertThat(lines.positions()).containsEntry(PARTITION, expected);
+    }
+
+    @Test
+    void finalCheckpoint_doesNotOvertakeReplayAfterReset() {
+        PartitionQueue queue = advancedQueue();
+        lines.setSelections(lines.selections().afterReset(new EventSelection("", Map.of())));
+        assertThat(lines.move(PARTITION, 10, 15)).isTrue();
+        queue.close();
+        worker.saveLast(List.of(queue));
+        assertThat(lines.positions()).containsEntry(PARTITION, 15L);
+    }
+
+    @Test
+    void finalCheckpoint_isStored_despiteRunningHandlerAndBriefFailure() {
+        PartitionQueue queue = advancedQueue();
+        assertThat(queue.begin()).isTrue();
+        queue.close();
+        failures = 2;
+        worker.saveLast(List.of(queue));
+        assertThat(lines.positions()).containsEntry(PARTITION, 20L);
+    }
+
     /** An older checkpoint that overwrote the final one would cause events to be redelivered. */
     @Test
     void finalCheckpoint_isStoredAfterInFlightCheckpoint() throws Exception {
-        KeyedExecutor executor = new KeyedExecutor(1, "größe");
-        try (RetryingDispatcher dispatcher = unusedDispatcher()) {
-            ProcessorWorker<RawEvent> worker =
-                    new SingleEventWorker<>(
-                            store,
-                            executor,
-                            ClientFixtures.RAW_DECODER,
-                            new EventSelection("", Map.of()),
-                            new EventLookup(dispatcher),
-                            new ProcessorWorker.RetryPolicy(0, Duration.ZERO),
-                            event -> {});
+        try {
             Map<Integer, PartitionQueue> queues =
                     worker.open(Set.of(PARTITION), lines.selections(), new MemoryBudget());
             PartitionQueue queue = Objects.requireNonNull(queues.get(PARTITION));
@@ -67,11 +127,10 @@ class ProcessorWorkerTest {
             taskMayStore.complete(null);
             awaitEnd(executor);
             assertThat(queue.isIdle()).isTrue();
-            worker.savePosition(queue);
+            worker.saveLast(List.of(queue));
             assertThat(lines.positions()).containsEntry(PARTITION, 20L);
         } finally {
             taskMayStore.complete(null);
-            executor.end();
         }
     }
 
