@@ -22,8 +22,14 @@ final class ApiCheck {
     private static final String UNLISTED =
             """
             This public API is not listed in sierra-api-check/api. If it is not meant for \
-            applications, make it package-private or move it to an 'internal' package. Otherwise \
-            run './mvnw -Dquick -Pupdate-api compile' and commit the result.\
+            applications, make it package-private, move it to an 'internal' package or annotate \
+            it with @Internal. Otherwise run './mvnw -Dquick -Pupdate-api compile' and commit \
+            the result.\
+            """;
+    private static final String REFUSED =
+            """
+            The cluster and server modules accept no new public API. Make each declaration \
+            package-private, move it to an 'internal' package or annotate it with @Internal.\
             """;
     private static final String STALE =
             "These lines of sierra-api-check/accepted-breaks.txt match no break. Delete them.";
@@ -31,6 +37,7 @@ final class ApiCheck {
     private final ClassFileLocator classes = new ClassFileLocator();
     private final List<BreakingChange> breaks = new ArrayList<>();
     private final List<String> unlisted = new ArrayList<>();
+    private final List<String> refused = new ArrayList<>();
     private final boolean isUpdate;
 
     private ApiCheck(boolean isUpdate) {
@@ -84,7 +91,9 @@ final class ApiCheck {
             if (!types.containsKey(name)) {
                 breaks.add(
                         new BreakingChange(
-                                name, "removed", "not a public type of its module any more"));
+                                name,
+                                "removed",
+                                "not a public type of its module any more, or @Internal"));
             }
         }
         types.forEach((name, type) -> compare(file, name, type));
@@ -97,12 +106,13 @@ final class ApiCheck {
         CompatibilityChecker compatibility =
                 new CompatibilityChecker(classes, name, file.linesOf(name), type);
         breaks.addAll(compatibility.breaks());
-        if (isUpdate) {
+        List<String> reported = file.isFrozen() ? refused : unlisted;
+        if (isUpdate && !file.isFrozen()) {
             file.add(name, compatibility.additions());
         } else if (file.linesOf(name).isEmpty()) {
-            unlisted.add(name);
+            reported.add(name);
         } else {
-            compatibility.additions().forEach(line -> unlisted.add(name + ": " + line));
+            compatibility.additions().forEach(line -> reported.add(name + ": " + line));
         }
     }
 
@@ -114,7 +124,10 @@ final class ApiCheck {
                         .toList();
         List<String> ids = breaks.stream().map(BreakingChange::id).toList();
         List<String> stale = accepted.stream().filter(id -> !ids.contains(id)).toList();
-        return section(BREAKS, rejected) + section(UNLISTED, unlisted) + section(STALE, stale);
+        return section(BREAKS, rejected)
+                + section(UNLISTED, unlisted)
+                + section(REFUSED, refused)
+                + section(STALE, stale);
     }
 
     private static String section(String advice, List<String> items) {

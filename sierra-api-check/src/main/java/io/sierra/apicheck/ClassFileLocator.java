@@ -3,6 +3,7 @@ package io.sierra.apicheck;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.UncheckedIOException;
+import java.lang.classfile.AttributedElement;
 import java.lang.classfile.Attributes;
 import java.lang.classfile.ClassFile;
 import java.lang.classfile.ClassModel;
@@ -20,6 +21,8 @@ import java.util.stream.Stream;
 
 /** Finds class files by binary name: first in the added directories, then on the class path. */
 final class ClassFileLocator {
+    private static final String INTERNAL = "Lio/sierra/protocol/internal/Internal;";
+
     private final Map<String, Optional<ClassModel>> classes = new HashMap<>();
 
     /** Adds the class files below a directory and returns them. */
@@ -40,10 +43,11 @@ final class ClassFileLocator {
         return classes.computeIfAbsent(name, ClassFileLocator::load);
     }
 
-    /** Returns true if the type is accessible to applications and not in an internal package. */
+    /** Returns true if the type is accessible to applications and not internal. */
     boolean isApi(ClassModel type) {
         int flags = flagsOf(type);
         if (mentionsInternalPackage(nameOf(type.thisClass()))
+                || isMarkedInternal(type)
                 || !(Modifier.isPublic(flags) || Modifier.isProtected(flags))) {
             return false;
         }
@@ -60,6 +64,12 @@ final class ClassFileLocator {
                         .flatMap(ClassModel::superclass)
                         .filter(parent -> isSubclass(nameOf(parent), ancestor))
                         .isPresent();
+    }
+
+    static boolean isMarkedInternal(AttributedElement declaration) {
+        return declaration.findAttribute(Attributes.runtimeInvisibleAnnotations()).stream()
+                .flatMap(attribute -> attribute.annotations().stream())
+                .anyMatch(annotation -> annotation.className().equalsString(INTERNAL));
     }
 
     static boolean mentionsInternalPackage(String signature) {

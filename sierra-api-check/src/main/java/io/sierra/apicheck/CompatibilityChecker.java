@@ -70,6 +70,9 @@ record CompatibilityChecker(
     }
 
     private Optional<String> problemWith(MemberSignature before, MemberSignature now) {
+        if (now.is("internal")) {
+            return Optional.of("released, so it cannot be @Internal");
+        }
         if (!now.is("public") && (before.is("public") || !now.is("protected"))) {
             return Optional.of("less visible than before");
         }

@@ -164,6 +164,7 @@ final class CompiledType {
             if (ownMembers.contains(member.erased())
                     && (member.is("public") || (member.is("protected") && isExtensible))
                     && !member.is("synthetic")
+                    && !member.is("internal")
                     && !OBJECT_METHODS.contains(member.erased())
                     && !ClassFileLocator.mentionsInternalPackage(member.generic())) {
                 lines.add(member.line());
@@ -179,7 +180,7 @@ final class CompiledType {
         }
         return isInterface(model)
                 || members.values().stream()
-                        .filter(MemberSignature::isConstructor)
+                        .filter(member -> member.isConstructor() && !member.is("internal"))
                         .anyMatch(member -> member.is("public") || member.is("protected"));
     }
 

@@ -1,6 +1,7 @@
 package io.sierra.apicheck;
 
 import java.lang.classfile.AccessFlags;
+import java.lang.classfile.AttributedElement;
 import java.lang.classfile.Attributes;
 import java.lang.classfile.ClassModel;
 import java.lang.classfile.FieldModel;
@@ -29,7 +30,7 @@ record MemberReader(ClassFileLocator classes, ClassModel owner, TypePrinter prin
                         .orElse(erased);
         String name = " " + field.fieldName().stringValue();
         return new MemberSignature(
-                modifiers(field.flags()),
+                modifiers(field, field.flags()),
                 printer.type(erased) + name,
                 printer.type(generic) + name,
                 List.of());
@@ -37,7 +38,7 @@ record MemberReader(ClassFileLocator classes, ClassModel owner, TypePrinter prin
 
     private MemberSignature method(MethodModel method) {
         String name = method.methodName().stringValue();
-        List<String> modifiers = modifiers(method.flags());
+        List<String> modifiers = modifiers(method, method.flags());
         // A constructor of an abstract class cannot be called with new, and an annotation element
         // with a default value need not be given.
         boolean isAbstract =
@@ -80,13 +81,14 @@ record MemberReader(ClassFileLocator classes, ClassModel owner, TypePrinter prin
                 .toList();
     }
 
-    private static List<String> modifiers(AccessFlags flags) {
+    private static List<String> modifiers(AttributedElement member, AccessFlags flags) {
         List<String> modifiers = new ArrayList<>();
         addIf(flags.has(AccessFlag.PUBLIC), "public", modifiers);
         addIf(flags.has(AccessFlag.PROTECTED), "protected", modifiers);
         addIf(flags.has(AccessFlag.STATIC), "static", modifiers);
         addIf(flags.has(AccessFlag.FINAL), "final", modifiers);
         addIf(flags.has(AccessFlag.SYNTHETIC), "synthetic", modifiers);
+        addIf(ClassFileLocator.isMarkedInternal(member), "internal", modifiers);
         return modifiers;
     }
 

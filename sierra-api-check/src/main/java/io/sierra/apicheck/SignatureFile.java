@@ -16,6 +16,7 @@ final class SignatureFile {
     private static final String HEADER =
             "# The public API of this module in all releases. See"
                     + " docs/internals/api-compatibility.md.\n";
+    private static final Set<String> FROZEN = Set.of("sierra-cluster.txt", "sierra-server.txt");
     private static final List<String> SECTIONS =
             List.of("is", "extends", "components", "extensible", "requires");
     private static final Comparator<String> LINE_ORDER =
@@ -39,6 +40,11 @@ final class SignatureFile {
                 add(type, List.of(line.strip()));
             }
         }
+    }
+
+    /** Returns true if the module keeps its released API, but gets no new API. */
+    boolean isFrozen() {
+        return FROZEN.contains(file.getFileName().toString());
     }
 
     Set<String> typeNames() {

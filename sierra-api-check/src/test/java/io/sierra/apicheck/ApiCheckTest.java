@@ -8,6 +8,8 @@ import java.nio.file.Path;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 final class ApiCheckTest {
     private static final String ACCEPTED =
@@ -47,6 +49,45 @@ final class ApiCheckTest {
         project.compileFile("package p.internal.deep; public class Api { public void m() {} }");
 
         assertThat(project.check()).isEmpty();
+    }
+
+    @ParameterizedTest
+    @ValueSource(
+            strings = {
+                "public void m() {}",
+                "public int f;",
+                "public A(int i) {}",
+                "public class B {}"
+            })
+    void internalAnnotation_excludesNewDeclaration_butFailsOnReleasedOne(String declaration)
+            throws IOException {
+        String annotated = "class A { A() {} @Internal " + declaration + " }";
+        release("class A { A() {} }");
+        project.compile(annotated);
+        assertThat(project.check()).isEmpty();
+
+        release(annotated.replace("@Internal", ""));
+        project.compile(annotated);
+        assertThat(project.update()).contains("break applications", "@Internal");
+    }
+
+    @Test
+    void internalAbstractMethod_stillBreaksImplementations() throws IOException {
+        release("");
+        project.compile("@Internal void m();");
+
+        assertThat(project.check()).contains("existing implementations lack");
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"sierra-cluster", "sierra-server"})
+    void update_refusesAdditionsToFrozenModule(String module, @TempDir Path root)
+            throws IOException {
+        SampleProject frozen = new SampleProject(root, module);
+        frozen.compile("");
+
+        assertThat(frozen.update()).contains("accept no new public API", "p.Api");
+        assertThat(frozen.signatures()).doesNotContain("p.Api");
     }
 
     @Test

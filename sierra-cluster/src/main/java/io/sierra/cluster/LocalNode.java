@@ -16,6 +16,7 @@ import io.sierra.cluster.writers.Writers.Surroundings;
 import io.sierra.protocol.id.KeyRule;
 import io.sierra.protocol.id.Partitioning;
 import io.sierra.protocol.id.StreamId;
+import io.sierra.protocol.internal.Internal;
 import io.sierra.protocol.reply.Failure;
 import io.sierra.storage.EventStore;
 import io.sierra.storage.WrongSettingException;
@@ -159,7 +160,8 @@ public final class LocalNode implements Node {
         return open(options, device, clock, DeadlineOptions.DEFAULT);
     }
 
-    /** Opens the store with the given options for deadlines. Not public API. */
+    /** Opens the store with the given options for deadlines. */
+    @Internal
     public static LocalNode open(
             NodeOptions options, Device device, InstantSource clock, DeadlineOptions deadlines)
             throws IOException {

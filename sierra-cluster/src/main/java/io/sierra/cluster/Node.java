@@ -5,6 +5,7 @@ import io.sierra.cluster.subscription.Subscriptions;
 import io.sierra.protocol.id.KeyRule;
 import io.sierra.protocol.id.Partitioning;
 import io.sierra.protocol.id.StreamId;
+import io.sierra.protocol.internal.Internal;
 import io.sierra.protocol.reply.Failure;
 import io.sierra.storage.age.SegmentAges;
 import io.sierra.storage.agent.AppendRequest;
@@ -184,7 +185,8 @@ public interface Node extends AutoCloseable {
         return Map.of();
     }
 
-    /** Returns the service that fires deadlines; null if there is none. Not public API. */
+    /** Returns the service that fires deadlines; null if there is none. */
+    @Internal
     default @Nullable DeadlineService deadlines() {
         return null;
     }

@@ -3,6 +3,7 @@ package io.sierra.server;
 import io.netty.channel.Channel;
 import io.netty.channel.ChannelHandler;
 import io.sierra.cluster.Node;
+import io.sierra.protocol.internal.Internal;
 import io.sierra.server.access.Access;
 import io.sierra.server.access.AccessOptions;
 import io.sierra.server.commands.Commands;
@@ -82,7 +83,8 @@ public final class SierraServer implements AutoCloseable {
         return start(node, options, access, tls, retention, SettingValues.NONE);
     }
 
-    /** Starts a server whose {@code CONFIG GET} returns {@code settings}. Not public API. */
+    /** Starts a server whose {@code CONFIG GET} returns {@code settings}. */
+    @Internal
     public static SierraServer start(
             Node node,
             FrontEndOptions options,

@@ -19,6 +19,7 @@ import com.tngtech.archunit.junit.AnalyzeClasses;
 import com.tngtech.archunit.junit.ArchTest;
 import com.tngtech.archunit.lang.ArchRule;
 import io.sierra.cluster.LocalNode;
+import io.sierra.protocol.internal.Internal;
 import io.sierra.server.commands.Commands;
 import io.sierra.server.commands.follow.ClientSubscription;
 import io.sierra.storage.concurrent.OwnedBy;
@@ -287,7 +288,8 @@ final class ArchitectureTest {
                         .toArray(String[]::new);
         DescribedPredicate<JavaClass> forbidden =
                 resideInAPackage("io.sierra..")
-                        .and(DescribedPredicate.not(resideInAnyPackage(allowed)));
+                        .and(DescribedPredicate.not(resideInAnyPackage(allowed)))
+                        .and(DescribedPredicate.not(belongToAnyOf(Internal.class)));
         return noClasses()
                 .that()
                 .resideInAPackage("io.sierra." + part + "..")

@@ -13,6 +13,7 @@ import io.sierra.protocol.command.Command.Subscribe;
 import io.sierra.protocol.command.Command.SubscribePartitions;
 import io.sierra.protocol.command.Command.SubscribeStreams;
 import io.sierra.protocol.id.Partitioning;
+import io.sierra.protocol.internal.Internal;
 import io.sierra.protocol.reply.Failure;
 import io.sierra.storage.read.EventReader;
 import io.sierra.storage.read.SharedThreads;
@@ -296,7 +297,8 @@ public final class Subscriptions implements AutoCloseable {
         return poll;
     }
 
-    /** Creates a poll of the whole store. The caller handles the timeout. Not public API. */
+    /** Creates a poll of the whole store. The caller handles the timeout. */
+    @Internal
     public PollControl open(RepeatedRead read, boolean mayWait) {
         Executor executor = task -> threadsFor(allPartitionIds).execute(task);
         return new RepeatedPoll(read, mayWait, owner, commits, executor);

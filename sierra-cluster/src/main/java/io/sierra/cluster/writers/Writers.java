@@ -15,6 +15,7 @@ import io.sierra.cluster.subscription.Connectivity;
 import io.sierra.cluster.transport.PeerTransport;
 import io.sierra.protocol.id.KeyRule;
 import io.sierra.protocol.id.StreamId;
+import io.sierra.protocol.internal.Internal;
 import io.sierra.protocol.reply.Failure;
 import io.sierra.storage.EventStore;
 import io.sierra.storage.agent.AppendRequest;
@@ -58,7 +59,8 @@ public interface Writers extends AutoCloseable {
         return start(options, store, device, context, onBatch, DeadlineOptions.DEFAULT);
     }
 
-    /** Starts the writer threads with the given options for deadlines. Not public API. */
+    /** Starts the writer threads with the given options for deadlines. */
+    @Internal
     static Writers start(
             NodeOptions options,
             EventStore store,
@@ -72,7 +74,8 @@ public interface Writers extends AutoCloseable {
                 : new ClusterWritePath(options, store, device, context, onBatch, deadlines);
     }
 
-    /** See {@link Node#deadlines}. Not public API. */
+    /** See {@link Node#deadlines}. */
+    @Internal
     default @Nullable DeadlineService deadlines() {
         return null;
     }

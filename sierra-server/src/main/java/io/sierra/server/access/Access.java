@@ -4,6 +4,7 @@ import io.sierra.cluster.Node;
 import io.sierra.cluster.subscription.EventFilter;
 import io.sierra.protocol.id.OwnStreams;
 import io.sierra.protocol.id.StreamId;
+import io.sierra.protocol.internal.Internal;
 import io.sierra.server.internal.StateBudget;
 import io.sierra.server.spec.CommandTable;
 import io.sierra.storage.Features;
@@ -77,7 +78,8 @@ public final class Access implements AutoCloseable {
         return open(node, options, table, new StateBudget(Long.MAX_VALUE));
     }
 
-    /** Also takes the budget that limits the users. Not public API. */
+    /** Also takes the budget that limits the users. */
+    @Internal
     public static Access open(
             Node node, AccessOptions options, CommandTable table, StateBudget budget)
             throws IOException {

@@ -3,6 +3,7 @@ package io.sierra.server.commands;
 import io.sierra.cluster.Node;
 import io.sierra.protocol.command.Command;
 import io.sierra.protocol.event.NewEvent;
+import io.sierra.protocol.internal.Internal;
 import io.sierra.protocol.reply.Failure;
 import io.sierra.server.access.User;
 import io.sierra.server.commands.follow.ClientChannels;
@@ -147,7 +148,8 @@ public final class Client implements RequestHandler {
         return ClientCalls.of(this);
     }
 
-    /** Returns the client's state of one kind, creating it on first use. Not public API. */
+    /** Returns the client's state of one kind, creating it on first use. */
+    @Internal
     @SuppressWarnings("EnumOrdinal") // unlike an EnumMap, an array is iterated without allocation
     public <T extends ClientState> T state(Kind kind, Class<T> type, Function<Client, T> factory) {
         ClientState state = states[kind.ordinal()];

@@ -3,6 +3,7 @@ package io.sierra.server.commands;
 import io.sierra.server.connection.KnownCommand;
 import io.sierra.server.resp.Arguments;
 import io.sierra.server.spec.CommandSpec;
+import java.lang.reflect.Constructor;
 
 /** A command's specification and implementation. {@code isWrite} is true if it appends. */
 public record CommandEntry(int index, CommandSpec spec, ServerCommand command, boolean isWrite)
@@ -12,10 +13,10 @@ public record CommandEntry(int index, CommandSpec spec, ServerCommand command, b
     /** Creates an entry by instantiating the class that {@code commands.json} names. */
     static CommandEntry of(int index, CommandSpec spec) {
         try {
-            Object command =
-                    Class.forName(PACKAGE + '.' + spec.implementation())
-                            .getDeclaredConstructor()
-                            .newInstance();
+            Constructor<?> constructor =
+                    Class.forName(PACKAGE + '.' + spec.implementation()).getDeclaredConstructor();
+            constructor.setAccessible(true); // Only released commands are public.
+            Object command = constructor.newInstance();
             boolean isWrite = spec.flags().contains("write");
             return new CommandEntry(index, spec, (ServerCommand) command, isWrite);
         } catch (ReflectiveOperationException | ClassCastException e) {

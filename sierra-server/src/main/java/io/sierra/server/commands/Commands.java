@@ -2,6 +2,7 @@ package io.sierra.server.commands;
 
 import io.sierra.protocol.id.KeyRule;
 import io.sierra.protocol.id.StreamId;
+import io.sierra.protocol.internal.Internal;
 import io.sierra.server.commands.follow.ClientSubscription;
 import io.sierra.server.config.internal.SettingValues;
 import io.sierra.server.connection.ClientConnection;
@@ -139,12 +140,14 @@ public final class Commands implements RequestHandler.Factory {
         return table;
     }
 
-    /** The settings that the server was started with. Not public API. */
+    /** The settings that the server was started with. */
+    @Internal
     public SettingValues settings() {
         return settings;
     }
 
-    /** Returns the budget for state that outlives connections. Not public API. */
+    /** Returns the budget for state that outlives connections. */
+    @Internal
     public StateBudget stateBudget() {
         return stateBudget;
     }

@@ -4,6 +4,7 @@ import io.sierra.cluster.ClusterStatus;
 import io.sierra.cluster.Node;
 import io.sierra.cluster.membership.Capability;
 import io.sierra.protocol.id.StreamId;
+import io.sierra.protocol.internal.Internal;
 import io.sierra.protocol.reply.Failure;
 import io.sierra.server.groups.Group.Member;
 import io.sierra.server.internal.StateBudget;
@@ -74,7 +75,8 @@ public final class Groups implements AutoCloseable {
         this(node, memberTimeout, new StateBudget(Long.MAX_VALUE));
     }
 
-    /** Also takes the budget that groups with members on this node use. Not public API. */
+    /** Also takes the budget that groups with members on this node use. */
+    @Internal
     public Groups(Node node, Duration memberTimeout, StateBudget budget) {
         this.budget = budget;
         this.node = node;
@@ -303,13 +305,13 @@ public final class Groups implements AutoCloseable {
 
     /**
      * Visits the first 1,000 groups by name, loading one at a time. Skips groups that are stored in
-     * an offline partition or are too large to load. Not public API.
+     * an offline partition or are too large to load.
      */
     public void forEach(Consumer<Status> visitor) throws IOException {
         forEach(node.reader(), _ -> true, visitor);
     }
 
-    /** Like {@link #forEach}, but only for groups stored on this node. Not public API. */
+    /** Like {@link #forEach}, but only for groups stored on this node. */
     public void forEachNearby(Consumer<Status> visitor) throws IOException {
         EventReader reader = node.reader().nearby();
         forEach(reader, reader::isNear, visitor);

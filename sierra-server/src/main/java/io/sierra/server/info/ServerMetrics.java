@@ -1,5 +1,6 @@
 package io.sierra.server.info;
 
+import io.sierra.protocol.internal.Internal;
 import io.sierra.server.internal.PollerRegistry;
 import io.sierra.server.internal.StateBudget;
 import io.sierra.storage.concurrent.Published;
@@ -35,7 +36,8 @@ public final class ServerMetrics {
         this(commandNames, loopCount, new StateBudget(/* memoryBytes= */ 0));
     }
 
-    /** Also takes the server's budget for state. Not public API. */
+    /** Also takes the server's budget for state. */
+    @Internal
     public ServerMetrics(List<String> commandNames, int loopCount, StateBudget stateBudget) {
         this.stateBudget = stateBudget;
         this.pollers = new PollerRegistry(stateBudget);
@@ -46,12 +48,14 @@ public final class ServerMetrics {
                         .toList();
     }
 
-    /** Returns the budget for state that outlives connections. Not public API. */
+    /** Returns the budget for state that outlives connections. */
+    @Internal
     public StateBudget stateBudget() {
         return stateBudget;
     }
 
-    /** Returns the {@code EFEED} consumers that have a name. Not public API. */
+    /** Returns the {@code EFEED} consumers that have a name. */
+    @Internal
     public PollerRegistry pollers() {
         return pollers;
     }

@@ -3,6 +3,7 @@ package io.sierra.server.resp;
 import io.netty.buffer.ByteBuf;
 import io.sierra.protocol.command.Command;
 import io.sierra.protocol.id.EventId;
+import io.sierra.protocol.internal.Internal;
 import io.sierra.protocol.reply.AppendResult.Appended;
 import io.sierra.protocol.reply.AppendedEvent;
 import io.sierra.server.resp.internal.EventFields;
@@ -109,7 +110,8 @@ public final class EventReplies {
         EventMapEncoder.of(writer.version()).write(event, writer);
     }
 
-    /** Writes an event as a map, or as an array of the selected fields. Not public API. */
+    /** Writes an event as a map, or as an array of the selected fields. */
+    @Internal
     public static void event(EventView event, EventFields fields, RespWriter writer) {
         if (fields.isMap()) {
             event(event, writer);

@@ -6,6 +6,7 @@ import io.sierra.cluster.membership.Capability;
 import io.sierra.protocol.id.PartitionKey;
 import io.sierra.protocol.id.PendingStreams;
 import io.sierra.protocol.id.StreamId;
+import io.sierra.protocol.internal.Internal;
 import io.sierra.protocol.reply.Failure;
 import io.sierra.server.connection.RefusedException;
 import io.sierra.server.internal.StateBudget;
@@ -72,7 +73,8 @@ public final class StreamGroups implements AutoCloseable {
         this(node, maxDeliveries, new StateBudget(memoryBytes));
     }
 
-    /** Creates a service whose state shares a budget with other state. Not public API. */
+    /** Creates a service whose state shares a budget with other state. */
+    @Internal
     public StreamGroups(Node node, long maxDeliveries, StateBudget budget) {
         this.node = node;
         this.maxDeliveries = maxDeliveries;

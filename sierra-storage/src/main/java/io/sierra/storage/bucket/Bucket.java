@@ -1,5 +1,6 @@
 package io.sierra.storage.bucket;
 
+import io.sierra.protocol.internal.Internal;
 import io.sierra.protocol.reply.Failure;
 import io.sierra.storage.concurrent.Counter;
 import io.sierra.storage.concurrent.Published;
@@ -234,7 +235,8 @@ public final class Bucket implements AutoCloseable {
         return backPressure;
     }
 
-    /** Returns the scheduler of this bucket's deadlines. Not public API. */
+    /** Returns the scheduler of this bucket's deadlines. */
+    @Internal
     public DeadlineScheduler deadlines() {
         return deadlines;
     }

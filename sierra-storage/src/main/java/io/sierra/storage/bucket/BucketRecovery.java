@@ -1,6 +1,7 @@
 package io.sierra.storage.bucket;
 
 import io.sierra.protocol.id.Partitioning;
+import io.sierra.protocol.internal.Internal;
 import io.sierra.storage.index.IndexOptions;
 import io.sierra.storage.index.IndexRecovery;
 import io.sierra.storage.index.OpenIndex;
@@ -93,7 +94,8 @@ public final class BucketRecovery {
                 TombstoneBudget.ofHeap(partitioning.bucketCount()));
     }
 
-    /** Also takes the budget that the store's buckets share. Not public API. */
+    /** Also takes the budget that the store's buckets share. */
+    @Internal
     public static Bucket recover(
             int bucketId,
             Partitioning partitioning,

@@ -69,14 +69,14 @@ public record UnconfirmedEntry(
         events[at + 5] = idLow;
     }
 
-    /** Flags the {@code n}th event if it is a deadline record. Not public API. */
+    /** Flags the {@code n}th event if it is a deadline record. */
     public static void flagDeadlineRecord(long[] events, int n, StreamId stream) {
         if (Deadline.isRecordStream(stream)) {
             events[n * LONGS_PER_EVENT + 3] |= DEADLINE_RECORD;
         }
     }
 
-    /** Returns true if one of the events is a deadline record. Not public API. */
+    /** Returns true if one of the events is a deadline record. */
     public boolean hasDeadlineRecord() {
         for (int at = 0; at < events.length; at += LONGS_PER_EVENT) {
             if ((events[at + 3] & DEADLINE_RECORD) != 0) {
@@ -86,7 +86,7 @@ public record UnconfirmedEntry(
         return false;
     }
 
-    /** Reports {@link StreamKey#low} of each event, even if it has expired. Not public API. */
+    /** Reports {@link StreamKey#low} of each event, even if it has expired. */
     public void forEachStreamKey(LongConsumer consumer) {
         for (int at = 0; at < events.length; at += LONGS_PER_EVENT) {
             consumer.accept(events[at + 1]);

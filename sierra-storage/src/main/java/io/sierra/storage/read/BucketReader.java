@@ -3,6 +3,7 @@ package io.sierra.storage.read;
 import io.sierra.protocol.id.EventId;
 import io.sierra.protocol.id.PartitionKey;
 import io.sierra.protocol.id.StreamId;
+import io.sierra.protocol.internal.Internal;
 import io.sierra.storage.concurrent.Published;
 import io.sierra.storage.erase.Erasures;
 import io.sierra.storage.index.BucketIndex;
@@ -71,7 +72,8 @@ public final class BucketReader {
         return times;
     }
 
-    /** Returns the cache of this bucket's recently read streams. Not public API. */
+    /** Returns the cache of this bucket's recently read streams. */
+    @Internal
     public ReadCache cache() {
         return cache;
     }

@@ -296,7 +296,7 @@ public final class FrameCursor implements EventView, AutoCloseable {
         return reader;
     }
 
-    /** Returns true if the current frame's file has been replaced since. Not public API. */
+    /** Returns true if the current frame's file has been replaced since. */
     public boolean isOutdated() {
         return Objects.requireNonNull(lease).isOutdated();
     }

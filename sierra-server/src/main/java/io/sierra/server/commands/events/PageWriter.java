@@ -1,5 +1,6 @@
 package io.sierra.server.commands.events;
 
+import io.sierra.protocol.internal.Internal;
 import io.sierra.server.resp.EventReplies;
 import io.sierra.server.resp.Frames;
 import io.sierra.server.resp.RespVersion;
@@ -32,7 +33,8 @@ public class PageWriter implements EventVisitor {
         this(events, version, maxBytes, longFromBytes, EventFields.MAP);
     }
 
-    /** Creates an empty page of events in the given form. Not public API. */
+    /** Creates an empty page of events in the given form. */
+    @Internal
     public PageWriter(
             Frames events,
             RespVersion version,

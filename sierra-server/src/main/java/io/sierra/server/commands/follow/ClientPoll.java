@@ -12,6 +12,7 @@ import io.sierra.protocol.command.Command.ReadPartitions;
 import io.sierra.protocol.command.Command.ReadStreams;
 import io.sierra.protocol.command.Command.StreamStart;
 import io.sierra.protocol.id.StreamId;
+import io.sierra.protocol.internal.Internal;
 import io.sierra.protocol.reply.Failure;
 import io.sierra.server.commands.Client;
 import io.sierra.server.commands.internal.ClientState;
@@ -140,7 +141,8 @@ public final class ClientPoll implements ClientState {
         startWithLimit(opened, reply, command.blockMillis());
     }
 
-    /** Starts a poll that waits for at most {@code limits.max_block_ms}. Not public API. */
+    /** Starts a poll that waits for at most {@code limits.max_block_ms}. */
+    @Internal
     public void startWithLimit(PollControl opened, PollReply reply, long blockMillis) {
         start(
                 opened,
