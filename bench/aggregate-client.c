@@ -1,14 +1,24 @@
 // The load generator of bench/run for loads and commands. It speaks RESP3 and PostgreSQL's extended
 // query protocol, and walks through each reply without copying it, so it costs every store the same.
 //
-//   aggregate-client resp|postgres PORT CLIENTS SECONDS VERSIONS EVENTS PAYLOAD_BYTES LOAD APPEND
+//   aggregate-client [OPTIONS] resp|postgres PORT CLIENTS SECONDS VERSIONS EVENTS PAYLOAD_BYTES LOAD APPEND
+//   aggregate-client -o -f OPEN -s STREAMS rows EVENTS     prints the events of -f for PostgreSQL's COPY
 //
 // Each client repeats one operation on random streams that no other client uses: the statement LOAD,
 // which must return EVENTS payloads, and then APPEND. Either may be empty. In a statement, $1 is the
 // stream, $2 the first version to load, $3 the last version and $4 the next version. The file VERSIONS
 // has the next version of each stream as a 32-bit integer, and is updated after each append.
 //
-// Prints the operations per second and their 99th percentile in microseconds. Any error is fatal.
+//   -o          names the streams as in order-events.h; in APPEND, $5 is a payload and $6 is metadata
+//   -s STREAMS  uses only the first streams
+//   -n COUNT    ends after this many operations instead of after SECONDS
+//   -p COUNT    sends this many unconditional appends at once, and does not update VERSIONS
+//   -f OPEN     with -p, fills each stream with EVENTS events, interleaving OPEN streams at a time
+//   -w FILE     writes the id of every eighth appended event to the file
+//   -i FILE     sets $7 to a random event id from the file
+//
+// Prints the operations per second, their 99th percentile in microseconds, and their number. Any error is fatal.
+#define _GNU_SOURCE
 #include <arpa/inet.h>
 #include <err.h>
 #include <fcntl.h>
@@ -22,11 +32,14 @@
 #include <time.h>
 #include <unistd.h>
 
-enum { PARAMETERS = 4, MAX_CLIENTS = 256, MAX_STATEMENT = 512, MAX_MICROS = 1000000 };
+#include "order-events.h"
+
+enum { MAX_PARAMETERS = 7, MAX_VALUE = 160, MAX_IN_FLIGHT = 128, ID_LENGTH = 36, ID_SAMPLE = 8 };
+enum { MAX_CLIENTS = 256, MAX_STATEMENT = 512, MAX_MICROS = 1000000 };
 enum step { LOAD, APPEND };
 
 struct client {
-  int socket, stream;
+  int socket, stream, in_flight;
   enum step step;
   double started;
   int unread_values, payloads; // of the current reply
@@ -34,12 +47,16 @@ struct client {
   char in[1 << 16];
 };
 
-static bool postgres;
+static bool postgres, orders;
+static int parameters = 4, pipeline, open_streams;
+static long begun, limit, id_count;
+static const char *ids;
+static FILE *id_output;
 static int client_count, stream_count, events, payload_bytes, *versions;
 static const char *statements[2];
 static struct client clients[MAX_CLIENTS];
 static int histogram[MAX_MICROS + 1];
-static char out[32 * MAX_STATEMENT], *end = out;
+static char out[MAX_IN_FLIGHT * 32 * MAX_STATEMENT], *end = out;
 
 static double now(void) {
   struct timespec time;
@@ -65,7 +82,7 @@ static void put_header(char type, unsigned number) {
   PUT("\r\n");
 }
 
-static void put_resp(const char *statement, char values[][16]) {
+static void put_resp(const char *statement, char values[][MAX_VALUE]) {
   int words = 1;
   for (const char *at = statement; (at = strchr(at, ' ')); at++) words++;
   put_header('*', words);
@@ -91,12 +108,12 @@ static char *begin_message(const char *type) {
 static void end_message(char *length) { memcpy(length, &(uint32_t){htonl(end - length)}, 4); }
 static const char *name_of(enum step step) { return step == LOAD ? "load" : "append"; }
 
-static void put_postgres(enum step step, char values[][16]) {
+static void put_postgres(enum step step, char values[][MAX_VALUE]) {
   char *bind = begin_message("B");
   put_string("");
   put_string(name_of(step));
-  PUT("\0\0\0\4"); // four parameters as text
-  for (int i = 0; i < PARAMETERS; i++) {
+  put32(parameters); // no format codes, so all are text
+  for (int i = 0; i < parameters; i++) {
     put32(strlen(values[i]));
     put(values[i], strlen(values[i]));
   }
@@ -183,58 +200,136 @@ static void open_client(struct client *client, int port) {
     char *parse = begin_message("P");
     put_string(name_of(step));
     put_string(statements[step]);
-    PUT("\0\4");
-    for (int i = 0; i < PARAMETERS; i++) put32(i == 0 ? 25 : 23); // the types text and integer
+    put((char[]){0, parameters}, 2);
+    for (int i = 0; i < parameters; i++) put32(i == 0 || i > 3 ? 25 : 23); // the types text and integer
     end_message(parse);
   }
   PUT("S\0\0\0\4");
   call(client);
 }
 
-static void send_step(struct client *client, enum step step) {
-  char values[PARAMETERS][16] = {"order-"};
-  int next = versions[client->stream];
-  decimal(values[0] + strlen(values[0]), client->stream);
+static void set_values(char values[][MAX_VALUE], enum step step, int stream, int next) {
+  if (orders) expand(values[0], ORDER_STREAM, stream);
+  else decimal(stpcpy(values[0], "order-"), stream);
   decimal(values[1], next - events);
   decimal(values[2], next - 1);
   decimal(values[3], next);
+  *values[4] = *values[5] = *values[6] = 0;
+  if (orders && step == APPEND) {
+    expand(values[4], ORDER_PAYLOADS[random() % 2], random());
+    if (strstr(statements[APPEND], "$6")) expand(values[5], ORDER_METADATA, random());
+  }
+  if (ids) *(char *)mempcpy(values[6], ids + random() % id_count * (ID_LENGTH + 1), ID_LENGTH) = 0;
+}
+
+// Returns the version (quot) and the stream (rem) of an event of -f.
+static ldiv_t place_of(long event) {
+  long first = event / events / open_streams * open_streams, left = stream_count - first;
+  ldiv_t place = ldiv(event - first * events, left < open_streams ? left : open_streams);
+  place.rem += first;
+  return place;
+}
+
+static void print_rows(void) {
+  char values[MAX_PARAMETERS][MAX_VALUE];
+  statements[APPEND] = "$5 $6";
+  for (long event = 0; event < (long)stream_count * events; event++) {
+    ldiv_t place = place_of(event);
+    set_values(values, APPEND, place.rem, place.quot);
+    printf("%s\t%s\t%s\t%s\n", values[0], values[3], values[4], values[5]);
+  }
+}
+
+static void put_step(struct client *client, enum step step) {
+  char values[MAX_PARAMETERS][MAX_VALUE];
+  set_values(values, step, client->stream, pipeline ? events : versions[client->stream]);
   if (postgres) put_postgres(step, values);
   else put_resp(statements[step], values);
   client->step = step;
-  flush(client);
 }
 
-static void begin_operation(struct client *client, double time) {
-  client->stream = random() % (stream_count / client_count) * client_count + (client - clients);
+// Returns false if all operations of -n or -f have begun.
+static bool begin_operation(struct client *client, double time) {
+  int count = pipeline ? pipeline : 1;
+  if (limit && count > limit - begun) count = limit - begun;
+  if (count == 0) return false;
+  for (int i = 0; i < count; i++, begun++) {
+    if (open_streams) client->stream = place_of(begun).rem;
+    else client->stream = random() % (stream_count / client_count) * client_count + (client - clients);
+    put_step(client, *statements[LOAD] ? LOAD : APPEND);
+  }
   client->started = time;
-  send_step(client, *statements[LOAD] ? LOAD : APPEND);
+  flush(client);
+  client->unread_values = client->in_flight = count;
+  return true;
+}
+
+static void write_ids(struct client *client) {
+  static const char key[] = "event_id\r\n";
+  static long seen;
+  char *at = client->in, *stop = at + client->length;
+  while ((at = memmem(at, stop - at, key, strlen(key)))) {
+    at += strlen(key);
+    at += *at == '$' ? strlen("$36\r\n") : 1;
+    if (seen++ % ID_SAMPLE == 0) fprintf(id_output, "%.*s\n", ID_LENGTH, at);
+  }
 }
 
 // Handles a complete reply, and returns true if it ends the operation.
 static bool end_step(struct client *client) {
   if (client->step == APPEND) {
-    versions[client->stream]++;
+    if (!pipeline) versions[client->stream]++;
+    if (id_output) write_ids(client);
     return true;
   }
   if (client->payloads != events) errx(1, "loaded %d events, not %d", client->payloads, events);
-  if (*statements[APPEND]) send_step(client, APPEND);
-  return !*statements[APPEND];
+  if (!*statements[APPEND]) return true;
+  put_step(client, APPEND);
+  flush(client);
+  return false;
 }
 
-static void map_versions(const char *path) {
+static void *map(const char *path, size_t element_size, long *elements) {
   int file = open(path, O_RDWR);
   off_t size = lseek(file, 0, SEEK_END);
-  versions = mmap(NULL, size, PROT_READ | PROT_WRITE, MAP_SHARED | MAP_POPULATE, file, 0);
-  if (versions == MAP_FAILED) err(1, "%s", path);
-  stream_count = size / sizeof *versions;
+  void *start = mmap(NULL, size, PROT_READ | PROT_WRITE, MAP_SHARED | MAP_POPULATE, file, 0);
+  if (start == MAP_FAILED) err(1, "%s", path);
+  *elements = size / element_size;
+  return start;
+}
+
+static void parse_options(int count, char **arguments) {
+  for (int option; (option = getopt(count, arguments, "+os:n:p:f:w:i:")) != -1;) {
+    if (option == 'o') orders = true;
+    else if (option == 's') stream_count = atoi(optarg);
+    else if (option == 'n') limit = atol(optarg);
+    else if (option == 'p') pipeline = atoi(optarg);
+    else if (option == 'f') open_streams = atoi(optarg);
+    else if (option == 'i') ids = map(optarg, ID_LENGTH + 1, &id_count);
+    else if (option != 'w') exit(2);
+    else if (!(id_output = fopen(optarg, "w"))) err(1, "%s", optarg);
+  }
+  if (orders) parameters = MAX_PARAMETERS;
+  if (pipeline < 0 || pipeline > MAX_IN_FLIGHT) errx(2, "-p must be at most %d", MAX_IN_FLIGHT);
 }
 
 int main(int count, char **arguments) {
+  parse_options(count, arguments);
+  count -= optind - 1;
+  arguments += optind - 1;
+  if (count == 3 && open_streams > 0 && strcmp(arguments[1], "rows") == 0) {
+    events = atoi(arguments[2]);
+    print_rows();
+    return 0;
+  }
   if (count != 10) errx(2, "expected the 9 arguments that aggregate-client.c describes");
   postgres = strcmp(arguments[1], "postgres") == 0;
   client_count = atoi(arguments[3]);
-  map_versions(arguments[5]);
+  long streams;
+  versions = map(arguments[5], sizeof *versions, &streams);
+  if (stream_count == 0 || stream_count > streams) stream_count = streams;
   events = atoi(arguments[6]);
+  if (open_streams) limit = (long)stream_count * events;
   payload_bytes = atoi(arguments[7]);
   statements[LOAD] = arguments[8];
   statements[APPEND] = arguments[9];
@@ -248,9 +343,10 @@ int main(int count, char **arguments) {
   }
   srandom(getpid());
   double started = now(), deadline = started + atof(arguments[4]);
-  for (int i = 0; i < client_count; i++) begin_operation(clients + i, now());
+  int active = 0;
+  for (int i = 0; i < client_count; i++) active += begin_operation(clients + i, now());
   long operations = 0;
-  for (int active = client_count; active > 0;) {
+  while (active > 0) {
     struct epoll_event ready[MAX_CLIENTS];
     int ready_count = epoll_wait(poller, ready, MAX_CLIENTS, 60000);
     if (ready_count == 0) errx(1, "no reply for a minute");
@@ -258,14 +354,13 @@ int main(int count, char **arguments) {
       struct client *client = ready[i].data.ptr;
       if (!receive(client) || !end_step(client)) continue;
       double time = now(), micros = (time - client->started) * 1e6;
-      histogram[micros < MAX_MICROS ? (int)micros : MAX_MICROS]++;
-      operations++;
-      if (time < deadline) begin_operation(client, time);
-      else active--;
+      histogram[micros < MAX_MICROS ? (int)micros : MAX_MICROS] += client->in_flight;
+      operations += client->in_flight;
+      if ((!limit && time >= deadline) || !begin_operation(client, time)) active--;
     }
   }
   double rate = operations / (now() - started);
   int p99 = 0;
   for (long seen = histogram[0]; seen < operations * 0.99; seen += histogram[++p99]) {}
-  printf("%.1f %d\n", rate, p99);
+  printf("%.1f %d %ld\n", rate, p99, operations);
 }

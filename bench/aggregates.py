@@ -54,7 +54,7 @@ class Aggregates:
         server = (self.store.protocol, self.store.port)
         streams = (self.versions, self.events, len(EVENT_PAYLOAD))
         output = run("aggregate-client", *server, clients, self.seconds, *streams, load, append)
-        return Result(*map(float, output.split()))
+        return Result(*map(float, output.split()[:2]))
 
 
 class Build(Aggregates):

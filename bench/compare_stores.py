@@ -5,43 +5,23 @@ bench/install-peers."""
 import argparse
 import os
 import platform
-import statistics
+import signal
 import subprocess
 import sys
 import tempfile
 import time
-from collections import defaultdict
 from collections.abc import Callable, Mapping, Sequence
 from contextlib import ExitStack
 from pathlib import Path
-from typing import TypeVar
 
+import large_stores
 from aggregates import Aggregates, Build
 from stores import ROOT, STREAMS, Nats, PostgreSql, Redis, RespStore, Sierra, Store, UmaDb, extract, run
-
-S = TypeVar("S", bound=Store | Aggregates)
-
-# Measures a store once, and returns the figure of each row.
-Workload = Callable[[S], Mapping[str, float]]
+from turns import S, Workload, compare, settle
 
 EVENTS_PER_STREAM = 20
 MIN_OPERATIONS = 1_600
 CALIBRATION_RUNS = 2
-
-
-def wait_until_idle() -> None:
-    """Waits up to a minute for background work to end, so that it does not slow the next store."""
-
-    def busy_ticks() -> int:
-        user, nice, system = Path("/proc/stat").read_text().split()[1:4]
-        return int(user) + int(nice) + int(system)
-
-    for _ in range(60):
-        before = busy_ticks()
-        time.sleep(1)
-        if busy_ticks() - before < os.sysconf("SC_CLK_TCK") / 4:
-            return
-    print("warning: the machine is busy, so the figures are unreliable", file=sys.stderr)
 
 
 def counted(row: str, operations: Callable[[S, int], float], seconds: float) -> Workload[S]:
@@ -56,37 +36,6 @@ def counted(row: str, operations: Callable[[S, int], float], seconds: float) -> 
         return {row: operations(store, counts[store])}
 
     return workload
-
-
-def settle(seconds: float, options: argparse.Namespace) -> None:
-    if options.wait:
-        time.sleep(seconds)
-        wait_until_idle()
-
-
-def compare(title: str, stores: Sequence[S], workloads: Sequence[Workload[S]], options: argparse.Namespace) -> None:
-    """Measures the stores in alternating rounds, after one round of warm-up, and prints a table of medians."""
-    figures: dict[str, dict[S, list[float]]] = defaultdict(lambda: defaultdict(list))
-    for number in range(options.rounds + 1):
-        for store in stores:
-            for workload in workloads:
-                for row, figure in workload(store).items():
-                    print(f"{title}, round {number}, {store.name}, {row}: {figure:,.0f}", file=sys.stderr)
-                    if number > 0:
-                        figures[row][store].append(figure)
-            settle(store.background_delay_seconds, options)
-
-    print(f"\n| {title} | {' | '.join(store.name for store in stores)} |")
-    print("|---|" + "---:|" * len(stores))
-    for row, of_store in figures.items():
-        print(f"| {row} | {' | '.join(summarize(of_store[store]) for store in stores)} |")
-    sys.stdout.flush()
-
-
-def summarize(rates: list[float]) -> str:
-    """Formats the median to three digits, and half the range as a percentage of the median."""
-    median = statistics.median(rates)
-    return f"{float(f'{median:.3g}'):,.0f} ±{(max(rates) - min(rates)) / 2 / median:.0%}"
 
 
 def appends(seconds: float) -> list[Workload[Store]]:
@@ -197,7 +146,7 @@ PEER_SECTIONS = {
     "cluster": measure_cluster,
 }
 BASELINE_SECTIONS = {"flood": measure_flood, "million": measure_million}
-SECTIONS = PEER_SECTIONS | BASELINE_SECTIONS
+SECTIONS = PEER_SECTIONS | BASELINE_SECTIONS | large_stores.SECTIONS
 
 
 def prepare(peers: Path, sections: Sequence[str]) -> None:
@@ -215,6 +164,12 @@ def describe_machine(work: Path) -> str:
     return f"{cpu}, {os.cpu_count()} cores, Linux {platform.release()}, {disk}"
 
 
+def temporary_directory(parent: Path, cleanup: ExitStack) -> Path:
+    directory = Path(cleanup.enter_context(tempfile.TemporaryDirectory(prefix="bench.", dir=parent.resolve())))
+    directory.chmod(0o755)  # PostgreSQL may run as another user
+    return directory
+
+
 def absolute(path: str) -> Path:
     return Path(path).absolute()
 
@@ -225,19 +180,22 @@ def main() -> None:
     )
     add = parser.add_argument
     add("--only", nargs="+", choices=SECTIONS, metavar="SECTION", help=f"any of {', '.join(SECTIONS)}")
+    add("--large", dest="only", action="store_const", const=list(large_stores.SECTIONS), help="the sections below")
     add("--launcher", type=absolute, default=ROOT / "bin/sierradb", help="the build to measure")
-    add("--baseline", type=absolute, help="the launcher of an earlier build, for the sections flood and million")
+    add("--baseline", type=absolute, help="the launcher of an earlier build to compare with")
     add("--rounds", type=int, default=5, help="measurements of each figure")
     add("--seconds", type=float, default=3, help="length of one measurement")
     add("--dir", type=Path, default=ROOT / "target", help="a directory on the disk to measure")
     add("--peers", type=Path, default=ROOT / "target/peers", help="where to install the stores")
     add("--port", type=int, default=19100, help="first of 50 loopback ports")
     add("--no-wait", dest="wait", action="store_false", help="do not wait for background work")
+    large_stores.add_options(parser)
     options = parser.parse_args()
-    if options.rounds < 1 or options.seconds <= 0:
-        parser.error("--rounds and --seconds must be positive")
+    for name in ("rounds", "seconds", "memory", "orders", "open_orders", "appends", "warm_up"):
+        if getattr(options, name) <= 0:
+            parser.error(f"--{name.replace('_', '-')} must be positive")
 
-    sections = options.only or list(SECTIONS if options.baseline else PEER_SECTIONS)
+    sections = options.only or list(PEER_SECTIONS | BASELINE_SECTIONS if options.baseline else PEER_SECTIONS)
     if not options.baseline and BASELINE_SECTIONS.keys() & sections:
         parser.error(f"the sections {' and '.join(BASELINE_SECTIONS)} need --baseline")
 
@@ -245,15 +203,16 @@ def main() -> None:
     started = time.monotonic()
     options.dir.mkdir(parents=True, exist_ok=True)
     print(describe_machine(options.dir))
-    for section in sections:
-        with tempfile.TemporaryDirectory(prefix="bench.", dir=options.dir.resolve()) as name, ExitStack() as cleanup:
-            work = Path(name)
-            work.chmod(0o755)  # PostgreSQL may run as another user
-            SECTIONS[section](work, cleanup, options)
+    with ExitStack() as whole_run:
+        options.data = (options.data or temporary_directory(options.dir, whole_run)).resolve()
+        for section in sections:
+            with ExitStack() as cleanup:
+                SECTIONS[section](temporary_directory(options.dir, cleanup), cleanup, options)
     print(f"\n{(time.monotonic() - started) / 60:.0f} minutes")
 
 
 if __name__ == "__main__":
+    signal.signal(signal.SIGTERM, signal.default_int_handler)  # stops the servers, too
     try:
         main()
     except (OSError, RuntimeError, subprocess.SubprocessError) as error:

@@ -5,9 +5,11 @@ import re
 import socket
 import subprocess
 import time
-from collections.abc import Callable, Iterator
+from collections.abc import Callable, Iterator, Sequence
 from contextlib import ExitStack, contextmanager
 from pathlib import Path
+
+from control_group import ControlGroup
 
 ROOT = Path(__file__).resolve().parent.parent
 STREAMS = 10_000
@@ -16,11 +18,11 @@ EVENT_PAYLOAD = "0" * 135  # of the streams that fill() creates
 HOST = "127.0.0.1"
 
 
-def run(*command: object, stdin: str = "", user: str | None = None) -> str:
+def run(*command: object, stdin: str = "", user: str | None = None, timeout: float | None = 900) -> str:
     """Runs a command and returns its output. Raises RuntimeError if the command fails."""
     words = [str(word) for word in command]
     done = subprocess.run(
-        words, input=stdin, user=user, capture_output=True, text=True, timeout=900, check=False
+        words, input=stdin, user=user, capture_output=True, text=True, timeout=timeout, check=False
     )
     if done.returncode != 0:
         raise RuntimeError(f"{' '.join(words)} failed:\n{done.stdout}{done.stderr}")
@@ -57,11 +59,12 @@ class Store:
     # How long after the last append the store may still start background work.
     background_delay_seconds = 0
 
-    def __init__(self, directory: Path, port: int, cleanup: ExitStack) -> None:
+    def __init__(self, directory: Path, port: int, cleanup: ExitStack, group: ControlGroup | None = None) -> None:
         self.directory = directory
         self.port = port
         self.cleanup = cleanup
-        directory.mkdir()
+        self.group = group
+        directory.mkdir(parents=True, exist_ok=True)
 
     def launch(self, port: int, *command: object, user: str | None = None) -> None:
         """Starts a server that will listen on a port, which must be free."""
@@ -69,10 +72,17 @@ class Store:
             probe.setsockopt(socket.SOL_SOCKET, socket.SO_REUSEADDR, 1)
             probe.bind((HOST, port))
         with (self.directory / f"{port}.log").open("w") as log:
-            words = [str(word) for word in command]
-            server = subprocess.Popen(words, cwd=self.directory, stdout=log, stderr=log, user=user)
+            # The shell waits until it is in the control group.
+            words = ["sh", "-c", 'read -r _; exec "$@"', "sh", *map(str, command)]
+            server = subprocess.Popen(
+                words, cwd=self.directory, stdin=subprocess.PIPE, stdout=log, stderr=log, user=user
+            )
         self.cleanup.callback(server.wait)
         self.cleanup.callback(server.terminate)
+        if self.group:
+            self.group.add(server.pid)
+        if server.stdin:
+            server.stdin.close()
 
     def append(self, clients: int, in_flight: int, count: int) -> float:
         """Appends events to random streams, and returns the rate."""
@@ -133,14 +143,25 @@ class Sierra(RespStore):
     load_statement = "ESCAN $1 $2 +"
     append_statement = "EAPPEND $1 ItemAdded EXPECTED_VERSION $3 PAYLOAD " + EVENT_PAYLOAD
 
-    def __init__(self, directory: Path, port: int, cleanup: ExitStack, launcher: Path, nodes: int = 1) -> None:
-        super().__init__(directory, port, cleanup.enter_context(ExitStack()))
+    def __init__(
+        self,
+        directory: Path,
+        port: int,
+        cleanup: ExitStack,
+        launcher: Path,
+        nodes: int = 1,
+        group: ControlGroup | None = None,
+        environment: Sequence[str] = (),
+    ) -> None:
+        super().__init__(directory, port, cleanup.enter_context(ExitStack()), group)
+        self.environment = environment
         self.name = "SierraDB " + extract(r"(\d+\.\d+\.\d+)", run(launcher, "--version"))
         self.launcher = launcher
         self.nodes = nodes
         self.data = directory / "node0"
         self.start()
-        retry(lambda: self.append(1, 1, 1_000))
+        if not group:  # a store in a control group has a warm-up of its own
+            retry(lambda: self.append(1, 1, 1_000))
 
     def start(self) -> None:
         peers = [f"{HOST}:{self.port + 5 + index}" for index in range(self.nodes)]
@@ -149,7 +170,7 @@ class Sierra(RespStore):
             if self.nodes > 1:
                 flags += f" --node-index {index} --node-count {self.nodes}"
                 flags += f" --cluster-address {peers[index]} --peers {','.join(peers)}"
-            self.launch(self.port + index, self.launcher, *flags.split())
+            self.launch(self.port + index, "env", *self.environment, self.launcher, *flags.split())
         retry(lambda: self.call("ESVER a-0"))
 
     @contextmanager
@@ -165,8 +186,8 @@ class Redis(RespStore):
     # Redis refuses an id that is not above the last one, which has the effect of an expected version.
     append_statement = "XADD $1 $4-1 name ItemAdded payload " + EVENT_PAYLOAD
 
-    def __init__(self, directory: Path, port: int, cleanup: ExitStack) -> None:
-        super().__init__(directory, port, cleanup)
+    def __init__(self, directory: Path, port: int, cleanup: ExitStack, group: ControlGroup | None = None) -> None:
+        super().__init__(directory, port, cleanup, group)
         self.name = "Redis " + extract(r"v=(\S+)", run("redis-server", "--version"))
         # Rewriting the append-only file would only slow Redis down here.
         flags = "--appendonly yes --appendfsync always --auto-aof-rewrite-percentage 0".split()
@@ -192,17 +213,21 @@ class PostgreSql(AggregateStore):
         f"INSERT INTO events (stream, version, name, payload) VALUES ($1, $4, 'ItemAdded', '{EVENT_PAYLOAD}')"
     )
 
-    def __init__(self, directory: Path, port: int, cleanup: ExitStack) -> None:
-        super().__init__(directory, port, cleanup)
+    def __init__(
+        self, directory: Path, port: int, cleanup: ExitStack, group: ControlGroup | None = None, settings: str = ""
+    ) -> None:
+        super().__init__(directory, port, cleanup, group)
         self.name = "PostgreSQL " + extract(r"(\d+\.\d+)", run("postgres", "--version"))
         self.address = f"postgresql://bench@{HOST}:{port}/postgres"
         user = "nobody" if os.geteuid() == 0 else None  # PostgreSQL does not run as root
         directory.chmod(0o777)
-        run("initdb", "--username=bench", "--no-locale", directory / "data", user=user)
+        is_new = not (directory / "data").exists()
+        if is_new:
+            run("initdb", "--username=bench", "--no-locale", directory / "data", user=user)
         flags = f"-D data -h {HOST} -p {port} -c unix_socket_directories="
-        flags += "".join(f" -c {setting}" for setting in self.SETTINGS.split())
+        flags += "".join(f" -c {setting}" for setting in f"{self.SETTINGS} {settings}".split())
         self.launch(port, "postgres", *flags.split(), user=user)
-        retry(lambda: self.execute(self.SCHEMA))
+        retry(lambda: self.execute(self.SCHEMA if is_new else ""))
 
     def append(self, clients: int, in_flight: int, count: int) -> float:
         script = f"INSERT INTO appended VALUES (:stream, DEFAULT, 'UserCreated', '{PAYLOAD}');\n"
