@@ -268,3 +268,27 @@ tests:
             exp_annotations:
               summary: "Consumer group mails cannot read 1 of its partitions"
               description: "Events in these partitions are not delivered. ESUBS GROUPS lists the partitions. Check the logs of the nodes that the members use."
+
+  - name: deadlines are overdue and a feed consumer lags
+    interval: 1m
+    input_series:
+      - {series: 'sierradb_deadlines_overdue_seconds{job="sierradb", instance="a"}', values: "0+60x20"}
+      - {series: 'sierradb_poller_lag_events{job="sierradb", instance="a", name="slow"}', values: "20000x20"}
+      - {series: 'sierradb_poller_lag_events{job="sierradb", instance="a", name="moved"}', values: "20000x20"}
+      - {series: 'sierradb_poller_lag_events{job="sierradb", instance="b", name="moved"}', values: "0x20"}
+    alert_rule_test:
+      - {eval_time: 4m, alertname: SierraDBDeadlinesOverdue}
+      - eval_time: 10m
+        alertname: SierraDBDeadlinesOverdue
+        exp_alerts:
+          - exp_labels: {severity: warning, job: sierradb, instance: a}
+            exp_annotations:
+              summary: "A deadline on a is overdue by 10m 0s"
+              description: "Check deadlines.enabled, the free disk space and sierradb_deadlines_clock_lag_seconds."
+      - eval_time: 16m
+        alertname: SierraDBFeedConsumerBehind
+        exp_alerts:
+          - exp_labels: {severity: warning, job: sierradb, name: slow}
+            exp_annotations:
+              summary: "EFEED consumer slow lags by 20000 events"
+              description: "The consumer is too slow or has stopped polling. ESUBS shows its idle time."

@@ -269,6 +269,26 @@ groups:
           summary: "Consumer group {{ $labels.group }} cannot read {{ $value }} of its partitions"
           description: "Events in these partitions are not delivered. ESUBS GROUPS lists the partitions. Check the logs of the nodes that the members use."
 
+      - alert: SierraDBFeedConsumerBehind
+        # A consumer that moves to another node leaves a stale series behind, so the smallest lag counts.
+        expr: >-
+          min by (job, group, name) (sierradb_poller_lag_events) > 10000
+          unless min by (job, group, name) (sierradb_poller_lag_events)
+          < on (job) group_left () max by (job) (increase(sierradb_events_total[5m]))
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "EFEED consumer {{ $labels.name }} lags by {{ $value }} events"
+          description: "The consumer is too slow or has stopped polling. ESUBS shows its idle time."
+
+      - alert: SierraDBDeadlinesOverdue
+        expr: sierradb_deadlines_overdue_seconds > 60
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "A deadline on {{ $labels.instance }} is overdue by {{ $value | humanizeDuration }}"
+          description: "Check deadlines.enabled, the free disk space and sierradb_deadlines_clock_lag_seconds."
+
       - alert: SierraDBCertificateEnds
         expr: sierradb_tls_certificate_end_timestamp_seconds - time() < 14 * 86400
         labels: {severity: warning}
