@@ -58,6 +58,7 @@ if maven_version=$(mvn -v 2>/dev/null) && printf '%s\n' "$maven_version" | awk '
 fi
 
 set -euf
+unset CDPATH
 [ "${MVNW_VERBOSE-}" != debug ] || set -x
 
 # OS specific support.

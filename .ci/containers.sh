@@ -24,6 +24,7 @@
 #   ip netns add sierra && nsenter --net=/run/netns/sierra ip link set lo up
 #   nsenter --net=/run/netns/sierra docker run …
 set -eu
+unset CDPATH
 
 [ $# = 1 ] || { echo "usage: $0 DIRECTORY" >&2; exit 2; }
 mkdir -p "$1/bin"

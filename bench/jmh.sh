@@ -6,6 +6,7 @@
 #   bench/jmh.sh -l                   their names
 #   bench/jmh.sh RequestDecoder -prof gc -rf text -rff result.txt
 set -eu
+unset CDPATH
 
 root=$(cd "$(dirname "$0")/.." && pwd -P)
 . "$root/bin/find-jdk.sh"

@@ -3,6 +3,7 @@
 
 # A failed run inside $(…) ends the script, too.
 shopt -s inherit_errexit
+unset CDPATH
 
 root=$(cd "$(dirname "${BASH_SOURCE[0]}")/.." && pwd -P)
 sierradb=${SIERRADB:-$root/bin/sierradb}

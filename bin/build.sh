@@ -14,7 +14,7 @@ build() {
     {
       {
         (
-          cd "$project"
+          CDPATH='' cd "$project"
           steps=org.slf4j.simpleLogger.log.org.apache.maven.cli
           MAVEN_OPTS="-D$steps.event=info -D$steps.transfer=info ${MAVEN_OPTS:-}"
           export MAVEN_OPTS

@@ -29,7 +29,7 @@ jdk_on_path() {
       *) java=$(dirname "$java")/$target ;;
     esac
   done
-  (cd "$(dirname "$java")/.." 2>/dev/null && pwd -P)
+  (CDPATH='' cd "$(dirname "$java")/.." 2>/dev/null && pwd -P)
 }
 
 # Sets cached_jdk to the path of the JDK that bin/install-jdk installs; empty if the user has no cache directory.
@@ -45,6 +45,7 @@ find_installed_jdk() {
   for candidate in "${JAVA_HOME:-}" "$(jdk_on_path)" \
     /usr/lib/jvm/* /opt/java/* /Library/Java/JavaVirtualMachines/*/Contents/Home \
     /opt/homebrew/opt/openjdk*/libexec/openjdk.jdk/Contents/Home /usr/local/opt/openjdk*/libexec/openjdk.jdk/Contents/Home \
+    "${HOME:-}"/Library/Java/JavaVirtualMachines/*/Contents/Home \
     "${HOME:-}"/.jdks/* "${HOME:-}"/.jdks/*/lib/jvm "${HOME:-}"/.jdks/*/Contents/Home \
     "${SDKMAN_DIR:-${HOME:-}/.sdkman}"/candidates/java/* "$cached_jdk"; do
     if [ -n "$candidate" ] && is_new_enough "$candidate" "$1"; then

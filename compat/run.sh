@@ -11,6 +11,7 @@
 # Also: BENCH_DIR, SIERRADB (the launcher), SIERRA_PORT (the proxy takes the next one), REDIS_PORT. Needs redis-cli,
 # Python 3 and Go; fetches the tests.
 set -euo pipefail
+unset CDPATH
 
 . "$(dirname "$0")/../bench/lib.sh"
 compat=$root/compat

@@ -42,7 +42,7 @@ central_await() { # states
 
 # Uploads a Maven repository. Central checks the namespace, the signatures, the checksums and the POMs.
 central_validate() { # repository, path of the bundle to create
-  (cd "$1" && find . -type f ! -name 'maven-metadata*' -printf '%P\0' \
+  (CDPATH='' cd "$1" && find . -type f ! -name 'maven-metadata*' -printf '%P\0' \
     | xargs -0 "$JAVA_HOME/bin/jar" --create --no-manifest --file "$2") || return 1
   central_deployment=$(central_request POST "upload?name=$(basename "$2" .zip)&publishingType=USER_MANAGED" \
     --form "bundle=@\"$2\"") || return 1

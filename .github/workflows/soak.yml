@@ -20,7 +20,8 @@ jobs:
           persist-credentials: false
       - uses: actions/setup-java@v5
         with: {distribution: temurin, java-version: 25, cache: maven}
-      - run: bin/soak --for 5h
+      - name: Run bin/soak as root, which the disk and network faults need
+        run: sudo --preserve-env --set-home env -u XDG_CONFIG_HOME "PATH=$PATH" bin/soak --for 5h --fail-on-skip
 
   coverage:
     runs-on: ubuntu-24.04

@@ -5,6 +5,7 @@
 #
 #   docs/examples/run-all.sh [work directory] [port]
 set -eu
+unset CDPATH
 examples=$(cd "$(dirname "$0")" && pwd)
 root=$(cd "$examples/../.." && pwd)
 work=${1:-$(mktemp -d)}

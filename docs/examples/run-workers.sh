@@ -7,6 +7,7 @@
 #
 # SIERRADB is the launcher, if it is not bin/sierradb. PATIENCE is the longest wait for a step, in seconds.
 set -eu
+unset CDPATH
 examples=$(cd "$(dirname "$0")" && pwd)
 root=$(cd "$examples/../.." && pwd)
 work=${1:-$(mktemp -d)}

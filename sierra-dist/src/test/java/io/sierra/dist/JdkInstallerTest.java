@@ -275,6 +275,16 @@ class JdkInstallerTest {
         assertStarted(sierradb());
     }
 
+    @Test
+    void withoutCurl_usesBusyBoxWget() throws Exception {
+        assumeTrue(find("busybox").isPresent(), "needs BusyBox");
+        Files.deleteIfExists(path.resolve("curl"));
+        Files.deleteIfExists(path.resolve("wget"));
+        Files.createSymbolicLink(path.resolve("wget"), find("busybox").orElseThrow());
+
+        assertStarted(sierradb());
+    }
+
     private static void assertStarted(Result result) {
         assertThat(result.exitCode()).as(result.err()).isZero();
         assertThat(result.out()).isEqualTo("java 99\n");

@@ -73,6 +73,9 @@ final class CrashTestMain implements Callable<Integer> {
     @Option(names = "--keep", description = "Keep data and logs even if all scenarios pass.")
     boolean keep;
 
+    @Option(names = "--fail-on-skip", description = "Exit with 1 if a scenario is skipped.")
+    boolean failsOnSkip;
+
     private CrashTestMain() {}
 
     public static void main(String[] arguments) {
@@ -99,7 +102,11 @@ final class CrashTestMain implements Callable<Integer> {
         if (!keep && results.stream().noneMatch(ScenarioRunner.Result::isFailure)) {
             DirectoryTreeUtils.delete(work);
         }
-        return results.stream().anyMatch(ScenarioRunner.Result::isFailure) ? 1 : 0;
+        boolean hasSkipped =
+                results.stream()
+                        .anyMatch(result -> result.outcome() == ScenarioRunner.Outcome.SKIPPED);
+        boolean hasFailed = results.stream().anyMatch(ScenarioRunner.Result::isFailure);
+        return hasFailed || (failsOnSkip && hasSkipped) ? 1 : 0;
     }
 
     private List<Scenario> chosen() {

@@ -86,6 +86,15 @@ final class LauncherScriptTest {
     }
 
     @Test
+    void exportedCdpath_isIgnored() throws Exception {
+        build();
+        ProcessBuilder builder = launcher().command("/bin/sh", "my project/bin/sierradb");
+        builder.environment().put("CDPATH", ".:/usr");
+
+        assertThat(start(builder).out).contains("io.sierra.server.cli.Main");
+    }
+
+    @Test
     void heapAndCdsFlags_precedeUserFlags() throws Exception {
         build();
         Files.writeString(archive(), "classes");
