@@ -94,7 +94,12 @@ final class PolicyDryRun {
         if (policy == null || !policy.keep().hasCount()) {
             return;
         }
-        long kept = policy.keep() == Rule.Keep.EVENTS ? policy.count() : 0;
+        long kept = 0;
+        if (policy.keep() == Rule.Keep.EVENTS) {
+            long needed =
+                    NeededSnapshots.firstVersion(node, policy, StreamIdWithPartitionKey.of(stream));
+            kept = Math.max(policy.count(), stream.lastVersion() + 1 - needed);
+        }
         if (stream.events() > kept
                 && PolicyScope.includes(
                         node, changed, policy, StreamIdWithPartitionKey.of(stream))) {

@@ -137,10 +137,21 @@ final class TimeRetention {
             dueMillis.put(task, nowMillis + CHECK_MILLIS);
         } else if (task.rule.isPrefix()
                 ? expirePrefix(rules, task, end)
-                : trimEach(rules, task, end, keyed(streamsOf(task).next(/* count= */ 1)))) {
+                : trimNamed(rules, task, end)) {
             dueMillis.put(task, nowMillis + INTERVAL_MILLIS);
         }
         return false;
+    }
+
+    /** Trims the named stream first, because its remaining events decide which snapshots stay. */
+    private boolean trimNamed(PolicySet rules, PolicyPartition task, long end)
+            throws IOException, RetentionException {
+        for (StreamIdWithPartitionKey stream : keyed(streamsOf(task).next(/* count= */ 1))) {
+            if (!trimEach(rules, task, end, List.of(stream))) {
+                return false;
+            }
+        }
+        return true;
     }
 
     private void pauseOrStop() throws RetentionException {

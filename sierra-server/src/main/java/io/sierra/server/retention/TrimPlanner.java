@@ -10,7 +10,10 @@ import java.io.IOException;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
-/** Builds single-stream tombstones that spare what consumer groups need. Not thread-safe. */
+/**
+ * Builds single-stream tombstones that spare {@link NeededSnapshots} and the events that consumer
+ * groups need. Not thread-safe.
+ */
 final class TrimPlanner {
     private final Node node;
     private final StreamGroups workers;
@@ -69,6 +72,7 @@ final class TrimPlanner {
         }
         long needed =
                 Math.min(firstVersionNeededByGroups(rule, stream), firstParkedVersion(stream));
+        needed = Math.min(needed, NeededSnapshots.firstVersion(node, rule, stream));
         return needed >= version ? tombstone : regardlessOfGroups(rule, stream, needed, minEvents);
     }
 

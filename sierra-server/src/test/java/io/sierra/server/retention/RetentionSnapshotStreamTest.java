@@ -85,6 +85,38 @@ class RetentionSnapshotStreamTest extends AbstractSingleNodeTest {
         await("the snapshots are counted", () -> calls.expiredCount(1) == 8);
     }
 
+    @Test
+    void timePolicy_keepsNewestSnapshot_untilTheStreamIsEmpty() throws Exception {
+        calls.ok("ERETAIN {b} DAYS 1");
+        calls.append("{b}", 2);
+        calls.append("{b}~", 3);
+        calls.endDay("{b}", clock, server.node());
+        calls.append("{b}", 1);
+        calls.endDay("{b}", clock, server.node());
+
+        calls.awaitFirst("{b}~", 2);
+        assertThat(calls.first("{b}")).isEqualTo(2);
+
+        RetentionTestClient.passDays(2, clock, server.node());
+        calls.awaitFirst("{b}~", -1);
+    }
+
+    @Test
+    void countPolicy_keepsNewestUsableSnapshotOfEachKind() throws Exception {
+        String snapshot =
+                "EAPPEND {b}~ Snapshot METADATA {\"stream_version\":%d,\"event_version\":%d}";
+        calls.append("{b}", 3);
+        calls.ok("ETRIM {b} KEEP 1");
+        calls.ok(snapshot.formatted(0, 1));
+        calls.repeat(9, snapshot.formatted(1, 2));
+        calls.repeat(9, snapshot.formatted(2, 3));
+
+        assertThat(calls.ok("ERETAIN {b} EVENTS 1 DRYRUN").get("events").number()).isEqualTo(9);
+        calls.ok("ERETAIN {b} EVENTS 1");
+
+        calls.awaitFirst("{b}~", 9);
+    }
+
     private void setEventPolicies() {
         calls.ok("ERETAIN a EVENTS 1");
         calls.ok("ERETAIN {b} EVENTS 1");
