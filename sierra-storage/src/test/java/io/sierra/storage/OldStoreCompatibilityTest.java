@@ -113,7 +113,7 @@ final class OldStoreCompatibilityTest {
     }
 
     @ParameterizedTest
-    @ValueSource(strings = {"e30364e", "11e02d9", "7fcc902"})
+    @ValueSource(strings = {"e30364e", "11e02d9", "7fcc902", "44fe331c"})
     void oldStore_opensWithAllEventsAndAcceptsAppends(String commit) throws IOException {
         Device disk = unpack(commit, "store/");
         List<OldEvent> old = events(commit);
