@@ -1,5 +1,7 @@
 package io.sierra.client;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
+
 import io.sierra.client.internal.aggregate.EventCursor;
 import io.sierra.client.internal.connection.RetryingDispatcher;
 import io.sierra.client.internal.history.Checkpoint;
@@ -285,7 +287,12 @@ public final class EventQuery<E> implements Iterable<Recorded<E>> {
 
     /** Returns true for a deadline record, whose event name an application may also use. */
     private boolean isHidden(StoredEvent event) {
-        return !range.isStream() && event.stream().startsWith(Deadline.PREFIX);
+        return !range.isStream()
+                && event.stream().startsWith(Deadline.PREFIX)
+                && (event.name().equals(StoredEvent.ERASED_NAME)
+                        || (event.name().matches("Deadline(Set|Cancelled)")
+                                && new String(event.metadata(), UTF_8)
+                                        .matches("\\{\"stream_version\":\\d+}")));
     }
 
     private static @Nullable String skipped(RespReader in) throws IOException {

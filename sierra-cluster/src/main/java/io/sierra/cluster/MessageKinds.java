@@ -34,6 +34,8 @@ public final class MessageKinds {
 
     public static final byte HEARTBEAT = 57;
 
+    // 58 is ProtocolAgreement.MESSAGE_KIND, which is not public API.
+
     /** Partition metadata, sent by leaders to nodes without a replica. */
     public static final byte METADATA = 60;
 

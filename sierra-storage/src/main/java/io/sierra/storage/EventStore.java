@@ -646,12 +646,15 @@ public final class EventStore implements AutoCloseable {
 
     private StreamTrimOperation trimOf(StreamId streamId) throws IOException {
         PartitionKey key = partitionKeyOf(streamId);
-        if (StreamTrimOperation.isReserved(streamId, key)) {
+        int partitionId = partitioning.partitionOf(key);
+        requireOnline(partitionId);
+        StreamTrimOperation trim = new StreamTrimOperation(streamId, key, /* id= */ null);
+        if (StreamTrimOperation.isReserved(streamId, key)
+                || trim.holdsDeadlines(reader, reader.watermark(partitionId))) {
             throw new IllegalArgumentException(
                     "stream " + streamId + " is reserved for the server");
         }
-        requireOnline(partitioning.partitionOf(key));
-        return new StreamTrimOperation(streamId, key, /* id= */ null);
+        return trim;
     }
 
     /** Stores a tombstone, and returns the number of events that it covers. */

@@ -320,4 +320,19 @@ final class RestoreOfOlderBackupTest {
                     .matches(StoredEvent::isErased);
         }
     }
+
+    @Test
+    void restore_appliesDeletionsToAnOrdinaryStreamWithTheDeadlinePrefix() throws IOException {
+        String stream = "$deadline-tax";
+        store.append(stream);
+        store.append(stream);
+        BackupManifest older = backUp();
+        store.trim(stream, 1);
+        store.erase(stream, 1);
+
+        restore(older);
+
+        assertThat(applied).contains(stream + ": erasure of versions 1 to 1");
+        assertThat(restoredVersions(stream)).containsExactly(1L);
+    }
 }

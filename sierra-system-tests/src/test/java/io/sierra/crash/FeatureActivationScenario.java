@@ -26,6 +26,9 @@ final class FeatureActivationScenario implements AutoCloseable {
     /** Release 0.2.0, which trims, but its tombstones record no time. */
     private static final String WITHOUT_TRIM_TIMES = "6e0bf516";
 
+    /** Release 0.4.0, which has deadlines but stores no agreement on the protocol version. */
+    private static final String WITHOUT_AGREEMENT = "44fe331c";
+
     /** Enough streams for each node to lead some of them. */
     private static final int STREAMS = 24;
 
@@ -150,12 +153,40 @@ final class FeatureActivationScenario implements AutoCloseable {
         requireText(awaitSuccess(first, "ETRIM", stream(0), "KEEP", 1), "first_version");
         requireFeature("expired", true);
         deleteThroughBothReleases(first, last);
+        setDeadlinesAfterUpgrade(first, last);
         ClusterNode upgraded = cluster.nodes().get(1);
         stop(upgraded);
         upgraded.use(release);
         upgraded.launch();
         require(!upgraded.server().awaitReady(), "the old program opens a store that has trimmed");
         run.log("%s: takes part until the first trim", WITHOUT_PROPOSALS);
+    }
+
+    /** A node that is down counts as upgraded only if it has confirmed the upgrade. */
+    private void setDeadlinesAfterUpgrade(ClusterNode current, ClusterNode old)
+            throws IOException, InterruptedException {
+        restartWhileDown(current, old);
+        requireText(call(current, "ELATER", "+1h", stream(0), "Due"), "until node " + old.index());
+
+        old.use(ReleaseBuilder.build(run.home(), WITHOUT_AGREEMENT));
+        startAll();
+        for (int i = 0; i < STREAMS; i++) {
+            requireText(
+                    awaitSuccess(i % 2 == 0 ? current : old, "ELATER", "+1h", stream(i), "Due"),
+                    "due");
+        }
+        restartWhileDown(current, old);
+        requireText(awaitSuccess(current, "ELATER", "+1h", stream(0), "Due"), "due");
+        run.log("%s: sets deadlines together with this version", WITHOUT_AGREEMENT);
+    }
+
+    private void restartWhileDown(ClusterNode node, ClusterNode down)
+            throws IOException, InterruptedException {
+        stop(down);
+        node.terminate();
+        node.launch();
+        node.awaitReady();
+        awaitCurrentView(node);
     }
 
     /** Each release reads the tombstones and policies of the other, whichever node leads. */

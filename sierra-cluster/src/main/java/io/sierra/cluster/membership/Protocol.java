@@ -20,6 +20,7 @@ import java.util.Set;
  *         remote lookup of the start of a stream generation
  *       7 remote lookup of a stream's latest trimmed time and of unconfirmed clock jumps;
  *         deadlines
+ *       8 a stored agreement on the version; ordinary streams with the prefix of deadlines
  * </pre>
  *
  * <p>A message or replicated record newer than version 1 must wait until {@link
@@ -82,7 +83,7 @@ public record Protocol(int newest, int oldest) {
     static final int WITH_DEADLINES = 7;
 
     /** The range that this release supports. */
-    public static final Protocol OWN = new Protocol(7, 1);
+    public static final Protocol OWN = new Protocol(8, 1);
 
     /** Assumed for nodes that report no range, which predate version 2. */
     static final Protocol FIRST = new Protocol(1, 1);

@@ -37,7 +37,7 @@ final class EventIdAssigner {
         List<NewEvent> stamped =
                 events.stream()
                         .map(event ->
-                                hasClientId && Deadline.isRecordStream(event.streamId())
+                                hasClientId && Deadline.isRecord(event, key)
                                         ? event
                                         : stamp(event, key, nowMillis))
                         .toList();

@@ -34,6 +34,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Set;
 import java.util.SortedSet;
 import java.util.TreeSet;
 import java.util.UUID;
@@ -97,6 +98,8 @@ final class ClusterManager {
     private final Components components;
     private final Membership membership;
     private final FeatureAgreement features;
+    private final ProtocolAgreement protocols;
+    private final long startedAtNanos = System.nanoTime();
     private final long startedAtMillis = System.currentTimeMillis();
     private final ScheduledExecutorService thread =
             Executors.newSingleThreadScheduledExecutor(
@@ -180,6 +183,7 @@ final class ClusterManager {
                         resize,
                         wanted,
                         isEmpty);
+        this.protocols = new ProtocolAgreement(device);
         // Use half the append timeout, so that the error can name the unresponsive node.
         this.features =
                 new FeatureAgreement(
@@ -231,6 +235,24 @@ final class ClusterManager {
     /** See {@link FeatureAgreement#refusalOf}. */
     @Nullable Failure refusalOf(String feature, int partitionId) {
         return features.refusalOf(feature, partitionId);
+    }
+
+    /** Like {@link #refusalOf}, for a deadline. After startup, an append waits for handshakes. */
+    @Nullable Failure refusalOfDeadline(int partitionId) {
+        ProtocolAgreement.Refusal refusal = protocols.deadlineRefusal();
+        if (refusal == null) {
+            return null;
+        }
+        boolean isStarting =
+                nodes.clusterId() == null
+                        || System.nanoTime() - startedAtNanos < options.patience().toNanos();
+        return refusal.isUnconfirmed() && isStarting
+                ? new Failure.NoLeader(partitionId)
+                : new Failure.InvalidArgument(refusal.message());
+    }
+
+    void onProtocolAgreement(byte[] message) {
+        execute(() -> protocols.onMessage(message));
     }
 
     List<ClusterStatus.Conflict> conflicts() {
@@ -533,6 +555,7 @@ final class ClusterManager {
         adoptLatestSize();
         allVoters = allVoters();
         features.look(allVoters);
+        agreeOnProtocol();
         components.lags.set(options.nodeIndex(), ownLag());
         updateFullNodes();
         nodes = snapshotNodes();
@@ -549,6 +572,37 @@ final class ClusterManager {
                 targets = next;
                 replicas.setTargets(next);
             }
+        }
+    }
+
+    private void agreeOnProtocol() {
+        UUID clusterId = membership.identity().clusterId();
+        if (clusterId == null) {
+            return;
+        }
+        Map<Integer, Release> live =
+                new HashMap<>(Map.of(options.nodeIndex(), announced.release()));
+        for (int node : membership.known()) {
+            Hello hello = membership.helloOf(node);
+            if (hello != null && membership.isUp(node) && membership.isMember(node)) {
+                live.put(node, hello.release());
+            }
+        }
+        Set<Integer> required = new TreeSet<>(allVoters);
+        // Until the voters or the size are known, every configured node may be a voter.
+        int count = membership.size().nodeCount();
+        IntStream.range(
+                        0,
+                        count == 0 && allVoters.isEmpty() ? membership.wanted().nodeCount() : count)
+                .forEach(required::add);
+        protocols.update(clusterId, live, required);
+        if (ticks < metadataUntil || ticks % TICKS_PER_METADATA == 0) {
+            live.forEach((node, release) -> {
+                if (node != options.nodeIndex()
+                        && release.protocol() >= ProtocolAgreement.FIRST_PROTOCOL) {
+                    var _ = transport.send(node, protocols.message());
+                }
+            });
         }
     }
 

@@ -67,6 +67,9 @@ final class ClusterWritePath implements Writers, PeerTransport.Listener {
     /** Maximum number of large partitions that this node copies to new replicas concurrently. */
     private static final int PARTITIONS_MOVED_AT_ONCE = 2;
 
+    /** Leaders of this version take every event of a {@code $deadline-} stream for a record. */
+    private static final int PROTOCOL_WITH_RESERVED_PREFIX = 7;
+
     private final ClusterOptions options;
     private final EventStore store;
     private final Partitioning partitioning;
@@ -253,6 +256,10 @@ final class ClusterWritePath implements Writers, PeerTransport.Listener {
 
     /** See {@link AppendGate}. */
     private @Nullable Failure refusalOf(AppendRequest request, int partitionId, int leader) {
+        Failure ofDeadlines = refusalOfDeadlineStreams(request, partitionId, leader);
+        if (ofDeadlines != null) {
+            return ofDeadlines;
+        }
         Capability needed = neededBy(request);
         if (needed != null) {
             String refusal = remote.releases().refusalOf(needed, leader);
@@ -264,12 +271,38 @@ final class ClusterWritePath implements Writers, PeerTransport.Listener {
         return feature == null ? null : manager.refusalOf(feature, partitionId);
     }
 
+    private @Nullable Failure refusalOfDeadlineStreams(
+            AppendRequest request, int partitionId, int leader) {
+        List<NewEvent> events = request.events();
+        Failure refusal = null;
+        for (int i = 0; i < events.size() && refusal == null; i++) {
+            NewEvent event = events.get(i);
+            if (Deadline.isRecord(event, request.partitionKey())) {
+                refusal = manager.refusalOfDeadline(partitionId);
+            } else if (Deadline.isRecordStream(event.streamId())
+                    && reservesDeadlinePrefix(leader)) {
+                refusal =
+                        new Failure.InvalidArgument(
+                                "stream %s cannot be written until node %d is upgraded"
+                                        .formatted(event.streamId(), leader));
+            }
+        }
+        return refusal;
+    }
+
+    private boolean reservesDeadlinePrefix(int node) {
+        return manager.nodes().members().stream()
+                .anyMatch(member ->
+                        member.index() == node
+                                && member.protocol() == PROTOCOL_WITH_RESERVED_PREFIX);
+    }
+
     /** Returns the newest capability that the leader needs for an append; null if none. */
     private static @Nullable Capability neededBy(AppendRequest request) {
         List<NewEvent> events = request.events();
         Capability needed = request.checks().isEmpty() ? null : Capability.CHECKS;
         for (int i = 0; i < events.size(); i++) {
-            if (Deadline.isRecordStream(events.get(i).streamId())) {
+            if (Deadline.isRecord(events.get(i), request.partitionKey())) {
                 return Capability.DEADLINES;
             }
             if (OrderedTime.is(events.get(i).timestampMillis())) {
@@ -343,6 +376,7 @@ final class ClusterWritePath implements Writers, PeerTransport.Listener {
                 clocks.onHeartbeat(node, message);
                 lags.onHeartbeat(node, message);
             }
+            case ProtocolAgreement.MESSAGE_KIND -> manager.onProtocolAgreement(message);
             case MessageKinds.FIND_END, MessageKinds.END ->
                     readIndex.onMessage(node, ByteBuffer.wrap(message));
             case MessageKinds.PAUSE,
@@ -376,13 +410,10 @@ final class ClusterWritePath implements Writers, PeerTransport.Listener {
     public @Nullable Failure offer(AppendRequest request) {
         MembershipSnapshot nodes = manager.nodes();
         Capability needed = neededBy(request);
-        // A deadline outlasts the request, so a node that is down counts with its last release.
-        boolean isDeadline = needed == Capability.DEADLINES;
-        if (needed != null && (isDeadline || nodes.protocol() < Protocol.OWN.newest())) {
+        if (needed != null && nodes.protocol() < Protocol.OWN.newest()) {
             // Check every node, so that the result does not depend on which node leads.
             for (ClusterStatus.Member node : nodes.members()) {
-                boolean counts = isDeadline ? node.protocol() != 0 : node.takesPart();
-                if (counts && !node.release().has(needed)) {
+                if (node.takesPart() && !node.release().has(needed)) {
                     return new Failure.InvalidArgument(
                             node.release().refusalOf(needed, node.index()));
                 }

@@ -209,7 +209,9 @@ public final class ClientAccess {
         User limits = limits();
         if (limits != null) {
             for (NewEvent event : write.events()) {
-                if (!limits.mayAppendTo(Deadline.streamOf(event.streamId()))) {
+                StreamId stream = event.streamId();
+                if (!limits.mayAppendTo(
+                        Deadline.isCreatedHere(event) ? Deadline.streamOf(stream) : stream)) {
                     return NO_STREAM_PERMISSION;
                 }
             }
@@ -232,7 +234,7 @@ public final class ClientAccess {
             if (problem != null) {
                 return "INVALIDARG " + problem;
             }
-            if (Deadline.isRecordStream(event.streamId()) && !Deadline.isCreatedHere(event)) {
+            if (Deadline.isRecord(event, write.partitionKey()) && !Deadline.isCreatedHere(event)) {
                 return "INVALIDARG stream %s is a system stream: use ELATER"
                         .formatted(event.streamId());
             }

@@ -11,6 +11,7 @@ import io.sierra.storage.deadline.internal.PendingDeadline;
 import io.sierra.storage.erase.Erasure;
 import io.sierra.storage.read.ExpiryOrders;
 import io.sierra.storage.read.ListedStream;
+import io.sierra.storage.read.internal.DeadlineStreamContents;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.Comparator;
@@ -20,12 +21,13 @@ import java.util.Map;
 import java.util.PriorityQueue;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
+import java.util.stream.Stream;
 
 /**
  * Removes the records of finished deadlines from the partitions that this node leads, once a day. A
  * tombstone per stream would be larger than the record that it removes, so each partition gets one
  * prefix tombstone. It exempts the oldest pending deadlines, and ends before all other pending
- * ones. It also exempts ordinary streams of earlier releases that have the prefix. Not thread-safe.
+ * ones. It also exempts ordinary streams that have the prefix. Not thread-safe.
  */
 final class DeadlineRecordCleaner {
     /** Times in task intervals: until the first pass or a retry, and between two passes. */
@@ -115,7 +117,13 @@ final class DeadlineRecordCleaner {
             Plan plan = entry.getValue();
             long end = Math.min(plan.end, ends[id]);
             if (plan.first < end) {
-                List<String> except = plan.exempt.stream().map(Kept::name).sorted().toList();
+                // The prefix is itself a valid stream id, which the pass does not visit.
+                List<String> except =
+                        Stream.concat(
+                                        Stream.of(Deadline.PREFIX),
+                                        plan.exempt.stream().map(Kept::name))
+                                .sorted()
+                                .toList();
                 NewEvent tombstone =
                         ExpiryOrders.prefix(id, Deadline.PREFIX, except, plan.first, end);
                 if (BlockingAppend.to(node, new Command.Append(Erasure.keyOf(id), tombstone))
@@ -129,7 +137,7 @@ final class DeadlineRecordCleaner {
     private void add(ListedStream records, long watermark, Plan plan, long nowMillis)
             throws IOException {
         long[] first = {Long.MAX_VALUE};
-        boolean[] isOrdinary = {false};
+        DeadlineStreamContents[] contents = {DeadlineStreamContents.NOTHING};
         var _ =
                 node.reader()
                         .scanStream(
@@ -141,11 +149,16 @@ final class DeadlineRecordCleaner {
                                 watermark,
                                 event -> {
                                     first[0] = event.partitionSequence();
-                                    isOrdinary[0] = !PendingDeadline.isRecord(event);
+                                    contents[0] = DeadlineStreamContents.of(event);
                                     return false;
                                 });
         String name = records.streamId().toString();
-        if (isOrdinary[0]) {
+        if (contents[0] == DeadlineStreamContents.NOTHING) {
+            contents[0] =
+                    DeadlineStreamContents.of(
+                            node.reader(), records.streamId(), records.partitionKey(), watermark);
+        }
+        if (contents[0] == DeadlineStreamContents.ORDINARY_EVENTS) {
             plan.exempt(new Kept(name, first[0], first[0]));
             return;
         }

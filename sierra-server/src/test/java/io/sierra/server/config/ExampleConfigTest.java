@@ -48,4 +48,36 @@ final class ExampleConfigTest {
         host.configFile = EXAMPLE;
         assertThat(host.load()).isEqualTo(new SettingsLoader.Loaded(defaults, List.of()));
     }
+
+    @Test
+    void downgradeTable_listsEachSettingUnderTheReleaseThatAddedIt() throws Exception {
+        List<String> released =
+                Files.readAllLines(Path.of("src/test/resources/released-settings.txt"));
+        List<String> page = Files.readAllLines(Path.of("../docs/operate/upgrade.md"));
+        List<String> rows = page.subList(page.indexOf("| Downgrade below | Remove |"), page.size());
+        String current =
+                Files.readAllLines(Path.of("../CHANGELOG.md")).stream()
+                        .filter(line -> line.startsWith("## "))
+                        .findFirst()
+                        .orElseThrow()
+                        .split(" ", -1)[1];
+
+        for (String key : ConfigOptions.ALL.keySet()) {
+            String release =
+                    released.stream()
+                            .filter(line -> line.endsWith(" " + key))
+                            .map(line -> line.split(" ", -1)[0])
+                            .findFirst()
+                            .orElse(current);
+            if (!release.equals("01e81964")) {
+                assertThat(rows)
+                        .withFailMessage(
+                                "add %s to the row %s of the downgrade table in upgrade.md",
+                                key, release)
+                        .anyMatch(row ->
+                                row.startsWith("| " + release + " |")
+                                        && row.contains("`" + key + "`"));
+            }
+        }
+    }
 }

@@ -387,11 +387,54 @@ class DeadlineTest {
         for (String command :
                 List.of(
                         "EAPPEND $deadline-order DeadlineCancelled",
-                        "XADD $deadline-order * a b",
+                        "EAPPEND $deadline-order Noted",
                         "ETRIM $deadline-order ALL",
                         "EERASE $deadline-order - +")) {
-            assertThat(call(command)).as(command).startsWith("-").contains("system stream");
+            assertThat(call(command + " PARTITION_KEY " + keyOf("order")))
+                    .as(command)
+                    .startsWith("-")
+                    .contains("system stream");
         }
+        place("{o}", "+1m");
+        assertThat(call("XADD $deadline-{o} * a b")).contains("system stream");
+        assertThat(call("EAPPEND $deadline-{p} DeadlineSet METADATA {\"stream_version\":0}"))
+                .contains("system stream");
+    }
+
+    @ParameterizedTest
+    @CsvSource({
+        "$deadline-tax, DeadlineCancelled",
+        "$deadline-{t}, DeadlineSet",
+        "$deadline-, Set"
+    })
+    void ordinaryStreamWithThePrefix_isWrittenDeliveredErasedAndTrimmed(String id, String name) {
+        String append = "EAPPEND " + id + " " + name;
+        assertThat(call(append + " EVENT_ID " + ID)).contains(ID);
+        assertThat(call(append + " METADATA other EVENT_ID " + ID)).startsWith("-IDCONFLICT");
+        assertThat(call("EFEED")).contains(ID);
+        assertThat(call("EPREAD PARTITIONS 0 1 0 0")).contains(ID);
+
+        assertThat(call("EERASE " + id + " - +")).contains("first_version");
+        call(append);
+        assertThat(names(id)).containsExactly("$erased", name);
+        assertThat(call("ETRIM " + id + " ALL")).contains("first_version");
+        call(append);
+        assertThat(names(id)).containsExactly(name);
+    }
+
+    @Test
+    void deadline_isNotStoredInAnOrdinaryStream() {
+        call("EAPPEND {o} Placed");
+        call("MULTI");
+        call("ELATER +1m {o} Expired");
+        call("EAPPEND $deadline-{o} Noted");
+        assertThat(call("EXEC")).contains("system stream");
+
+        call("EAPPEND $deadline-{o} Noted");
+        assertThat(call("ELATER +1m {o} Expired")).contains("ordinary stream $deadline-{o}");
+
+        call("ETRIM $deadline-{o} ALL");
+        assertThat(call("ELATER +1m {o} Expired")).contains("due");
     }
 
     @ParameterizedTest

@@ -221,4 +221,17 @@ class DeadlineRecordCleanerTest extends AbstractSingleNodeTest {
                 .orElseThrow()
                 .group();
     }
+
+    @Test
+    void ordinaryStream_stays_ifItsFirstEventIsErasedOrItsIdIsThePrefix() throws Exception {
+        place("{a}first");
+        String key = calls.ok("EAPPEND {a}first Paid").get("partition_key").text();
+        calls.ok("EAPPEND $deadline- Noted PARTITION_KEY " + key);
+        calls.repeat(2, "EAPPEND $deadline-{a} DeadlineSet");
+        calls.ok("EERASE $deadline-{a} 0 0");
+
+        clean(0);
+
+        assertThat(recordStreams()).containsExactly("$deadline-", "$deadline-{a}");
+    }
 }

@@ -16,6 +16,7 @@ import io.sierra.storage.read.EraseOrder;
 import io.sierra.storage.read.EventReader;
 import io.sierra.storage.read.ExpiryOrders;
 import io.sierra.storage.read.internal.CheckpointStreamNaming;
+import io.sierra.storage.read.internal.DeadlineStreamContents;
 import io.sierra.storage.read.internal.StreamTrimOperation;
 import java.io.IOException;
 import java.util.ArrayList;
@@ -93,9 +94,8 @@ final class TombstoneReplayer {
     /** Adds a tombstone. Each partition's tombstones must be added oldest first. */
     void add(Tombstone tombstone) {
         Erasure erasure = tombstone.erasure;
-        if (Deadline.isRecordStream(erasure.streamId())
-                || (erasure.expiry() instanceof Expiry.Prefix(String prefix, _)
-                        && prefix.equals(Deadline.PREFIX))) {
+        if (erasure.expiry() instanceof Expiry.Prefix(String prefix, _)
+                && prefix.equals(Deadline.PREFIX)) {
             return; // a deadline that finished later may be pending in the restored store
         }
         switch (erasure.expiry()) {
@@ -142,6 +142,7 @@ final class TombstoneReplayer {
                         .withSegmentSizeBytes(meta.segmentSizeBytes());
         try (EventStore store = EventStore.open(device, options)) {
             long[] ends = store.reader().watermarks(meta.partitioning());
+            dropDeadlineTombstones(store);
             trims.keySet()
                     .removeIf(stream ->
                             isOffline(store, stream.partitionId(), stream.id() + ": trim"));
@@ -168,6 +169,25 @@ final class TombstoneReplayer {
             awaitReplies();
         }
         return stored;
+    }
+
+    /** Keeps deadline records, because a deadline that finished later may be pending here. */
+    private void dropDeadlineTombstones(EventStore store) throws IOException {
+        EventReader reader = store.reader();
+        Set<RestoredStream> streams = new HashSet<>(trims.keySet());
+        erasures.forEach(tombstone -> streams.add(tombstone.stream()));
+        Set<RestoredStream> kept = new HashSet<>();
+        for (RestoredStream stream : streams) {
+            int id = stream.partitionId();
+            if (store.failureOf(id) == null
+                    && DeadlineStreamContents.of(
+                                    reader, stream.id(), stream.key(), reader.watermark(id))
+                            != DeadlineStreamContents.ORDINARY_EVENTS) {
+                kept.add(stream);
+            }
+        }
+        trims.keySet().removeAll(kept);
+        erasures.removeIf(tombstone -> kept.contains(tombstone.stream()));
     }
 
     /**

@@ -161,7 +161,8 @@ final class AppendDeduplicator {
                 && event.streamId().equals(first.streamId())
                 && Arrays.equals(event.name(), first.name())
                 && (Arrays.equals(event.metadata(), first.metadata())
-                        || Deadline.isRecordStream(event.streamId()))
+                        || (Deadline.isRecordStream(event.streamId())
+                                && Deadline.isStoredRecord(first.name(), first.metadata())))
                 && Arrays.equals(event.payload(), first.payload());
     }
 
@@ -213,7 +214,7 @@ final class AppendDeduplicator {
         }
         byte[] metadata = new byte[stored.metadataLengthBytes()];
         stored.copyMetadata(metadata, 0);
-        return metadata;
+        return Deadline.isStoredRecord(event.name(), metadata) ? metadata : event.metadata();
     }
 
     private static AppendedEvent storedEvent(FrameReader frame) {

@@ -24,8 +24,10 @@ import io.sierra.storage.index.BucketIndex;
 import io.sierra.storage.index.FoundEvent;
 import io.sierra.storage.io.MappedPages;
 import io.sierra.storage.read.BucketReader;
+import io.sierra.storage.read.EventView;
 import io.sierra.storage.read.FrameCursor;
 import io.sierra.storage.read.StreamKey;
+import io.sierra.storage.read.internal.DeadlineStreamContents;
 import io.sierra.storage.segment.FrameReader;
 import java.io.IOException;
 import java.util.ArrayList;
@@ -33,6 +35,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.function.BiFunction;
+import java.util.function.Function;
 import java.util.function.IntToLongFunction;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -126,7 +129,10 @@ final class DeadlineWriter {
                     fireIfDue(partitionId, check.streamId(), leader);
                 }
             }
-            return hasSystemEvent && events.stream().anyMatch(DeadlineWriter::isNewRecord)
+            return hasSystemEvent
+                            && events.stream()
+                                    .map(NewEvent::streamId)
+                                    .anyMatch(Deadline::isRecordStream)
                     ? stageRecords(append, partitionId, leader)
                     : log.apply(append, leader);
         } catch (ArchiveFrameFetcher.FetchPendingException _) {
@@ -144,20 +150,50 @@ final class DeadlineWriter {
         }
     }
 
-    private static boolean isNewRecord(NewEvent event) {
-        return Deadline.isRecordStream(event.streamId()) && event.metadata().length == 0;
+    /** Rejects an append that would mix records and ordinary events in one stream. */
+    private void requireUnmixed(NewTransaction append, int partitionId) throws IOException {
+        Map<StreamId, Boolean> kinds = new HashMap<>();
+        for (NewEvent event : append.events()) {
+            StreamId id = event.streamId();
+            if (Deadline.isRecordStream(id)) {
+                boolean isRecord = Deadline.isRecord(event, append.partitionKey());
+                Boolean earlier = kinds.put(id, isRecord);
+                if (earlier == null
+                        ? holdsOtherKind(partitionId, id, isRecord)
+                        : earlier != isRecord) {
+                    throw new RejectedException(
+                            new Failure.InvalidArgument(
+                                    isRecord
+                                            ? "stream %s cannot have a deadline while the ordinary stream %s has events"
+                                                    .formatted(Deadline.streamOf(id), id)
+                                            : "stream %s is a system stream: use ELATER"
+                                                    .formatted(id)));
+                }
+            }
+        }
+    }
+
+    private boolean holdsOtherKind(int partitionId, StreamId id, boolean isRecord)
+            throws IOException {
+        if (isRecord) {
+            return readLast(partitionId, id, DeadlineStreamContents::of)
+                    == DeadlineStreamContents.ORDINARY_EVENTS;
+        }
+        LastRecord last = lastRecord(partitionId, Deadline.streamOf(id));
+        return last != null && !last.isRemoved;
     }
 
     /** Stages a transaction, binding its records to the versions that their streams then have. */
     private AppendResult stageRecords(NewTransaction append, int partitionId, Leader leader)
             throws IOException {
+        requireUnmixed(append, partitionId);
         PartitionKey key = append.partitionKey();
         Map<StreamId, Integer> added = new HashMap<>();
         append.events().forEach(event -> added.merge(event.streamId(), 1, Integer::sum));
         List<NewEvent> events = new ArrayList<>(append.events());
         Failure rejection = null;
         for (int i = 0; i < events.size(); i++) {
-            if (isNewRecord(events.get(i))) {
+            if (Deadline.isRecord(events.get(i), key) && events.get(i).metadata().length == 0) {
                 StreamId stream = Deadline.streamOf(events.get(i).streamId());
                 StreamHead head = headOf(partitionId, stream, key);
                 int count = added.getOrDefault(stream, 0);
@@ -187,7 +223,7 @@ final class DeadlineWriter {
         // The result of a retry has an earlier sequence, and its records may have been replaced.
         if (result instanceof Appended appended && appended.firstPartitionSequence() >= end) {
             for (int i = 0; i < events.size(); i++) {
-                if (Deadline.isRecordStream(events.get(i).streamId())) {
+                if (Deadline.isRecord(events.get(i), key)) {
                     onStaged(events.get(i), appended, i);
                 }
             }
@@ -385,22 +421,33 @@ final class DeadlineWriter {
         if (staged != null) {
             return staged;
         }
-        StreamId records = Deadline.recordStreamOf(stream);
+        return readLast(
+                partitionId,
+                Deadline.recordStreamOf(stream),
+                event ->
+                        DeadlineStreamContents.of(event) == DeadlineStreamContents.ORDINARY_EVENTS
+                                ? null
+                                : new LastRecord(
+                                        partitionId,
+                                        event.partitionSequence(),
+                                        PendingDeadline.of(event),
+                                        event.isErased()));
+    }
+
+    /** Converts the last committed event of a stream; returns null if no event is left. */
+    private <T> @Nullable T readLast(
+            int partitionId, StreamId records, Function<EventView, @Nullable T> converter)
+            throws IOException {
         StreamKey key = StreamKey.of(records, partitionId);
         return MappedPages.read(() -> {
             FoundEvent found = new FoundEvent();
             long version = reader.lastVersionUpTo(key, Long.MAX_VALUE, found);
             try (FrameCursor cursor = reader.cursorOfWriter()) {
                 if (version < 0
-                        || reader.moveToLast(cursor, records, key, version, found) != version
-                        || !PendingDeadline.isRecord(cursor)) {
+                        || reader.moveToLast(cursor, records, key, version, found) != version) {
                     return null;
                 }
-                return new LastRecord(
-                        partitionId,
-                        cursor.partitionSequence(),
-                        PendingDeadline.of(cursor),
-                        cursor.isErased());
+                return cursor.isExpired() ? null : converter.apply(cursor);
             }
         });
     }

@@ -4,6 +4,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.sierra.protocol.event.NewEvent;
 import io.sierra.protocol.id.EventId;
+import io.sierra.protocol.id.PartitionKey;
 import io.sierra.protocol.id.StreamId;
 import io.sierra.protocol.version.ExpectedVersion;
 import java.nio.BufferUnderflowException;
@@ -18,6 +19,9 @@ import org.jspecify.annotations.Nullable;
  * $deadline-<stream>}, under the stream's partition key. Only the last record counts. Its payload
  * holds the time as the client gave it, so that a retry has the same contents. Its metadata holds
  * the version that the stream must still have, which the leader adds.
+ *
+ * <p>Applications may have ordinary streams with the same prefix, so only an event's contents show
+ * that it is a record.
  *
  * @param isRelative true if {@code millis} counts from the record's timestamp instead of 1970
  */
@@ -50,6 +54,7 @@ public record Deadline(
                 && Arrays.equals(utf8, 0, length, PREFIX_UTF8, 0, length);
     }
 
+    /** Returns true if a stream with this id may hold records. */
     public static boolean isRecordStream(StreamId stream) {
         return hasPrefix(stream.utf8(), stream.lengthBytes() - 1);
     }
@@ -107,6 +112,29 @@ public record Deadline(
     @SuppressWarnings("ReferenceEquality") // a client can send equal bytes, but not these arrays
     public static boolean isCreatedHere(NewEvent event) {
         return event.name() == SET || event.name() == CANCELLED;
+    }
+
+    /** Returns true if an event to append has the form of a record. */
+    public static boolean isRecord(NewEvent event, PartitionKey key) {
+        if (!isRecordStream(event.streamId())) {
+            return false;
+        }
+        byte[] payload = event.payload();
+        if (payload.length == 0 && event.metadata().length == 0) {
+            return Arrays.equals(event.name(), CANCELLED) && isRecordKey(event.streamId(), key);
+        }
+        return (payload.length >= HEADER_BYTES && ByteBuffer.wrap(payload).getInt() == MAGIC)
+                || isStoredRecord(event.name(), event.metadata());
+    }
+
+    /** Returns true if a stored, unerased event of a record stream is a record. */
+    public static boolean isStoredRecord(byte[] name, byte[] metadata) {
+        return isRecordName(name) && streamVersionIn(metadata) >= 0;
+    }
+
+    /** Returns false for the key that derives from the prefixed id, which records do not use. */
+    public static boolean isRecordKey(StreamId records, PartitionKey key) {
+        return !key.equals(records.defaultPartitionKey());
     }
 
     /** Returns true if a record can have this event name. */

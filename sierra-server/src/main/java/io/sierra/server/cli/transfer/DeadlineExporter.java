@@ -3,6 +3,9 @@ package io.sierra.server.cli.transfer;
 import io.sierra.client.resp.RespValue;
 import io.sierra.protocol.event.internal.Deadline;
 import io.sierra.protocol.id.EventId;
+import io.sierra.protocol.id.PartitionKey;
+import io.sierra.protocol.id.StreamId;
+import io.sierra.storage.erase.Erasure;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.util.ArrayList;
@@ -37,6 +40,9 @@ final class DeadlineExporter {
     /** By stream hash, the version that each pending deadline requires. */
     private final Long2LongHashMap versions = new Long2LongHashMap(ABSENT);
 
+    /** By stream hash, 1 if the erased events of a stream were records, and otherwise 0. */
+    private final Long2LongHashMap holdsRecords = new Long2LongHashMap(ABSENT);
+
     private boolean hasSeenRecord;
     private long lastVersion = ABSENT;
     private int maxRecordBytes = 1;
@@ -61,13 +67,21 @@ final class DeadlineExporter {
         this.selection = selection;
     }
 
-    /** Notes an event of a scan. The scan of a stream's records must follow that of its events. */
-    void onRead(RespValue.Dictionary event, ExportScanSpec scan) throws IOException {
+    /**
+     * Notes an event of a scan. The scan of a stream's records must follow that of its events.
+     *
+     * @return false if the event is a record, or was read only in search of records
+     */
+    boolean onRead(RespValue.Dictionary event, ExportScanSpec scan) throws IOException {
         String name = event.text("stream_id");
-        if (name.startsWith(Deadline.PREFIX + prefix)) {
-            hasSeenRecord = true;
-            onRecord(event, scan);
-            return;
+        boolean isOfSelectedStream = name.startsWith(Deadline.PREFIX + prefix);
+        if (name.startsWith(Deadline.PREFIX)) {
+            boolean isRecord = isRecord(event);
+            if (isRecord && isOfSelectedStream) {
+                hasSeenRecord = true;
+                onRecord(event, scan);
+            }
+            return !isRecord && !(scan.isOfStream() && isOfSelectedStream);
         }
         lastVersion = event.number("stream_version");
         if (!positions.isEmpty()) {
@@ -77,6 +91,45 @@ final class DeadlineExporter {
                 forget(hash);
             }
         }
+        return true;
+    }
+
+    /** Classifies an event with the prefix. Erased events follow their stream's other events. */
+    private boolean isRecord(RespValue.Dictionary event) throws IOException {
+        if (!isErased(event)) {
+            return Deadline.isStoredRecord(event.bytes("event_name"), event.bytes("metadata"));
+        }
+        String name = event.text("stream_id");
+        PartitionKey key = PartitionKey.of(UUID.fromString(event.text("partition_key")));
+        if (!Deadline.isRecordKey(StreamId.of(name), key)) {
+            return false;
+        }
+        StreamRef stream = streamOf(event, name);
+        if (!holdsRecords.containsKey(stream.hash())) {
+            holdsRecords.put(stream.hash(), hasOrdinaryEvents(stream) ? 0 : 1);
+        }
+        return holdsRecords.get(stream.hash()) == 1;
+    }
+
+    private boolean hasOrdinaryEvents(StreamRef stream) throws IOException {
+        long next = 0;
+        while (true) {
+            RespValue page = call(stream.command("ESCAN", next, "+"));
+            List<RespValue.Dictionary> events = StreamRef.eventsOf(page);
+            for (RespValue.Dictionary event : events) {
+                if (!isErased(event)) {
+                    return !isRecord(event);
+                }
+                next = event.number("stream_version") + 1;
+            }
+            if (events.isEmpty()) {
+                return false;
+            }
+        }
+    }
+
+    private static boolean isErased(RespValue.Dictionary event) throws IOException {
+        return event.text("event_name").equals(Erasure.ERASED_NAME);
     }
 
     private void onRecord(RespValue.Dictionary record, ExportScanSpec scan) throws IOException {

@@ -1,7 +1,6 @@
 package io.sierra.server.cli.transfer;
 
 import io.sierra.client.resp.RespValue;
-import io.sierra.protocol.event.internal.Deadline;
 import io.sierra.protocol.id.PendingStreams;
 import io.sierra.server.access.Access;
 import java.io.IOException;
@@ -67,7 +66,6 @@ final class EventFilter {
                         && timestampMillis < endMillis
                         && (name == null || name.equals(event.text("event_name")))
                         && event.text("stream_id").startsWith(prefix)
-                        && !event.text("stream_id").startsWith(Deadline.PREFIX)
                         && (hasStreamOption
                                 || prefix.startsWith(PendingStreams.PREFIX)
                                 || !event.text("stream_id").startsWith(PendingStreams.PREFIX));

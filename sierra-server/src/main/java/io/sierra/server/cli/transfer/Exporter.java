@@ -75,11 +75,12 @@ final class Exporter {
         long end = next;
         for (RespValue element : events) {
             RespValue.Dictionary event = element.asDictionary();
-            if (!obsolete.contains(element) && filter.matches(event)) {
+            if (deadlines.onRead(event, scan)
+                    && !obsolete.contains(element)
+                    && filter.matches(event)) {
                 writer.write(event);
                 written++;
             }
-            deadlines.onRead(event, scan);
             end = event.number(scan.position()) + 1;
             read++;
         }

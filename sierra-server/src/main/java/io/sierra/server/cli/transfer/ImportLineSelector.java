@@ -1,5 +1,7 @@
 package io.sierra.server.cli.transfer;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
+
 import io.sierra.protocol.event.internal.Deadline;
 import io.sierra.protocol.id.KeyRule;
 import io.sierra.protocol.id.OwnStreams;
@@ -65,7 +67,8 @@ final class ImportLineSelector {
             skippedStrayLines++;
             return null;
         }
-        if (read.stream().startsWith(Deadline.PREFIX)) {
+        if (read.stream().startsWith(Deadline.PREFIX)
+                && Deadline.isStoredRecord(read.name().getBytes(UTF_8), read.metadata())) {
             skippedDeadlineRecords++;
             return null;
         }

@@ -93,8 +93,7 @@ public record StreamOrder(
             Client client, Maker factory, BiConsumer<@Nullable Stored, RespWriter> reply) {
         requireRight(client.access().limits(), streamId);
         if (StreamTrimOperation.isReserved(streamId, key)) {
-            throw Words.invalidArgument(
-                    "stream " + streamId + " is a system stream and cannot be erased or trimmed");
+            throw systemStreamError();
         }
         String user = client.access().userName();
         client.async()
@@ -122,6 +121,11 @@ public record StreamOrder(
                 });
     }
 
+    private RuntimeException systemStreamError() {
+        return Words.invalidArgument(
+                "stream " + streamId + " is a system stream and cannot be erased or trimmed");
+    }
+
     /** Appends the tombstone without checking permissions; null if none is needed. Blocks. */
     public @Nullable Stored store(Node node, String user, Maker factory) throws IOException {
         int partitionId = node.partitioning().partitionOf(key);
@@ -135,14 +139,14 @@ public record StreamOrder(
                             if (unknownEnd != null) {
                                 throw new RefusedException(unknownEnd);
                             }
+                            long watermark = reader.watermark(partitionId);
+                            if (trim().holdsDeadlines(reader, watermark)) {
+                                throw systemStreamError();
+                            }
                             boolean isRetry = id != null && find(id, reader) != null;
                             return isRetry
                                     ? null
-                                    : factory.make(
-                                            reader,
-                                            partitionId,
-                                            reader.watermark(partitionId),
-                                            user);
+                                    : factory.make(reader, partitionId, watermark, user);
                         },
                         (tombstone, checks) ->
                                 BlockingAppend.to(

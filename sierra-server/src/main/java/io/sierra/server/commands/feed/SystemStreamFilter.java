@@ -7,6 +7,7 @@ import io.sierra.protocol.event.internal.Deadline;
 import io.sierra.protocol.id.OwnStreams;
 import io.sierra.protocol.id.PendingStreams;
 import io.sierra.protocol.id.StreamId;
+import io.sierra.server.commands.internal.RecordStreams;
 import io.sierra.storage.read.EventView;
 import io.sierra.storage.read.internal.CheckpointStreamNaming;
 
@@ -27,7 +28,8 @@ final class SystemStreamFilter implements EventFilter {
         event.copyStreamId(streamId, 0);
         return streamId[0] != '$'
                 || !isHidden(new String(streamId, 0, event.streamIdLengthBytes(), UTF_8))
-                || isHidden(requestedPrefix);
+                || isHidden(requestedPrefix)
+                || RecordStreams.isOrdinary(event, streamId);
     }
 
     private static boolean isHidden(String stream) {

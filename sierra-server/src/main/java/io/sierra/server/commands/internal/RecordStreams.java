@@ -6,6 +6,8 @@ import io.sierra.cluster.subscription.EventFilter;
 import io.sierra.protocol.event.internal.Deadline;
 import io.sierra.protocol.id.PendingStreams;
 import io.sierra.protocol.id.StreamId;
+import io.sierra.storage.read.EventView;
+import io.sierra.storage.read.internal.DeadlineStreamContents;
 import java.util.List;
 
 /**
@@ -31,7 +33,13 @@ public final class RecordStreams {
         byte[] streamId = new byte[StreamId.MAX_LENGTH_BYTES];
         return event -> {
             event.copyStreamId(streamId, 0);
-            return hasPrefix(streamId, event.streamIdLengthBytes());
+            return hasPrefix(streamId, event.streamIdLengthBytes()) && !isOrdinary(event, streamId);
         };
+    }
+
+    /** Returns true for an application's event whose stream id has the prefix of deadlines. */
+    public static boolean isOrdinary(EventView event, byte[] streamId) {
+        return Deadline.hasPrefix(streamId, event.streamIdLengthBytes())
+                && DeadlineStreamContents.of(event) == DeadlineStreamContents.ORDINARY_EVENTS;
     }
 }

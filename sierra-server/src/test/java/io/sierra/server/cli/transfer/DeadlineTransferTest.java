@@ -328,7 +328,7 @@ final class DeadlineTransferTest {
                 Files.writeString(
                         directory.resolve("lines.jsonl"),
                         """
-                        {"stream":"$deadline-a","name":"DeadlineSet"}
+                        {"stream":"$deadline-a","name":"DeadlineSet","metadata":{"stream_version":0}}
                         {"stream":"a","deadline":"Expired","due":1}
                         """);
 
@@ -337,5 +337,30 @@ final class DeadlineTransferTest {
                         "skipped 1 lines of $deadline- system streams",
                         "a deadline needs the fields");
         assertThat(target.payloads("a")).isEmpty();
+    }
+
+    @Test
+    void ordinaryStreamsWithThePrefix_areTransferred_butErasedRecordsAreNot() throws IOException {
+        List<String> streams = List.of("$deadline-tax", "$deadline-{a}");
+        for (String stream : streams) {
+            source.call("EAPPEND", stream, "DeadlineSet", "secret");
+            source.call("EAPPEND", stream, "DeadlineSet", "kept");
+            source.call("EERASE", stream, 0, 0);
+        }
+        source.call("EAPPEND", "{a}", "Placed");
+        place("{b}");
+        source.call("EERASE", "{b}", "-", "+");
+
+        importFrom(export());
+
+        for (String stream : streams) {
+            assertThat(target.call("ESCAN", stream, "-", "+").get("events").elements())
+                    .extracting(event -> event.get("event_name").text())
+                    .containsExactly("$erased", "DeadlineSet");
+            assertThat(Files.readAllLines(export("--stream=" + stream))).hasSize(2);
+        }
+        assertThat(target.call("ESCAN", "$deadline-{b}", "-", "+").get("events").elements())
+                .isEmpty();
+        assertThat(Files.readAllLines(export("--stream={a}"))).hasSize(1);
     }
 }

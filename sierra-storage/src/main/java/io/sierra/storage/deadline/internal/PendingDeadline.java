@@ -72,17 +72,6 @@ public record PendingDeadline(
                 event.partitionSequence());
     }
 
-    /**
-     * Returns true if an event of a record stream is a record. Before 0.4.0, clients could append
-     * to streams with such ids, and their events must never be removed as records.
-     */
-    public static boolean isRecord(EventView event) {
-        byte[] metadata = new byte[event.metadataLengthBytes()];
-        event.copyMetadata(metadata, 0);
-        return Deadline.isRecordName(event.storedName())
-                && (event.isErased() || Deadline.streamVersionIn(metadata) >= 0);
-    }
-
     /** Returns the deadline of a record stream that is pending at a watermark, or null. */
     public static @Nullable PendingDeadline find(
             EventReader reader, ListedStream records, long watermark) throws IOException {

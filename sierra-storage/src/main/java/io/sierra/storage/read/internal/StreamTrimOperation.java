@@ -1,7 +1,6 @@
 package io.sierra.storage.read.internal;
 
 import io.sierra.protocol.event.StreamCheck;
-import io.sierra.protocol.event.internal.Deadline;
 import io.sierra.protocol.id.EventId;
 import io.sierra.protocol.id.OwnStreams;
 import io.sierra.protocol.id.PartitionKey;
@@ -47,8 +46,13 @@ public record StreamTrimOperation(StreamId streamId, PartitionKey key, @Nullable
         return streamId.equals(OwnStreams.ERASED)
                 || streamId.equals(OwnStreams.USERS)
                 || OwnStreams.isOfRules(streamId, key)
-                || PendingStreams.contains(streamId)
-                || Deadline.isRecordStream(streamId);
+                || PendingStreams.contains(streamId);
+    }
+
+    /** Returns true if the stream holds deadline records, which only the server may remove. */
+    public boolean holdsDeadlines(EventReader reader, long watermark) throws IOException {
+        return DeadlineStreamContents.of(reader, streamId, key, watermark)
+                == DeadlineStreamContents.RECORDS;
     }
 
     /** Creates the tombstone for the events before a version; null if there are none. */

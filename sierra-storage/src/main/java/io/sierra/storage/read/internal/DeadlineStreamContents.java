@@ -1,0 +1,61 @@
+package io.sierra.storage.read.internal;
+
+import io.sierra.protocol.event.internal.Deadline;
+import io.sierra.protocol.id.PartitionKey;
+import io.sierra.protocol.id.StreamId;
+import io.sierra.storage.read.EventReader;
+import io.sierra.storage.read.EventView;
+import io.sierra.storage.read.ScanRange;
+import java.io.IOException;
+
+/** What a stream with the prefix {@code $deadline-} holds. */
+public enum DeadlineStreamContents {
+    /** No events, or only erased events that may have been records. */
+    NOTHING,
+    RECORDS,
+    /** The events of an application, which must never be hidden or removed as records. */
+    ORDINARY_EVENTS;
+
+    /** Classifies one event of such a stream. */
+    public static DeadlineStreamContents of(EventView event) {
+        byte[] name = event.storedName();
+        if (!event.isErased()) {
+            byte[] metadata = new byte[event.metadataLengthBytes()];
+            event.copyMetadata(metadata, 0);
+            return Deadline.isStoredRecord(name, metadata) ? RECORDS : ORDINARY_EVENTS;
+        }
+        byte[] stream = new byte[event.streamIdLengthBytes()];
+        event.copyStreamId(stream, 0);
+        PartitionKey key =
+                new PartitionKey(
+                        event.partitionKeyMostSignificantBits(),
+                        event.partitionKeyLeastSignificantBits());
+        return Deadline.isRecordName(name) && Deadline.isRecordKey(StreamId.ofUtf8(stream), key)
+                ? NOTHING
+                : ORDINARY_EVENTS;
+    }
+
+    /** Classifies any stream by its first conclusive event. Reads only streams with the prefix. */
+    public static DeadlineStreamContents of(
+            EventReader reader, StreamId stream, PartitionKey key, long watermark)
+            throws IOException {
+        DeadlineStreamContents[] found = {
+            Deadline.isRecordStream(stream) ? NOTHING : ORDINARY_EVENTS
+        };
+        long next = 0;
+        while (found[0] == NOTHING && next != ScanRange.NO_MORE) {
+            next =
+                    reader.scanStream(
+                            stream,
+                            key,
+                            new ScanRange(next, Long.MAX_VALUE, /* isBackwards= */ false),
+                            Long.MAX_VALUE,
+                            watermark,
+                            event -> {
+                                found[0] = found[0] == NOTHING ? of(event) : found[0];
+                                return found[0] == NOTHING;
+                            });
+        }
+        return found[0];
+    }
+}
