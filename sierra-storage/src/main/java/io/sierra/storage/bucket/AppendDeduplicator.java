@@ -166,7 +166,8 @@ final class AppendDeduplicator {
     }
 
     /** Compares the retry with the stored frame at the cursor, which holds a whole transaction. */
-    private static AppendResult answerFromLog(StagedTransaction retry, FrameCursor cursor) {
+    private static AppendResult answerFromLog(StagedTransaction retry, FrameCursor cursor)
+            throws IOException {
         FrameReader frame = cursor.frame();
         AppendedEvent stored = storedEvent(frame);
         if (!frame.partitionKey().equals(retry.partitionKey())) {
@@ -181,6 +182,7 @@ final class AppendDeduplicator {
             return conflict(stored);
         }
         List<AppendedEvent> all = new ArrayList<>(retry.size());
+        cursor.verifyFrame();
         frame.rewindEvents();
         for (NewEvent event : retry.events()) {
             if (!frame.nextEvent() || !isSame(event, cursor)) {

@@ -411,13 +411,12 @@ final class DeadlineWriter {
             return null;
         }
         try (FrameCursor cursor = reader.cursorOfWriter()) {
-            FrameReader frame = cursor.moveToUnlessGone(found.location());
-            while (frame != null && frame.kind().hasEvents() && frame.nextEvent()) {
-                if (frame.partitionSequence() == sequence) {
-                    return PendingDeadline.of(cursor);
-                }
+            FrameReader frame = cursor.moveToHeader(found.location());
+            if (frame == null || !frame.kind().hasEvents() || sequence >= frame.endSequence()) {
+                return null;
             }
-            return null;
+            cursor.moveToEvent((int) (sequence - frame.firstSequence()));
+            return PendingDeadline.of(cursor);
         }
     }
 

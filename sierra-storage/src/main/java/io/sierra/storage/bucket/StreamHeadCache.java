@@ -219,7 +219,7 @@ final class StreamHeadCache {
                     new StreamHead(version, listed, /* partitionSequence= */ 0));
         }
         try (FrameCursor cursor = reader.cursorOfWriter()) {
-            FrameReader frame = cursor.moveToUnlessGone(found.location());
+            FrameReader frame = cursor.moveToHeader(found.location());
             if (frame != null && !frame.kind().isHole()) {
                 // All events of a frame share one key, so there is no need to locate the event.
                 return cache(partitionId, stream, new StreamHead(version, frame.partitionKey(), 0));

@@ -102,12 +102,9 @@ public final class BucketReader {
             return false;
         }
         try {
-            FrameReader frame = cursor.moveToUnlessGone(found.location());
-            if (frame == null) {
-                return false;
-            }
-            frame.rewindEvents();
-            return nextEventIs(frame, streamId, version)
+            FrameReader frame = cursor.moveToHeader(found.location());
+            return frame != null
+                    && cursor.moveToVersion(streamId, version, /* isBackwards= */ false)
                     && !frame.isExpired()
                     && frame.partitionSequence() < endSequence;
         } catch (CorruptSegmentException _) {
@@ -183,14 +180,13 @@ public final class BucketReader {
         return index.findEvent(
                 id.mostSignificantBits(),
                 id.leastSignificantBits(),
-                location -> isEvent(cursor.moveToUnlessGone(location), id, wanted));
+                location -> isEvent(cursor, location, id, wanted));
     }
 
     /** Finds an event by id, checking the location in a prefetch hint first. */
     public boolean find(EventId id, ReadHint hint, Wanted wanted, FrameCursor cursor)
             throws IOException {
-        return (hint.leadsToFrame()
-                        && isEvent(cursor.moveToUnlessGone(hint.location()), id, wanted))
+        return (hint.leadsToFrame() && isEvent(cursor, hint.location(), id, wanted))
                 || find(id, wanted, cursor);
     }
 
@@ -201,18 +197,11 @@ public final class BucketReader {
         boolean test(int partitionId, long partitionSequence);
     }
 
-    private static boolean isEvent(@Nullable FrameReader frame, EventId id, Wanted wanted) {
-        if (frame == null) {
-            return false;
-        }
-        frame.rewindEvents();
-        while (frame.nextEvent()) {
-            if (frame.eventIdMostSignificantBits() == id.mostSignificantBits()
-                    && frame.eventIdLeastSignificantBits() == id.leastSignificantBits()) {
-                return wanted.test(frame.partitionId(), frame.partitionSequence());
-            }
-        }
-        return false;
+    private static boolean isEvent(FrameCursor cursor, long location, EventId id, Wanted wanted)
+            throws IOException {
+        return cursor.moveToHeader(location) != null
+                && cursor.moveToId(id)
+                && wanted.test(cursor.partitionId(), cursor.partitionSequence());
     }
 
     /**
@@ -248,11 +237,11 @@ public final class BucketReader {
             throws IOException {
         long last = version;
         while (last >= 0) {
-            FrameReader frame = cursor.moveToUnlessGone(found.location());
+            FrameReader frame = cursor.moveToHeader(found.location());
             if (frame == null || frame.kind() == FrameKind.GONE) {
                 return -1;
             }
-            if (moveToVersion(frame, streamId, last)) {
+            if (moveToVersion(cursor, streamId, last)) {
                 break;
             }
             last = lastVersionUpTo(stream, firstLost(frame, stream, last) - 1, found);
@@ -275,7 +264,7 @@ public final class BucketReader {
             return -1;
         }
         try (FrameCursor cursor = cursor()) {
-            FrameReader frame = cursor.moveToUnlessGone(found.location());
+            FrameReader frame = cursor.moveToHeader(found.location());
             return frame == null || !frame.kind().hasEvents() ? -1 : frame.endSequence() - 1;
         }
     }
@@ -400,16 +389,13 @@ public final class BucketReader {
     }
 
     /** Moves to an event within a frame; returns false if the event is permanently lost. */
-    private boolean moveToVersion(FrameReader frame, StreamId streamId, long streamVersion)
+    private boolean moveToVersion(FrameCursor cursor, StreamId streamId, long streamVersion)
             throws IOException {
+        FrameReader frame = cursor.frame();
         if (frame.kind() == FrameKind.LOST) {
             return false;
         }
-        if (nextEventIs(frame, streamId, streamVersion)) {
-            return true;
-        }
-        frame.rewindEvents();
-        if (nextEventIs(frame, streamId, streamVersion)) {
+        if (cursor.moveToVersion(streamId, streamVersion, /* isBackwards= */ false)) {
             return true;
         }
         throw new IOException(
@@ -419,15 +405,6 @@ public final class BucketReader {
                                 frame.fileOffset(),
                                 streamVersion,
                                 streamId));
-    }
-
-    private static boolean nextEventIs(FrameReader frame, StreamId streamId, long streamVersion) {
-        while (frame.nextEvent()) {
-            if (frame.streamVersion() == streamVersion && frame.hasStreamId(streamId.utf8())) {
-                return true;
-            }
-        }
-        return false;
     }
 
     /**

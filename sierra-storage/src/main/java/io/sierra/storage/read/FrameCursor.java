@@ -1,6 +1,8 @@
 package io.sierra.storage.read;
 
+import io.sierra.protocol.id.EventId;
 import io.sierra.protocol.id.StreamId;
+import io.sierra.protocol.internal.Internal;
 import io.sierra.storage.erase.Erasure;
 import io.sierra.storage.erase.Erasures;
 import io.sierra.storage.index.FrameLocation;
@@ -10,6 +12,7 @@ import io.sierra.storage.io.MappingCache;
 import io.sierra.storage.io.PackedTable;
 import io.sierra.storage.read.DataFileCache.DataFile;
 import io.sierra.storage.segment.CorruptSegmentException;
+import io.sierra.storage.segment.FrameDirectory;
 import io.sierra.storage.segment.FrameKind;
 import io.sierra.storage.segment.FrameReader;
 import java.io.IOException;
@@ -19,6 +22,8 @@ import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.util.Objects;
 import java.util.function.LongConsumer;
+import java.util.function.LongSupplier;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -44,6 +49,9 @@ public final class FrameCursor implements EventView, AutoCloseable {
 
     private MappingCache.@Nullable Lease lease;
     private @Nullable FrameReader frame;
+
+    /** The directory of the current frame, once an event of a large frame has been selected. */
+    private @Nullable FrameDirectory directory;
 
     /** True if the segment is in cold storage, so its pages must be fetched before use. */
     private boolean isInArchive;
@@ -116,6 +124,19 @@ public final class FrameCursor implements EventView, AutoCloseable {
      * compaction has merged the frame into an expired range that starts elsewhere.
      */
     public @Nullable FrameReader moveToUnlessGone(long location) throws IOException {
+        FrameReader reader = moveToHeader(location);
+        if (reader != null) {
+            verifyFrame();
+        }
+        return reader;
+    }
+
+    /**
+     * Like {@link #moveToUnlessGone}, for a caller that reads only the header, or the events that
+     * it selects through this cursor. In a large transaction, the other events are not read.
+     */
+    @Internal
+    public @Nullable FrameReader moveToHeader(long location) throws IOException {
         if (isWriter) {
             archived.requireAtHand(location);
         }
@@ -124,14 +145,105 @@ public final class FrameCursor implements EventView, AutoCloseable {
                     moveTo(
                             FrameLocation.segmentNumber(location),
                             FrameLocation.fileOffset(location));
+            if (reader != null && !LargeFrameCache.isLarge(reader)) {
+                reader.verifyBody();
+            }
             return reader == null || (pieces != null && reader.kind() == FrameKind.FILLER)
                     ? null
                     : reader;
         } catch (CorruptSegmentException e) {
-            close(); // or the next move to this location would skip verification
-            onCorruptFrame.accept(location);
-            throw e;
+            throw reported(e, location);
         }
+    }
+
+    /** Verifies the whole current frame, so that the caller can iterate over its events. */
+    @Internal
+    public void verifyFrame() throws CorruptSegmentException {
+        try {
+            frame().verifyBody();
+        } catch (CorruptSegmentException e) {
+            throw reported(e, location());
+        }
+    }
+
+    /** Moves to the event at a zero-based index of the current frame. */
+    @Internal
+    public void moveToEvent(int index) throws IOException {
+        try {
+            FrameDirectory events = directoryOrVerify();
+            if (events == null) {
+                frame().moveToEvent(index);
+            } else {
+                events.moveToEvent(frame(), index);
+            }
+        } catch (CorruptSegmentException e) {
+            throw reported(e, location());
+        }
+    }
+
+    /** Moves to the current frame's event with a stream version; returns false if there is none. */
+    boolean moveToVersion(StreamId streamId, long version, boolean isBackwards) throws IOException {
+        byte[] stream = streamId.utf8();
+        return find(
+                () -> FrameDirectory.keyOfVersion(stream, version),
+                event -> event.streamVersion() == version && event.hasStreamId(stream),
+                isBackwards);
+    }
+
+    /** Moves to the current frame's event with an id; returns false if there is none. */
+    boolean moveToId(EventId id) throws IOException {
+        long high = id.mostSignificantBits();
+        long low = id.leastSignificantBits();
+        return find(
+                () -> FrameDirectory.keyOfId(high, low),
+                event ->
+                        event.eventIdMostSignificantBits() == high
+                                && event.eventIdLeastSignificantBits() == low,
+                /* isBackwards= */ false);
+    }
+
+    /** Searches the frame's directory, or else its events, circularly from the current event. */
+    private boolean find(LongSupplier key, Predicate<FrameReader> isWanted, boolean isBackwards)
+            throws IOException {
+        FrameReader reader = frame();
+        try {
+            FrameDirectory events = directoryOrVerify();
+            if (events != null) {
+                return events.find(reader, key.getAsLong(), isWanted);
+            }
+        } catch (CorruptSegmentException e) {
+            throw reported(e, location());
+        }
+        int count = reader.eventCount();
+        for (int i = 0; i < count; i++) {
+            int next = reader.eventIndex() + (isBackwards ? -1 : 1);
+            reader.moveToEvent(next < 0 ? count - 1 : next == count ? 0 : next);
+            if (isWanted.test(reader)) {
+                return true;
+            }
+        }
+        return false;
+    }
+
+    /** Returns the current frame's directory. If there is none, verifies the whole frame. */
+    private @Nullable FrameDirectory directoryOrVerify() throws IOException {
+        if (directory == null) {
+            directory = LargeFrameCache.SHARED.directoryOf(frame());
+        }
+        if (directory == null) {
+            frame().verifyBody();
+        }
+        return directory;
+    }
+
+    private long location() {
+        return FrameLocation.pack(frame().segment().segmentNumber(), frame().fileOffset());
+    }
+
+    private CorruptSegmentException reported(CorruptSegmentException corruption, long location) {
+        close(); // or the next move to this location would skip verification
+        onCorruptFrame.accept(location);
+        return corruption;
     }
 
     private @Nullable FrameReader moveTo(int segmentNumber, long fileOffset) throws IOException {
@@ -146,9 +258,10 @@ public final class FrameCursor implements EventView, AutoCloseable {
         if (!moveToPiece(reader, fileOffset)) {
             return null;
         }
+        directory = null;
         long mappedBytes = mappedBytes();
         try {
-            reader.moveTo(fileOffset);
+            reader.moveToHeader(fileOffset);
             return reader;
         } catch (CorruptSegmentException e) {
             return moveInGrownFile(segmentNumber, fileOffset, mappedBytes, e);
@@ -179,17 +292,10 @@ public final class FrameCursor implements EventView, AutoCloseable {
 
     /** Returns true if the event at an indexed location has expired. Moves the cursor. */
     boolean isExpiredAt(long location, StreamId streamId, long version) throws IOException {
-        FrameReader event = moveToUnlessGone(location);
-        if (event == null || event.kind() == FrameKind.GONE) {
-            return true;
-        }
-        event.rewindEvents();
-        while (event.nextEvent()) {
-            if (event.streamVersion() == version && event.hasStreamId(streamId.utf8())) {
-                return isExpired();
-            }
-        }
-        return false;
+        FrameReader event = moveToHeader(location);
+        return event == null
+                || event.kind() == FrameKind.GONE
+                || (moveToVersion(streamId, version, /* isBackwards= */ false) && isExpired());
     }
 
     /**
@@ -206,7 +312,7 @@ public final class FrameCursor implements EventView, AutoCloseable {
         }
         int segmentNumber = FrameLocation.segmentNumber(locations[next]);
         if (frame == null || frame.segment().segmentNumber() != segmentNumber) {
-            var _ = moveToUnlessGone(locations[next]);
+            var _ = moveToHeader(locations[next]);
         }
         if (isInArchive) {
             return;
@@ -247,7 +353,7 @@ public final class FrameCursor implements EventView, AutoCloseable {
         if (!moveToPiece(reader, fileOffset)) {
             return null;
         }
-        reader.moveTo(fileOffset);
+        reader.moveToHeader(fileOffset);
         return reader;
     }
 
@@ -285,6 +391,7 @@ public final class FrameCursor implements EventView, AutoCloseable {
             held.close();
         }
         lease = null;
+        directory = null;
         frame = null;
     }
 

@@ -34,7 +34,7 @@ final class PartitionScanner extends EventScanner {
 
     @Override
     long moveTo(long location, long wanted) throws IOException {
-        FrameReader frame = cursor.moveToUnlessGone(location);
+        FrameReader frame = cursor.moveToHeader(location);
         if (frame == null) {
             return after(wanted);
         }
@@ -48,7 +48,7 @@ final class PartitionScanner extends EventScanner {
                             .formatted(
                                     cursor.description(), frame.fileOffset(), wanted, partitionId));
         }
-        frame.moveToEvent((int) event);
+        cursor.moveToEvent((int) event);
         return cursor.isExpired() ? after(wanted) : wanted;
     }
 
@@ -65,7 +65,7 @@ final class PartitionScanner extends EventScanner {
 
         if (before >= 0) {
             cursor.close(); // the mapped file may be older than the index
-            FrameReader frame = cursor.moveToUnlessGone(found.location());
+            FrameReader frame = cursor.moveToHeader(found.location());
             // A missing frame was merged into an earlier expired range. In an offline partition,
             // the gap up to the next indexed sequence may also hide events that have not expired.
             if (frame == null && offlineReason.apply(partitionId) == null) {

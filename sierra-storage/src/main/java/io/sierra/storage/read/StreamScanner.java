@@ -63,7 +63,7 @@ final class StreamScanner extends EventScanner {
 
     @Override
     long moveTo(long location, long wanted) throws IOException {
-        FrameReader frame = cursor.moveToUnlessGone(location);
+        FrameReader frame = cursor.moveToHeader(location);
         if (frame == null || frame.kind() == FrameKind.GONE) {
             return skipExpired(wanted);
         }
@@ -72,7 +72,7 @@ final class StreamScanner extends EventScanner {
             return next;
         }
 
-        if (!moveToVersion(frame, wanted)) {
+        if (!cursor.moveToVersion(stream.id(), wanted, isBackwards())) {
             throw new IOException(
                     "%s: the index points to offset %d for version %d of stream %s, but the event is not at that offset: run 'sierradb verify' to check for corruption"
                             .formatted(
@@ -118,26 +118,6 @@ final class StreamScanner extends EventScanner {
             }
         }
         return expired + 1;
-    }
-
-    /** Finds a version in the frame, searching circularly from the current event. */
-    private boolean moveToVersion(FrameReader frame, long version) {
-        int count = frame.eventCount();
-        int step = isBackwards() ? -1 : 1;
-        int event = frame.eventIndex();
-        for (int i = 0; i < count; i++) {
-            event += step;
-            if (event < 0) {
-                event = count - 1;
-            } else if (event == count) {
-                event = 0;
-            }
-            frame.moveToEvent(event);
-            if (frame.streamVersion() == version && frame.hasStreamId(stream.id().utf8())) {
-                return true;
-            }
-        }
-        return false;
     }
 
     @Override

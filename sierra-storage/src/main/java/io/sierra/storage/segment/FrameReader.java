@@ -2,8 +2,10 @@ package io.sierra.storage.segment;
 
 import io.sierra.protocol.id.PartitionKey;
 import io.sierra.protocol.id.StreamId;
+import io.sierra.protocol.internal.Internal;
 import io.sierra.storage.io.MappedPages;
 import io.sierra.storage.io.SlowPages;
+import java.io.UncheckedIOException;
 import java.lang.foreign.MemorySegment;
 import java.lang.foreign.ValueLayout;
 import java.nio.ByteBuffer;
@@ -65,6 +67,9 @@ public final class FrameReader {
 
     /** True if the file logically continues with zeros after {@link #data}. */
     private boolean hasImplicitZeros;
+
+    /** True between {@link #moveToHeader} and {@link #verifyBody}. */
+    private boolean isBodyUnverified;
 
     private long frame;
     private int eventIndex;
@@ -131,55 +136,88 @@ public final class FrameReader {
      * @throws CorruptSegmentException if there is no valid frame at the offset
      */
     public void moveTo(long fileOffset) throws CorruptSegmentException {
+        moveToHeader(fileOffset);
+        verifyBody();
+    }
+
+    /**
+     * Like {@link #moveTo}, but verifies only the header. Before reading the body, call {@link
+     * #verifyBody} or select an event with a {@link FrameDirectory}.
+     */
+    @Internal
+    public void moveToHeader(long fileOffset) throws CorruptSegmentException {
         try {
-            Verdict verdict = look(fileOffset);
-            if (verdict != Verdict.VALID) {
+            if (lookAtHeader(fileOffset) < 0 || !viewBody()) {
                 // An unreadable page can make a valid frame look corrupt, but never the reverse.
                 MappedPages.throwPendingError();
-                throw verdict == Verdict.DAMAGED_BODY
-                        ? corruptBodyError(fileOffset)
-                        : noFrameError(fileOffset);
+                throw noFrameError(fileOffset);
             }
+            isBodyUnverified = true;
         } catch (InternalError e) {
-            throw new CorruptSegmentException(
-                    "%s: cannot read the frame at offset %d: %s"
-                            .formatted(file, fileOffset, e.getMessage()));
+            throw unreadableError(e);
         }
+    }
+
+    /** Verifies the body after {@link #moveToHeader}, unless the body is already verified. */
+    @Internal
+    public void verifyBody() throws CorruptSegmentException {
+        try {
+            if (isBodyUnverified && bodyChecksum() != storedBodyChecksum()) {
+                MappedPages.throwPendingError();
+                throw corruptBodyError(fileOffset());
+            }
+            isBodyUnverified = false;
+        } catch (InternalError e) {
+            throw unreadableError(e);
+        }
+    }
+
+    /** Verifies the body for a caller that reads beyond the event that a directory selected. */
+    private void requireVerifiedBody() {
+        if (isBodyUnverified) {
+            try {
+                verifyBody();
+            } catch (CorruptSegmentException e) {
+                throw new UncheckedIOException(e);
+            }
+        }
+    }
+
+    private CorruptSegmentException unreadableError(InternalError cause) {
+        return new CorruptSegmentException(
+                "%s: cannot read the frame at offset %d: %s"
+                        .formatted(file, fileOffset(), cause.getMessage()));
     }
 
     /** Moves to an offset, and validates the frame there. */
     public Verdict look(long fileOffset) {
-        if (slowPages != null) {
-            return fetchAndLook(fileOffset, slowPages);
-        }
         return lookAtHeader(fileOffset) < 0 ? Verdict.NO_FRAME : lookAtBody();
-    }
-
-    private Verdict fetchAndLook(long fileOffset, SlowPages pages) {
-        pages.fetch(data, fileOffset - base, HEADER_BYTES);
-        long lengthBytes = lookAtHeader(fileOffset);
-        if (lengthBytes < 0) {
-            return Verdict.NO_FRAME;
-        }
-        pages.fetch(data, frame, lengthBytes);
-        return lookAtBody();
     }
 
     /** Validates the frame's body, after {@link #lookAtHeader} has found a valid header. */
     Verdict lookAtBody() {
-        if (frame + lengthBytes() > data.byteSize() && !hasImplicitZeros) {
+        if (!viewBody()) {
             return Verdict.NO_FRAME;
         }
-        if (frame + lengthBytes() > viewEnd()) {
+        return bodyChecksum() == storedBodyChecksum() ? Verdict.VALID : Verdict.DAMAGED_BODY;
+    }
+
+    /** Makes {@link #view} include the body; returns false if the file ends within the body. */
+    private boolean viewBody() {
+        long end = frame + lengthBytes();
+        if (end > data.byteSize() && !hasImplicitZeros) {
+            return false;
+        }
+        if (end > viewEnd()) {
             moveView(frame);
         }
-        int expected = intAt(frame + FrameLayout.BODY_CHECKSUM_OFFSET);
-        return bodyChecksum() == expected ? Verdict.VALID : Verdict.DAMAGED_BODY;
+        return true;
     }
 
     /** Moves to an offset and validates only the header; returns the frame length, or -1. */
     long lookAtHeader(long fileOffset) {
         seek(fileOffset);
+        fetch(frame, frame + FrameLayout.HEADER_LENGTH);
         boolean isValid =
                 frame + FrameLayout.HEADER_LENGTH <= data.byteSize()
                         && intAt(frame + FrameLayout.MAGIC_OFFSET) == FrameLayout.MAGIC
@@ -221,6 +259,7 @@ public final class FrameReader {
 
     private void seek(long fileOffset) {
         frame = fileOffset - base;
+        isBodyUnverified = false;
         cachedEventCount = 0;
         rewindEvents();
         if (frame < data.byteSize()
@@ -401,6 +440,7 @@ public final class FrameReader {
         if (kind() == FrameKind.ERASED) {
             return intAt(frame + FrameLayout.SALT_OFFSET);
         }
+        requireVerifiedBody();
         long body = frame + FrameLayout.HEADER_LENGTH;
         checksum.startUnseeded();
         addToChecksum(
@@ -425,6 +465,7 @@ public final class FrameReader {
 
     /** A copy of the frame's body. */
     public byte[] body() {
+        requireVerifiedBody();
         long offset = frame + FrameLayout.HEADER_LENGTH;
         return copyOf(offset, (int) lengthBytes() - FrameLayout.HEADER_LENGTH);
     }
@@ -448,6 +489,7 @@ public final class FrameReader {
 
     /** Copies the stored frame to {@code target}, without its alignment padding. */
     public void copyFrame(ByteBuffer target) {
+        requireVerifiedBody();
         copy(frame, (int) lengthBytes(), target);
     }
 
@@ -464,6 +506,7 @@ public final class FrameReader {
         if (eventIndex + 1 >= eventCount()) {
             return false;
         }
+        requireVerifiedBody();
         eventIndex++;
         event = nextEvent;
         nextEvent =
@@ -515,6 +558,36 @@ public final class FrameReader {
         if (!nextEvent()) {
             throw new IllegalArgumentException("event " + index + " of " + eventCount());
         }
+    }
+
+    /** Moves to the event that occupies a range of the frame, and verifies that range. */
+    void moveToEvent(int index, int start, int end, int expectedChecksum)
+            throws CorruptSegmentException {
+        if (isBodyUnverified) {
+            try {
+                fetch(frame + start, frame + end);
+                requirePages(frame + start, frame + end);
+                if (checksumOf(start, end) != expectedChecksum) {
+                    verifyBody(); // reports the corruption
+                }
+            } catch (InternalError e) {
+                throw unreadableError(e);
+            }
+        }
+        eventIndex = index;
+        event = frame + start;
+        nextEvent = frame + end;
+    }
+
+    /** Returns the checksum of a range of the frame, whose pages must be readable. */
+    int checksumOf(int start, int end) {
+        checksum.startUnseeded();
+        addToChecksum(frame + start, end - start);
+        return checksum.value();
+    }
+
+    int eventEndInFrame() {
+        return (int) (nextEvent - frame);
     }
 
     private void cacheNextEventOffset() {
@@ -679,6 +752,7 @@ public final class FrameReader {
     private int bodyChecksum() {
         long body = frame + FrameLayout.HEADER_LENGTH;
         long end = Math.min(frame + lengthBytes(), data.byteSize());
+        fetch(body, end);
         // The header's pages have already been checked.
         requirePages(MappedPages.startOfPage(data, body), end);
         checksum.startAt(segment, fileOffset());
@@ -689,6 +763,12 @@ public final class FrameReader {
 
     private void addToChecksum(long offset, long lengthBytes) {
         checksum.add(view, (int) (offset - viewStart), (int) lengthBytes);
+    }
+
+    private void fetch(long start, long end) {
+        if (slowPages != null) {
+            slowPages.fetch(data, start, end - start);
+        }
     }
 
     /** Probes mapped pages first, because checksumming an unreadable page would crash the JVM. */

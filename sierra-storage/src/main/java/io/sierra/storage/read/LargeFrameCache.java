@@ -1,0 +1,89 @@
+package io.sierra.storage.read;
+
+import io.sierra.storage.io.MappedPages;
+import io.sierra.storage.segment.CorruptSegmentException;
+import io.sierra.storage.segment.FrameDirectory;
+import io.sierra.storage.segment.FrameReader;
+import io.sierra.storage.segment.SegmentId;
+import java.io.IOException;
+import java.util.LinkedHashMap;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * An LRU cache of the directories of large transactions, so that reading a few events does not cost
+ * as much as reading their whole transaction. Thread-safe.
+ */
+final class LargeFrameCache {
+    /** The cache of all stores in this JVM, because its limit is a share of the heap. */
+    static final LargeFrameCache SHARED =
+            new LargeFrameCache(Runtime.getRuntime().maxMemory() / 64);
+
+    /** A smaller frame is verified in a few microseconds. */
+    private static final int MIN_FRAME_BYTES = 64 << 10;
+
+    private static final int ENTRY_OVERHEAD_BYTES = 256;
+
+    /** Compaction and repair keep a frame's offset, but change its checksums. */
+    private record Key(
+            SegmentId segment,
+            long fileOffset,
+            int headerChecksum,
+            int bodyChecksum,
+            int eventCount) {
+        long sizeBytes() {
+            return ENTRY_OVERHEAD_BYTES + FrameDirectory.sizeBytes(eventCount);
+        }
+    }
+
+    private final long maxBytes;
+    private final LinkedHashMap<Key, FrameDirectory> directories =
+            new LinkedHashMap<>(16, 0.75f, /* accessOrder= */ true);
+    private long usedBytes;
+
+    LargeFrameCache(long maxBytes) {
+        this.maxBytes = maxBytes;
+    }
+
+    static boolean isLarge(FrameReader frame) {
+        return frame.lengthBytes() >= MIN_FRAME_BYTES && frame.eventCount() > 1;
+    }
+
+    /**
+     * Returns the directory of a frame whose header is verified, or null if the frame is small or
+     * its directory exceeds the cache.
+     *
+     * @throws CorruptSegmentException if the directory is not cached, and the frame is corrupt
+     */
+    @Nullable FrameDirectory directoryOf(FrameReader frame) throws IOException {
+        if (!isLarge(frame)) {
+            return null;
+        }
+        Key key =
+                new Key(
+                        frame.segment(),
+                        frame.fileOffset(),
+                        frame.storedHeaderChecksum(),
+                        frame.storedBodyChecksum(),
+                        frame.eventCount());
+        FrameDirectory directory = get(key);
+        if (directory == null && key.sizeBytes() <= maxBytes) {
+            frame.verifyBody();
+            directory = MappedPages.read(() -> new FrameDirectory(frame));
+            put(key, directory);
+        }
+        return directory;
+    }
+
+    private synchronized @Nullable FrameDirectory get(Key key) {
+        return directories.get(key);
+    }
+
+    private synchronized void put(Key key, FrameDirectory directory) {
+        if (directories.put(key, directory) == null) {
+            usedBytes += key.sizeBytes();
+        }
+        while (usedBytes > maxBytes) {
+            usedBytes -= directories.pollFirstEntry().getKey().sizeBytes();
+        }
+    }
+}
