@@ -24,6 +24,7 @@ import io.sierra.server.commands.Commands;
 import io.sierra.server.commands.follow.ClientSubscription;
 import io.sierra.storage.concurrent.OwnedBy;
 import io.sierra.storage.concurrent.Published;
+import io.sierra.storage.internal.HeapPlan;
 import io.sierra.storage.segment.FrameReader;
 import io.sierra.storage.segment.FrameSearch;
 import io.sierra.storage.segment.FrameWalk;
@@ -67,6 +68,13 @@ final class ArchitectureTest {
                     "\\b(volatile|synchronized|findVarHandle)\\b|\\bnew"
                         + " (Atomic(Boolean|Integer|Long|Reference)|Reentrant|StampedLock|Semaphore)");
     private static final Pattern COMMENT = Pattern.compile("/\\*[\\s\\S]*?\\*/|//.*");
+
+    @ArchTest
+    static final ArchRule onlyHeapPlanReadsTheHeapSize =
+            noClasses()
+                    .that(DescribedPredicate.not(belongToAnyOf(HeapPlan.class)))
+                    .should()
+                    .callMethod(Runtime.class, "maxMemory");
 
     @ArchTest static final ArchRule protocol = mayOnlyUse("protocol");
 

@@ -21,6 +21,8 @@ import io.sierra.storage.bucket.SegmentLengths;
 import io.sierra.storage.bucket.internal.EventClock;
 import io.sierra.storage.concurrent.Published;
 import io.sierra.storage.index.IndexOptions;
+import io.sierra.storage.internal.HeapPlan.Share;
+import io.sierra.storage.internal.ReadCacheBudget;
 import io.sierra.storage.internal.TombstoneBudget;
 import io.sierra.storage.io.Device;
 import io.sierra.storage.io.FileDevice;
@@ -94,6 +96,7 @@ public final class EventStore implements AutoCloseable {
     private final InstantSource clock;
     private final long eraseDelayMillis;
     private final List<Bucket> buckets = new ArrayList<>();
+    private final ReadCacheBudget readCacheBudget = new ReadCacheBudget();
     private final StoreReader reader;
     private final EmbeddedWritePath writers;
 
@@ -342,7 +345,8 @@ public final class EventStore implements AutoCloseable {
                 background
                         .indexes()
                         .within(options.indexBytes(), count, options.segmentSizeBytes());
-        TombstoneBudget tombstones = TombstoneBudget.ofHeap(count);
+        TombstoneBudget tombstones =
+                new TombstoneBudget(count, Share.TOMBSTONES.bytes(), readCacheBudget::displace);
         List<FutureTask<Bucket>> recoveries = new ArrayList<>();
         for (int id = 0; id < count; id++) {
             int bucketId = id;
@@ -428,7 +432,8 @@ public final class EventStore implements AutoCloseable {
                 id -> bucketOf(id).state().reader(id),
                 watermarks,
                 id -> bucketOf(id).damageOf(id),
-                () -> anyDamage);
+                () -> anyDamage,
+                readCacheBudget);
     }
 
     /**
@@ -817,6 +822,11 @@ public final class EventStore implements AutoCloseable {
      */
     public void setReadCacheBytes(long bytes) {
         reader.setCacheBytes(bytes);
+    }
+
+    /** Returns the budget from which a server's deadlines take their heap. */
+    public ReadCacheBudget readCacheBudget() {
+        return readCacheBudget;
     }
 
     /** Returns why the partition cannot be served, or null if it can. */

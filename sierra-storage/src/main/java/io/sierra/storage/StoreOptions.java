@@ -1,6 +1,7 @@
 package io.sierra.storage;
 
 import io.sierra.protocol.id.Partitioning;
+import io.sierra.storage.internal.HeapPlan;
 import io.sierra.storage.segment.FrameEncoder;
 
 /**
@@ -93,7 +94,7 @@ public record StoreOptions(
      * loading. The cache and indexes take a sixth of the heap, but at most 160 MiB.
      */
     public static StoreOptions defaults() {
-        long heapBytes = Runtime.getRuntime().maxMemory();
+        long heapBytes = HeapPlan.CURRENT.heapBytes();
         return new StoreOptions(
                 new Partitioning(32, 4),
                 DEFAULT_SEGMENT_BYTES,

@@ -98,6 +98,19 @@ final class ReadCacheTest {
     }
 
     @Test
+    void yieldsItsHeapAndMissesNoAppendMeanwhile() throws IOException {
+        disk.fill(3);
+        assertThat(loadThreeTimes()).endsWith(true);
+
+        disk.store.readCacheBudget().displace(1L << 50);
+        assertThat(loadThreeTimes()).containsOnly(false);
+        disk.append(NAME);
+        disk.store.readCacheBudget().displace(-(1L << 50));
+
+        assertThat(loadThreeTimes()).containsExactly(false, false, true);
+    }
+
+    @Test
     void cachesAStreamOnItsSecondReadAndKeepsItThroughAppends() throws IOException {
         disk.fill(3);
         assertThat(loadThreeTimes()).containsExactly(false, false, true);

@@ -114,7 +114,8 @@ final class ReplicaDeadlineTest {
                         store.reader(),
                         disk,
                         DeadlineOptions.DEFAULT.withClock(() -> Instant.ofEpochMilli(millis)),
-                        DeadlineClock.Peers.NONE);
+                        DeadlineClock.Peers.NONE,
+                        store.readCacheBudget());
         nanos = System.nanoTime();
     }
 

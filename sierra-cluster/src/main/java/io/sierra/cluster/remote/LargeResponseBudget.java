@@ -1,5 +1,6 @@
 package io.sierra.cluster.remote;
 
+import io.sierra.storage.internal.HeapPlan.Share;
 import java.time.Duration;
 import java.util.HashSet;
 import java.util.Set;
@@ -15,8 +16,6 @@ import org.jspecify.annotations.Nullable;
  * readers would otherwise wait for each other.
  */
 final class LargeResponseBudget {
-    private static final int HEAP_DIVISOR = 4;
-
     private final long limitBytes;
     private final Set<Reservation> reservations = new HashSet<>();
     private long usedBytes;
@@ -26,7 +25,7 @@ final class LargeResponseBudget {
     }
 
     static LargeResponseBudget ofHeap() {
-        return new LargeResponseBudget(Runtime.getRuntime().maxMemory() / HEAP_DIVISOR);
+        return new LargeResponseBudget(Share.REMOTE_RESPONSES.bytes());
     }
 
     long limitBytes() {

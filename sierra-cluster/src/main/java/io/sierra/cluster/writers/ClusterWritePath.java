@@ -190,7 +190,8 @@ final class ClusterWritePath implements Writers, PeerTransport.Listener {
                         store.reader(),
                         device,
                         deadlineOptions,
-                        this::peerClocks);
+                        this::peerClocks,
+                        store.readCacheBudget());
         this.threads = new FailFastThreadGroup("sierra-bucket", replicas.agents());
         remote.listen(new RemoteListener());
         manager.resumeFounding();

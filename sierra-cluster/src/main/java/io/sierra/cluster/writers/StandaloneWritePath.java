@@ -70,7 +70,8 @@ final class StandaloneWritePath implements Writers {
                         store.reader(),
                         device,
                         deadlineOptions,
-                        DeadlineClock.Peers.NONE);
+                        DeadlineClock.Peers.NONE,
+                        store.readCacheBudget());
         this.threads = new FailFastThreadGroup("sierra-bucket", agents.all());
     }
 

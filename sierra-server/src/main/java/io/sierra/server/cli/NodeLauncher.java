@@ -79,7 +79,7 @@ final class NodeLauncher implements ServerLauncher {
                 open(settings, DeadlineOptions.DEFAULT.withEnabled(config.firesDeadlines()));
         node.setReadCacheBytes(
                 HeapBudget.ofThisProcess()
-                        .readCacheBytes(
+                        .configure(
                                 config.readCacheBytes(),
                                 settings.limits().memoryBytes(),
                                 settings.cache().capacityBytes()));
@@ -205,6 +205,9 @@ final class NodeLauncher implements ServerLauncher {
     }
 
     private static LocalNode open(Settings settings, DeadlineOptions deadlines) {
+        WriteBufferCheck buffers =
+                new WriteBufferCheck(settings.bucket().count(), settings.segment().sizeBytes());
+        buffers.requireRoom();
         try {
             if (EventStore.meta(settings.directory()).isEmpty()) {
                 requireFree(settings.network().clientAddress(), clientSetting(settings));
@@ -220,6 +223,8 @@ final class NodeLauncher implements ServerLauncher {
                     FileDevice.open(options.directory()),
                     InstantSource.system(),
                     deadlines);
+        } catch (OutOfMemoryError e) {
+            throw buffers.explain(e);
         } catch (IOException e) {
             throw new CommandFailedException(
                     "cannot open the data directory "

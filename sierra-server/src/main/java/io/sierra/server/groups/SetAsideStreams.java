@@ -3,6 +3,7 @@ package io.sierra.server.groups;
 import io.sierra.cluster.Node;
 import io.sierra.protocol.id.StreamId;
 import io.sierra.protocol.reply.Failure;
+import io.sierra.storage.internal.HeapPlan.Share;
 import io.sierra.storage.read.EventReader;
 import io.sierra.storage.read.ListedStream;
 import io.sierra.storage.read.StreamPage;
@@ -25,9 +26,6 @@ public final class SetAsideStreams {
     private static final Logger LOG = LoggerFactory.getLogger(SetAsideStreams.class);
     private static final int PAGE_STREAMS = 1_000;
 
-    /** The summaries of the groups may use 1/32 of the heap. */
-    private static final int HEAP_DIVISOR = 32;
-
     /** Approximate memory use of a group's summary or of a parked stream, excluding its name. */
     private static final int ENTRY_BYTES = 200;
 
@@ -48,7 +46,7 @@ public final class SetAsideStreams {
             long version, boolean usesParking, Map<Place, Long> firsts, long bytes) {}
 
     public SetAsideStreams(Node node) {
-        this(node, Runtime.getRuntime().maxMemory() / HEAP_DIVISOR);
+        this(node, Share.PARKED_STREAMS.bytes());
     }
 
     SetAsideStreams(Node node, long limitBytes) {

@@ -3,6 +3,7 @@ package io.sierra.server.info;
 import com.sun.management.OperatingSystemMXBean;
 import com.sun.management.UnixOperatingSystemMXBean;
 import io.netty.buffer.PooledByteBufAllocator;
+import io.sierra.storage.internal.HeapPlan.Share;
 import java.io.IOException;
 import java.lang.management.BufferPoolMXBean;
 import java.lang.management.GarbageCollectorMXBean;
@@ -68,6 +69,12 @@ final class RuntimeInfo {
         out.field("heap_used", heap.getUsed());
         out.field("heap_committed", heap.getCommitted());
         out.field("heap_max", heap.getMax());
+        for (Share share : Share.values()) {
+            String kind = share.kind().name().toLowerCase(Locale.ROOT);
+            out.field(
+                    "heap_share_" + share.name().toLowerCase(Locale.ROOT),
+                    "kind=" + kind + ",limit=" + share.bytes());
+        }
         out.field("direct_used", direct);
         for (GarbageCollectorMXBean collector : ManagementFactory.getGarbageCollectorMXBeans()) {
             String name = collector.getName().toLowerCase(Locale.ROOT).replace(' ', '_');

@@ -2,6 +2,7 @@ package io.sierra.server.info;
 
 import io.sierra.server.resp.Arguments;
 import io.sierra.storage.concurrent.Published;
+import io.sierra.storage.internal.HeapPlan.Share;
 import java.nio.charset.StandardCharsets;
 import java.time.Clock;
 import java.util.ArrayDeque;
@@ -26,9 +27,6 @@ public final class SlowLog {
 
     private static final int MAX_ARGUMENTS = 32;
     private static final int MAX_ARGUMENT_BYTES = 128;
-
-    /** The entries may use 1/64 of the heap, even if the configured length allows more. */
-    private static final int HEAP_DIVISOR = 64;
 
     private static final int ENTRY_BYTES = 200;
     private static final int ARGUMENT_BYTES = 24;
@@ -60,7 +58,7 @@ public final class SlowLog {
 
     /** Creates an empty log; see {@link #slowerThanMicros(long)} and {@link #maxLength(int)}. */
     public SlowLog(Clock clock, long slowerThanMicros, int maxLength) {
-        this(clock, slowerThanMicros, maxLength, Runtime.getRuntime().maxMemory() / HEAP_DIVISOR);
+        this(clock, slowerThanMicros, maxLength, Share.SLOW_LOG.bytes());
     }
 
     SlowLog(Clock clock, long slowerThanMicros, int maxLength, long maxBytes) {

@@ -1,5 +1,6 @@
 package io.sierra.server.internal;
 
+import io.sierra.storage.internal.HeapPlan;
 import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.atomic.AtomicLong;
@@ -17,7 +18,7 @@ public final class StateBudget {
 
     /** Creates the budget of a server whose {@code limits.memory_bytes} is {@code memoryBytes}. */
     public StateBudget(long memoryBytes) {
-        this.limitBytes = memoryBytes / 2;
+        this.limitBytes = HeapPlan.stateBytes(memoryBytes);
     }
 
     public long limitBytes() {

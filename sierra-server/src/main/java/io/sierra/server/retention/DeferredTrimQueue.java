@@ -1,6 +1,7 @@
 package io.sierra.server.retention;
 
 import io.sierra.cluster.Node;
+import io.sierra.storage.internal.HeapPlan.Share;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -17,12 +18,12 @@ import java.util.concurrent.ConcurrentHashMap;
  * request.
  */
 final class DeferredTrimQueue {
-    /** Keeps the queue below 2% of the heap, even with the longest stream ids. */
-    private static final int HEAP_BYTES_PER_REQUEST = 25_000;
+    /** The size of a request with the longest stream id. */
+    private static final int HEAP_BYTES_PER_REQUEST = 500;
 
     /** Maximum number of streams with a queued request. Further requests are dropped. */
     private static final int MAX_WAITING =
-            Math.clamp(Runtime.getRuntime().maxMemory() / HEAP_BYTES_PER_REQUEST, 1, 20_000);
+            Math.clamp(Share.DEFERRED_TRIMS.bytes() / HEAP_BYTES_PER_REQUEST, 1, Integer.MAX_VALUE);
 
     private final Node node;
     private final PolicyStore policyStore;

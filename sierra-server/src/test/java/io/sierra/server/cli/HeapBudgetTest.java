@@ -2,6 +2,7 @@ package io.sierra.server.cli;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.sierra.storage.internal.HeapPlan;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -12,7 +13,7 @@ final class HeapBudgetTest {
 
     @Test
     void defaultHeap_keepsDefaultLimits() {
-        HeapBudget heap = new HeapBudget(512 * MIB);
+        HeapBudget heap = new HeapBudget(new HeapPlan(512 * MIB));
 
         assertThat(heap.clientBytes(256 * MIB)).isEqualTo(256 * MIB);
         assertThat(heap.cacheBytes(32 * MIB)).isEqualTo(32 * MIB);
@@ -21,7 +22,7 @@ final class HeapBudgetTest {
 
     @Test
     void smallHeap_reducesLimitsToFit() {
-        HeapBudget heap = new HeapBudget(128 * MIB);
+        HeapBudget heap = new HeapBudget(new HeapPlan(128 * MIB));
 
         assertThat(heap.clientBytes(256 * MIB)).isEqualTo(48 * MIB);
         assertThat(heap.clientBytes(MIB)).isEqualTo(MIB);
@@ -33,8 +34,8 @@ final class HeapBudgetTest {
     @CsvSource({"64, 256, 0", "112, 256, 1", "512, 256, 13", "768, 256, 128", "768, 384, 21"})
     void readCache_getsWhatTheOtherBudgetsLeave(long heap, long clients, long expected) {
         assertThat(
-                        new HeapBudget(heap * MIB)
-                                        .readCacheBytes(128 * MIB, clients * MIB, 32 * MIB)
+                        new HeapBudget(new HeapPlan(heap * MIB))
+                                        .configure(128 * MIB, clients * MIB, 32 * MIB)
                                 / MIB)
                 .isEqualTo(expected);
     }
@@ -42,7 +43,7 @@ final class HeapBudgetTest {
     @ParameterizedTest
     @ValueSource(longs = {64, 128, 256, 512, 4096})
     void budgets_addUpToLessThanTheHeap(long mebibytes) {
-        HeapBudget heap = new HeapBudget(mebibytes * MIB);
+        HeapBudget heap = new HeapBudget(new HeapPlan(mebibytes * MIB));
         long shares =
                 heap.clientBytes(Long.MAX_VALUE)
                         + heap.cacheBytes(Long.MAX_VALUE)

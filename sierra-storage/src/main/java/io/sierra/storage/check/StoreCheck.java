@@ -1,6 +1,7 @@
 package io.sierra.storage.check;
 
 import io.sierra.storage.index.ScannedIndex;
+import io.sierra.storage.internal.HeapPlan;
 import io.sierra.storage.io.Scratch;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -26,8 +27,10 @@ public final class StoreCheck {
 
     /** Returns how many buckets to check concurrently, given the processors and the heap. */
     public static int threads() {
-        Runtime runtime = Runtime.getRuntime();
-        return Math.clamp(runtime.maxMemory() / BYTES_PER_THREAD, 1, runtime.availableProcessors());
+        return Math.clamp(
+                HeapPlan.CURRENT.heapBytes() / BYTES_PER_THREAD,
+                1,
+                Runtime.getRuntime().availableProcessors());
     }
 
     /** Estimates the bytes that {@link #verify} will read. */

@@ -1,5 +1,6 @@
 package io.sierra.storage.index;
 
+import io.sierra.storage.internal.HeapPlan.Share;
 import io.sierra.storage.io.Device;
 import io.sierra.storage.io.Scratch;
 import java.io.IOException;
@@ -13,9 +14,6 @@ import java.util.Map;
  * opening it. Whatever exceeds the heap limit is spilled to a scratch directory.
  */
 public final class ScannedIndex implements AutoCloseable {
-    private static final long MAX_HEAP_BYTES = 128L << 20;
-    private static final int HEAP_DIVISOR = 4;
-
     private final IndexCheck check;
     private final int segment;
     private final Scratch scratch;
@@ -39,7 +37,7 @@ public final class ScannedIndex implements AutoCloseable {
 
     /** Returns the default heap limit for one scanned index. */
     public static long usualHeapBytes() {
-        return Math.min(MAX_HEAP_BYTES, Runtime.getRuntime().maxMemory() / HEAP_DIVISOR);
+        return Share.INDEX_PER_SCAN.bytes();
     }
 
     public int segmentNumber() {

@@ -1,27 +1,34 @@
 package io.sierra.storage.internal;
 
+import io.sierra.storage.internal.HeapPlan.Share;
 import java.util.concurrent.atomic.AtomicLongArray;
+import java.util.function.LongConsumer;
 
 /** The heap that the pending tombstones of all buckets of a store share. Thread-safe. */
 public final class TombstoneBudget {
-    private static final int HEAP_DIVISOR = 8;
-
     private final long limitBytes;
     private final AtomicLongArray bytesByBucket;
+    private final LongConsumer onGrowth;
 
     public TombstoneBudget(int buckets, long limitBytes) {
+        this(buckets, limitBytes, _ -> {});
+    }
+
+    /** Creates a budget that reports each change of its usage, in bytes. */
+    public TombstoneBudget(int buckets, long limitBytes, LongConsumer onGrowth) {
+        this.onGrowth = onGrowth;
         this.limitBytes = limitBytes;
         this.bytesByBucket = new AtomicLongArray(buckets);
     }
 
-    /** Returns a budget of an eighth of this process's heap. */
+    /** Returns a budget of the tombstones' share of this process's heap. */
     public static TombstoneBudget ofHeap(int buckets) {
-        return new TombstoneBudget(buckets, Runtime.getRuntime().maxMemory() / HEAP_DIVISOR);
+        return new TombstoneBudget(buckets, Share.TOMBSTONES.bytes());
     }
 
     /** Records a bucket's current usage. Committed tombstones count even beyond the limit. */
     public void set(int bucketId, long bytes) {
-        bytesByBucket.set(bucketId, bytes);
+        onGrowth.accept(bytes - bytesByBucket.getAndSet(bucketId, bytes));
     }
 
     /** Returns true if the buckets together use at least this percentage of the limit. */

@@ -1,5 +1,6 @@
 package io.sierra.storage.read;
 
+import io.sierra.storage.internal.HeapPlan.Share;
 import java.nio.charset.StandardCharsets;
 import java.time.LocalDate;
 import java.util.TreeMap;
@@ -15,7 +16,7 @@ public final class EventTally {
     /** Approximate memory use of a group, excluding its name. */
     private static final int GROUP_BYTES = 80;
 
-    private static final long MAX_BYTES = Runtime.getRuntime().maxMemory() / 16;
+    private static final long MAX_BYTES = Share.GROUPS_PER_COUNT.bytes();
 
     private final TreeMap<String, Long> groups = new TreeMap<>();
     private long groupBytes;

@@ -1,5 +1,6 @@
 package io.sierra.storage.read;
 
+import io.sierra.storage.internal.HeapPlan.Share;
 import io.sierra.storage.io.MappedPages;
 import io.sierra.storage.segment.CorruptSegmentException;
 import io.sierra.storage.segment.FrameDirectory;
@@ -15,8 +16,7 @@ import org.jspecify.annotations.Nullable;
  */
 final class LargeFrameCache {
     /** The cache of all stores in this JVM, because its limit is a share of the heap. */
-    static final LargeFrameCache SHARED =
-            new LargeFrameCache(Runtime.getRuntime().maxMemory() / 64);
+    static final LargeFrameCache SHARED = new LargeFrameCache(Share.LARGE_TRANSACTIONS.bytes());
 
     /** A smaller frame is verified in a few microseconds. */
     private static final int MIN_FRAME_BYTES = 64 << 10;

@@ -6,8 +6,9 @@ import io.sierra.protocol.id.OwnStreams;
 import io.sierra.protocol.id.PartitionKey;
 import io.sierra.protocol.id.Partitioning;
 import io.sierra.protocol.id.StreamId;
-import io.sierra.storage.concurrent.Published;
 import io.sierra.storage.index.FoundEvent;
+import io.sierra.storage.internal.HeapPlan;
+import io.sierra.storage.internal.ReadCacheBudget;
 import io.sierra.storage.internal.TrimTombstoneMetadata;
 import io.sierra.storage.io.MappedPages;
 import io.sierra.storage.read.internal.CacheFill;
@@ -32,7 +33,7 @@ public final class StoreReader implements EventReader {
     private final List<Watermark> watermarks;
     private final IntFunction<@Nullable String> offlineReason;
     private final BooleanSupplier anyOffline;
-    @Published private volatile long bucketCacheBytes;
+    private final ReadCacheBudget cacheBudget;
 
     /** Provides the readers of a store's buckets. */
     @FunctionalInterface
@@ -59,18 +60,44 @@ public final class StoreReader implements EventReader {
             List<Watermark> watermarks,
             IntFunction<@Nullable String> offlineReason,
             BooleanSupplier anyOffline) {
+        this(partitioning, buckets, watermarks, offlineReason, anyOffline, new ReadCacheBudget());
+    }
+
+    /** Creates a reader whose cache follows a budget. */
+    public StoreReader(
+            Partitioning partitioning,
+            BucketReaders buckets,
+            List<Watermark> watermarks,
+            IntFunction<@Nullable String> offlineReason,
+            BooleanSupplier anyOffline,
+            ReadCacheBudget cacheBudget) {
+        this.cacheBudget = cacheBudget;
         this.partitioning = partitioning;
         this.buckets = buckets;
         this.watermarks = List.copyOf(watermarks);
         this.offlineReason = offlineReason;
         this.anyOffline = anyOffline;
-        setCacheBytes(
-                Math.min(DEFAULT_CACHE_BYTES, Runtime.getRuntime().maxMemory() / CACHE_DIVISOR));
+        setCacheBytes(Math.min(DEFAULT_CACHE_BYTES, HeapPlan.CURRENT.heapBytes() / CACHE_DIVISOR));
+        cacheBudget.onShrink(this::clearCaches);
     }
 
     /** Sets the total size of the buckets' read caches. Call before the first {@link #cached}. */
     public void setCacheBytes(long bytes) {
-        bucketCacheBytes = bytes / partitioning.bucketCount();
+        cacheBudget.setCapacity(bytes, HeapPlan.CURRENT.ceilingBytes(HeapPlan.Share.READ_CACHE));
+    }
+
+    private long bucketCacheBytes() {
+        return cacheBudget.bytes() / partitioning.bucketCount();
+    }
+
+    private void clearCaches() {
+        for (int id = 0; id < partitioning.bucketCount(); id++) {
+            try {
+                buckets.of(id).cache().clear(); // partition n is in bucket n
+            } catch (IOException _) {
+                // A bucket that is not open has no cache.
+            }
+        }
     }
 
     @Override
@@ -86,18 +113,18 @@ public final class StoreReader implements EventReader {
         ReadCache cache = OwnStreams.contains(streamId) ? null : cacheOf(partitionId);
         return cache == null
                 ? null
-                : cache.find(StreamKey.of(streamId, partitionId), bucketCacheBytes, this);
+                : cache.find(StreamKey.of(streamId, partitionId), bucketCacheBytes(), this);
     }
 
     @Override
     public @Nullable EventReader cached(EventId id) {
         ReadCache cache = cacheOf(partitioning.partitionNamedBy(id));
-        return cache == null ? null : cache.find(id, bucketCacheBytes, this);
+        return cache == null ? null : cache.find(id, bucketCacheBytes(), this);
     }
 
     private @Nullable ReadCache cacheOf(int partitionId) {
         try {
-            return bucketCacheBytes == 0 || offlineReason.apply(partitionId) != null
+            return bucketCacheBytes() == 0 || offlineReason.apply(partitionId) != null
                     ? null
                     : buckets.of(partitionId).cache();
         } catch (IOException _) {

@@ -57,7 +57,8 @@ final class BucketAgentDeadlineTest {
                         store.reader(),
                         device,
                         DeadlineOptions.DEFAULT.withClock(clock),
-                        DeadlineClock.Peers.NONE);
+                        DeadlineClock.Peers.NONE,
+                        store.readCacheBudget());
         agent =
                 new BucketAgent(
                         store.partitioning(),

@@ -1,6 +1,7 @@
 package io.sierra.server.cli.transfer;
 
 import io.sierra.server.cli.tool.CommandFailedException;
+import io.sierra.storage.internal.HeapPlan;
 import java.io.BufferedInputStream;
 import java.io.FilterInputStream;
 import java.io.IOException;
@@ -17,7 +18,7 @@ final class EventFile implements AutoCloseable {
      * as bytes. With the default heap this fits a 32 MiB payload with every byte escaped.
      */
     private static final int MAX_LINE_BYTES =
-            (int) Math.min(Integer.MAX_VALUE / 2, Runtime.getRuntime().maxMemory() / 5 * 2);
+            (int) Math.min(Integer.MAX_VALUE / 2, HeapPlan.CURRENT.heapBytes() / 5 * 2);
 
     private static final Pattern GZIP_SUFFIX = Pattern.compile("\\.gz$", Pattern.CASE_INSENSITIVE);
 

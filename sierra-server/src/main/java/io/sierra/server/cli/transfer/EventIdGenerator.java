@@ -5,6 +5,7 @@ import io.sierra.protocol.id.KeyRule;
 import io.sierra.protocol.id.PartitionKey;
 import io.sierra.protocol.id.StreamId;
 import io.sierra.server.cli.tool.CommandFailedException;
+import io.sierra.storage.internal.HeapPlan;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.security.MessageDigest;
@@ -59,7 +60,7 @@ final class EventIdGenerator {
     private void requireHeapSpace() {
         long grownBytes = 3L * occurrences.capacity() * ENTRY_BYTES; // the old and the new table
         boolean isFull = occurrences.size() >= occurrences.resizeThreshold();
-        if (isFull && grownBytes > Runtime.getRuntime().maxMemory() / 4 * 3) {
+        if (isFull && grownBytes > HeapPlan.CURRENT.heapBytes() / 4 * 3) {
             throw new CommandFailedException(
                     "out of memory after %,d lines without event_id; increase the heap, for example with SIERRA_HEAP=4g,"
                                     .formatted(occurrences.size())

@@ -12,6 +12,7 @@ import com.fasterxml.jackson.core.exc.StreamConstraintsException;
 import com.fasterxml.jackson.core.io.JsonEOFException;
 import io.sierra.protocol.id.StreamId;
 import io.sierra.server.cli.tool.JsonText;
+import io.sierra.storage.internal.HeapPlan;
 import java.io.IOException;
 import java.io.OutputStreamWriter;
 import java.io.Writer;
@@ -42,7 +43,7 @@ final class EventLineReader {
 
     /** A string may take a quarter of the heap, at two bytes per character before encoding. */
     private static final int MAX_STRING_LENGTH =
-            (int) Math.min(Integer.MAX_VALUE, Runtime.getRuntime().maxMemory() / 8);
+            (int) Math.min(Integer.MAX_VALUE, HeapPlan.CURRENT.heapBytes() / 8);
 
     private static final JsonFactory FACTORY =
             JsonFactory.builder()

@@ -1,19 +1,16 @@
 package io.sierra.server.commands.feed;
 
+import io.sierra.storage.internal.HeapPlan.Share;
 import io.sierra.storage.read.EventView;
 import org.jspecify.annotations.Nullable;
 
 /** Limits the heap that the event copies of one page take. Not thread-safe. */
 final class CopyBudget {
-    /** Enough for a page of the default size and the events that were read ahead. */
-    private static final long MAX_BYTES = 2 << 20;
-
-    private static final int HEAP_DIVISOR = 128;
 
     /** For a larger event, a second read costs little compared with sending the event. */
     private static final int MAX_EVENT_BYTES = 4 << 10;
 
-    private long leftBytes = Math.min(MAX_BYTES, Runtime.getRuntime().maxMemory() / HEAP_DIVISOR);
+    private long leftBytes = Share.COPIES_PER_FEED_PAGE.bytes();
 
     /** Returns a copy of an event, or null if the encoder has to read the event again. */
     @Nullable EventCopy tryCopy(EventView event, long sizeBytes) {

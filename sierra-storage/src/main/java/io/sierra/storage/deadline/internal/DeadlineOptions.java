@@ -1,5 +1,6 @@
 package io.sierra.storage.deadline.internal;
 
+import io.sierra.storage.internal.HeapPlan.Share;
 import java.time.InstantSource;
 import java.util.concurrent.TimeUnit;
 import java.util.function.LongSupplier;
@@ -14,11 +15,11 @@ import java.util.function.LongSupplier;
  */
 public record DeadlineOptions(
         boolean isEnabled, long memoryBytes, InstantSource clock, LongSupplier monotonicMillis) {
-    /** Uses the system's clocks and a sixteenth of the heap. */
+    /** Uses the system's clocks and the deadlines' share of the heap. */
     public static final DeadlineOptions DEFAULT =
             new DeadlineOptions(
                     /* isEnabled= */ true,
-                    Runtime.getRuntime().maxMemory() / 16,
+                    Share.DEADLINES.bytes(),
                     InstantSource.system(),
                     () -> TimeUnit.NANOSECONDS.toMillis(System.nanoTime()));
 

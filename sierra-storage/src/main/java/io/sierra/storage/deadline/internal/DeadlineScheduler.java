@@ -8,6 +8,7 @@ import io.sierra.storage.log.UnconfirmedEntry;
 import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.TimeUnit;
+import java.util.function.LongConsumer;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -66,13 +67,24 @@ public final class DeadlineScheduler {
     private int firstPartition;
     private long fired;
 
+    /** The heap of the tables in the last round, and the listener for changes of that size. */
+    private long tableBytes;
+
+    private LongConsumer onGrowth = _ -> {};
+
     /** How far the timestamp of a duration since the last round was ahead of the safe time. */
     private long durationLagMillis;
 
     @Published private volatile DeadlineStatus status = DeadlineStatus.NONE;
 
     /** Starts the scheduler. Call before the bucket thread starts. */
-    void start(List<PartitionDeadlines> owned, int buckets, DeadlineClock source, boolean fires) {
+    void start(
+            List<PartitionDeadlines> owned,
+            int buckets,
+            DeadlineClock source,
+            boolean fires,
+            LongConsumer growth) {
+        onGrowth = growth;
         partitions = owned;
         bucketCount = buckets;
         clock = source;
@@ -206,6 +218,7 @@ public final class DeadlineScheduler {
         isFiring = false;
         Reading now = now();
         long pending = 0;
+        long bytes = 0;
         long oldest = DeadlineTable.NEVER;
         boolean hasBatch = false;
         firstPartition = (firstPartition + 1) % partitions.size();
@@ -217,6 +230,7 @@ public final class DeadlineScheduler {
                 wakeWithin(ROUND_MILLIS);
                 continue;
             }
+            bytes += (long) table.size() * DeadlineTable.BYTES_PER_ENTRY;
             long term = table.pending() == 0 ? 0 : log.term(partition.id);
             settle(partition, table, term);
             long earliest = table.earliest();
@@ -236,6 +250,8 @@ public final class DeadlineScheduler {
         }
         long lag = now.safeMillis() < 0 ? 0 : now.wallMillis() - now.safeMillis();
         status = new DeadlineStatus(pending, Math.max(0, now.wallMillis() - oldest), fired, lag);
+        onGrowth.accept(bytes - tableBytes);
+        tableBytes = bytes;
         return hasBatch;
     }
 

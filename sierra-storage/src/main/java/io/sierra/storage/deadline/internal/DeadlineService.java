@@ -1,6 +1,7 @@
 package io.sierra.storage.deadline.internal;
 
 import io.sierra.protocol.id.Partitioning;
+import io.sierra.storage.internal.ReadCacheBudget;
 import io.sierra.storage.io.Device;
 import io.sierra.storage.read.EventReader;
 import java.util.List;
@@ -23,7 +24,8 @@ public final class DeadlineService implements AutoCloseable {
             EventReader reader,
             Device device,
             DeadlineOptions options,
-            DeadlineClock.Peers peers) {
+            DeadlineClock.Peers peers,
+            ReadCacheBudget readCache) {
         this.schedulers = schedulers;
         this.clock = new DeadlineClock(options, peers);
         DeadlineTableLoader loader =
@@ -39,7 +41,9 @@ public final class DeadlineService implements AutoCloseable {
                     IntStream.iterate(bucketId, partitioning::hasPartition, id -> id + buckets)
                             .mapToObj(id -> new PartitionDeadlines(id, loader, background))
                             .toList();
-            schedulers.get(bucketId).start(partitions, buckets, clock, options.isEnabled());
+            schedulers
+                    .get(bucketId)
+                    .start(partitions, buckets, clock, options.isEnabled(), readCache::displace);
         }
     }
 

@@ -30,6 +30,7 @@ final class CacheTable {
     /** The {@link Entry#generation} of all streams, which tombstones invalidate one by one. */
     static final long STREAM = -1;
 
+    final long capacityBytes;
     private final AtomicReferenceArray<@Nullable Entry> slots;
     private final long maxDataBytes;
     private final AtomicLong dataBytes = new AtomicLong();
@@ -76,6 +77,7 @@ final class CacheTable {
 
     CacheTable(long capacityBytes) {
         int count = Math.clamp(capacityBytes / SLOT_BYTES, WAYS, MAX_SLOTS) / WAYS * WAYS;
+        this.capacityBytes = capacityBytes;
         this.slots = new AtomicReferenceArray<>(count);
         this.missed = new int[Math.max(1, count / 2)];
         this.maxDataBytes = capacityBytes - capacityBytes / 4;

@@ -73,6 +73,11 @@ public final class ReadCache {
                 store);
     }
 
+    /** Drops all copies. */
+    public void clear() {
+        table = null;
+    }
+
     private long generation() {
         return Integer.toUnsignedLong(erasures.added());
     }
@@ -80,7 +85,7 @@ public final class ReadCache {
     private @Nullable EventReader find(
             long high, long low, long generation, long capacityBytes, EventReader store) {
         CacheTable current = table;
-        if (current == null) {
+        if (current == null || current.capacityBytes != capacityBytes) {
             current = new CacheTable(capacityBytes);
             table = current; // a race discards one table, and with it all that was filled
         }

@@ -1,0 +1,55 @@
+package io.sierra.server.cli;
+
+import com.sun.management.HotSpotDiagnosticMXBean;
+import io.sierra.server.cli.tool.CommandFailedException;
+import io.sierra.storage.internal.HeapPlan;
+import java.lang.management.ManagementFactory;
+
+/**
+ * Explains a bucket count whose write buffers do not fit into direct memory, which the JVM limits
+ * to the heap size by default.
+ */
+record WriteBufferCheck(int buckets, long segmentSizeBytes) {
+    /** The size of the buffer of a {@code SegmentWriter}, unless segments are smaller. */
+    private static final long BUFFER_BYTES = 1 << 20;
+
+    /** Fails only if opening the store is certain to fail. Call before the store is created. */
+    void requireRoom() {
+        // Reading the JVM's flags would slow every start.
+        if (neededBytes() >= HeapPlan.CURRENT.heapBytes()) {
+            requireRoom(limitBytes());
+        }
+    }
+
+    void requireRoom(long limitBytes) {
+        if (neededBytes() >= limitBytes) {
+            throw new CommandFailedException(message(limitBytes));
+        }
+    }
+
+    /** Explains a failed start whose buffers alone would have fitted. Rethrows other errors. */
+    CommandFailedException explain(OutOfMemoryError error) {
+        if (!String.valueOf(error.getMessage()).contains("direct buffer memory")) {
+            throw error;
+        }
+        return new CommandFailedException(message(limitBytes()), error);
+    }
+
+    private long neededBytes() {
+        return buckets * Math.min(BUFFER_BYTES, segmentSizeBytes);
+    }
+
+    private String message(long limitBytes) {
+        return ("not enough memory for bucket.count = %d: the write buffers need %d MB, and all"
+                    + " buffers together are limited to %d MB; increase SIERRA_HEAP (or"
+                    + " -XX:MaxDirectMemorySize, if set), or create the store with fewer buckets")
+                .formatted(buckets, Math.ceilDiv(neededBytes(), 1 << 20), limitBytes >> 20);
+    }
+
+    private static long limitBytes() {
+        HotSpotDiagnosticMXBean jvm =
+                ManagementFactory.getPlatformMXBean(HotSpotDiagnosticMXBean.class);
+        long flag = Long.parseLong(jvm.getVMOption("MaxDirectMemorySize").getValue());
+        return flag == 0 ? HeapPlan.CURRENT.heapBytes() : flag;
+    }
+}
