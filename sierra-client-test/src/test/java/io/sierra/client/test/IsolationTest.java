@@ -7,6 +7,7 @@ import io.sierra.client.Appended;
 import io.sierra.client.Processor;
 import io.sierra.client.SierraClient;
 import io.sierra.client.Subscription;
+import io.sierra.client.Transactions;
 import io.sierra.client.TypedEvents;
 import io.sierra.protocol.version.ExpectedVersion;
 import io.sierra.testing.SystemTest;
@@ -77,6 +78,38 @@ class IsolationTest {
             assertThat(query(connection, "SELECT events FROM total"))
                     .isEqualTo(Integer.toString(STREAMS));
         }
+    }
+
+    /** Runs a query at the start of each transaction, as applications do to select a tenant. */
+    private static Transactions withTenant(DataSource database) {
+        return (isolation, _, work) -> {
+            try (Connection connection = database.getConnection()) {
+                if (isolation != Transactions.DEFAULT_ISOLATION) {
+                    connection.setTransactionIsolation(isolation);
+                }
+                connection.setAutoCommit(false);
+                assertThat(query(connection, "SELECT set_config('app.tenant', 'a', true)"))
+                        .isEqualTo("a");
+                work.run(connection, Runnable::run);
+                connection.commit();
+            }
+        };
+    }
+
+    @Test
+    void queryBeforeTheHandler_keepsTheLevel() throws IOException, SQLException {
+        Set<String> levels = ConcurrentHashMap.newKeySet();
+        Subscription running =
+                total.isolation(Connection.TRANSACTION_SERIALIZABLE)
+                        .intoSql(
+                                withTenant(TestDatabases.open("PostgreSQL")),
+                                (transaction, _) ->
+                                        levels.add(
+                                                query(transaction, "SHOW transaction_isolation")));
+        Appended paid =
+                orders.append("order-1", ExpectedVersion.any(), new OrderFixture.Paid("cash"));
+        assertThat(running.awaitPast(paid, Duration.ofMinutes(1))).isTrue();
+        assertThat(levels).containsExactly("serializable");
     }
 
     @Test

@@ -54,6 +54,9 @@ public final class SqlDatabase {
      */
     private static final int RECORD_CHANGED = 1020;
 
+    /** PostgreSQL's SQLSTATE for a change of the isolation level after the first query. */
+    private static final List<String> ALREADY_ACTIVE = List.of("25001");
+
     private final Transactions transactions;
     private final Duration timeLimit;
     private final List<Table> tables;
@@ -64,6 +67,9 @@ public final class SqlDatabase {
     // Any thread may write these fields, because all would write the same values.
     @Published private volatile boolean isPrepared;
     @Published private volatile @Nullable SqlDialect dialect;
+
+    /** True if the pool or the framework runs a query at the start of transactions. */
+    @Published private volatile boolean hasEarlyQuery;
 
     /** Creates an instance that runs plain JDBC transactions. */
     public SqlDatabase(DataSource source, Duration timeLimit, Table... tables) {
@@ -171,7 +177,7 @@ public final class SqlDatabase {
         Duration allowed = Duration.ofMillis(limit.millis());
         // A driver sets the level for the session, which a pooler such as PgBouncer does not keep.
         boolean isSetInside = dialect == SqlDialect.POSTGRESQL;
-        int outer = isSetInside ? Transactions.DEFAULT_ISOLATION : isolation;
+        int outer = isSetInside && !hasEarlyQuery ? Transactions.DEFAULT_ISOLATION : isolation;
         int inner = isSetInside ? isolation : Transactions.DEFAULT_ISOLATION;
         TransactionAttempt<T> attempt =
                 new TransactionAttempt<>(transaction, inner, limit.millis());
@@ -231,7 +237,7 @@ public final class SqlDatabase {
             }
             try {
                 if (isolation != Transactions.DEFAULT_ISOLATION) {
-                    SqlDialect.setIsolation(connection, isolation);
+                    requireIsolation(connection, isolation);
                 }
                 dialect(connection).setIdleTimeout(connection, limitMillis);
                 return transaction.run(connection);
@@ -262,6 +268,25 @@ public final class SqlDatabase {
                     ? thrown
                     : new SQLTransientConnectionException(
                             "cannot begin a transaction: " + thrown, thrown);
+        }
+    }
+
+    /**
+     * Sets the level of a PostgreSQL transaction. After a query, PostgreSQL accepts only the
+     * current level, so the statement then verifies the level that the driver has set.
+     */
+    private void requireIsolation(Connection connection, int level) throws SQLException {
+        try {
+            SqlDialect.setIsolation(connection, level);
+        } catch (SQLException e) {
+            if (!hasState(e, ALREADY_ACTIVE)) {
+                throw e;
+            }
+            hasEarlyQuery = true;
+            throw new SQLTransientException(
+                    "the transaction ran a query before its isolation level was set; behind a"
+                            + " pooler, set default_transaction_isolation for the database user",
+                    e);
         }
     }
 

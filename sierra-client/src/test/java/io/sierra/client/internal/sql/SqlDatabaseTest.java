@@ -1,11 +1,68 @@
 package io.sierra.client.internal.sql;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.sierra.client.Transactions;
+import java.lang.reflect.InvocationHandler;
+import java.lang.reflect.Proxy;
+import java.sql.Connection;
 import java.sql.SQLException;
+import java.util.concurrent.Callable;
+import java.util.concurrent.atomic.AtomicBoolean;
 import org.junit.jupiter.api.Test;
 
 class SqlDatabaseTest {
+    /** The level at which the current transaction has run its first query. */
+    private int level;
+
+    /** Imitates a PostgreSQL connection, its metadata and its statements. */
+    private <T> T postgres(Class<T> type) {
+        InvocationHandler handler =
+                (proxy, method, arguments) ->
+                        switch (method.getName()) {
+                            case "getMetaData", "createStatement" ->
+                                    postgres(method.getReturnType());
+                            case "getDatabaseProductName" -> "PostgreSQL";
+                            case "getNetworkTimeout" -> 0;
+                            case "execute" -> execute((String) arguments[0]);
+                            default -> false;
+                        };
+        return type.cast(
+                Proxy.newProxyInstance(
+                        getClass().getClassLoader(), new Class<?>[] {type}, handler));
+    }
+
+    private boolean execute(String sql) throws SQLException {
+        if (sql.endsWith("SERIALIZABLE") && level != Connection.TRANSACTION_SERIALIZABLE) {
+            throw new SQLException("must be called before any query", "25001");
+        }
+        return false;
+    }
+
+    @Test
+    void isolationAfterEarlyQuery_isSetByTheDriver_andVerified() throws Exception {
+        AtomicBoolean keepsSession = new AtomicBoolean(true);
+        Transactions transactions =
+                (isolation, limit, work) -> {
+                    level = keepsSession.get() ? isolation : Transactions.DEFAULT_ISOLATION;
+                    work.run(postgres(Connection.class), Runnable::run);
+                };
+        SqlDatabase database = new SqlDatabase(transactions, AdaptiveTimeout.DEFAULT);
+        assertThat(database.transact(database::dialect)).isEqualTo(SqlDialect.POSTGRESQL);
+        Callable<Integer> serializable =
+                () ->
+                        database.transact(
+                                Connection.TRANSACTION_SERIALIZABLE,
+                                database.newLimit(),
+                                connection -> level);
+
+        assertThatThrownBy(serializable::call).matches(SqlDatabase::isTransient);
+        assertThat(serializable.call()).isEqualTo(Connection.TRANSACTION_SERIALIZABLE);
+        keepsSession.set(false);
+        assertThatThrownBy(serializable::call).matches(SqlDatabase::isTransient);
+    }
+
     @Test
     void recordChangedInMariaDb_isATransientConflict() {
         Exception failure =
