@@ -105,6 +105,20 @@ class StreamCheckpointStoreTest {
     }
 
     @Test
+    void handover_makesBufferedCheckpointVisibleToTheNextOwner() throws Exception {
+        store.transact(changes -> {
+            changes.begin(7);
+            return true;
+        });
+        StreamCheckpointStore owner =
+                new StreamCheckpointStore(client.checkpointStreams(), name, Long.MAX_VALUE);
+        assertThat(owner.<Boolean>transact(changes -> changes.move(7, 0, 3))).isTrue();
+        owner.flush();
+        store.flush();
+        assertThat(store.transact(CheckpointStore.Operations::positions)).containsEntry(7, 3L);
+    }
+
+    @Test
     void parkedReason_omitsExceptionMessages() throws Exception {
         List<String> reasons =
                 List.of(

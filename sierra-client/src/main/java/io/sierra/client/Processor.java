@@ -165,7 +165,7 @@ public final class Processor<E> {
      * Stops the processor with an {@link ExpiredEventsException} at events that expired before it
      * could read them. By default, the processor skips them, logs a warning and reports them in its
      * state. The names of expired events are unknown, so all streams with the {@linkplain
-     * #streamsWithPrefix prefix} count.
+     * #streamsWithPrefix prefix} count. A stream whose parked events have expired stays parked.
      */
     public Processor<E> failOnExpiredEvents() {
         return with(copy -> copy.failsOnExpired = true);

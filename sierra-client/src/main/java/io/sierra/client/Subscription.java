@@ -13,7 +13,10 @@ public abstract class Subscription implements AutoCloseable {
     public enum Status {
         /** Handling events, or waiting for new events. */
         RUNNING,
-        /** Temporarily blocked, for example by a lost connection. Resumes automatically. */
+        /**
+         * Temporarily blocked, for example by a lost connection, or a processor that is behind has
+         * made no progress for 30 seconds. Resumes automatically.
+         */
         WAITING,
         /** Closed or failed. No more events are handled. */
         ENDED

@@ -9,6 +9,7 @@ import io.sierra.client.Appended;
 import io.sierra.client.CommandId;
 import io.sierra.client.DivergedException;
 import io.sierra.client.ExpiredEventsException;
+import io.sierra.client.ParkedEvents;
 import io.sierra.client.Processor;
 import io.sierra.client.ProcessorMetrics;
 import io.sierra.client.Recorded;
@@ -238,6 +239,52 @@ class ReplayTest {
         awaitPast(
                 selected.failOnExpiredEvents().intoSql(database, ReplayTest::insert),
                 List.of(append("order-1", PLACED)));
+    }
+
+    @Test
+    void expiredParkedEvents_stayParked_orAreCounted() throws SQLException {
+        append("order-1", PLACED);
+        Appended last = append("order-1", PAID);
+        Subscription strict =
+                processor
+                        .failOnExpiredEvents()
+                        .intoSql(
+                                database,
+                                (_, _) -> {
+                                    throw new IllegalStateException("a bug");
+                                });
+        ParkedEvents parked = processor.parked(database);
+        ProcessorTest.await(() -> parked.list().size() == 2);
+        client.trimBefore("order-1", 1);
+
+        parked.retry("order-1");
+        assertThat(strict.awaitPast(last, TIMEOUT)).isFalse();
+        stop(strict);
+        assertThat(parked.list()).hasSize(2);
+        assertThat(parked.list().get(0).reason()).contains("ExpiredEventsException");
+
+        parked.retry("order-1");
+        Subscription lenient = processor.intoSql(database, ReplayTest::insert);
+        awaitPast(lenient, List.of(last));
+        assertThat(rows()).isOne();
+        ProcessorTest.await(
+                () -> lenient.state().reason().equals("skipped expired events: at least 1"));
+    }
+
+    @Test
+    void closeOfClient_waitsForCheckpoints() throws IOException {
+        AtomicInteger mails = new AtomicInteger();
+        try (MemoryServer server = new MemoryServer()) {
+            for (int start = 0; start < 2; start++) {
+                try (SierraClient application = TestStore.open(server.address())) {
+                    TypedEvents<OrderFixture.Event> events = application.store(OrderFixture.TYPES);
+                    awaitPast(
+                            events.processor("mails", 1).forEach(_ -> mails.incrementAndGet()),
+                            List.of(events.append("order-1", ExpectedVersion.any(), PAID)));
+                }
+            }
+        }
+        assertThat(mails).hasValue(2);
     }
 
     @ParameterizedTest

@@ -1,22 +1,25 @@
 package io.sierra.client.internal.projection;
 
 import io.sierra.client.RefusedException;
-import io.sierra.client.internal.Published;
 import java.lang.System.Logger.Level;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeoutException;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /** Counts and logs the expired events that a processor skips, or stops the processor at them. */
 public final class ExpiredEvents {
     private static final System.Logger LOG = System.getLogger("io.sierra.client");
+    private static final long MAX_TIMEOUT_MILLIS = 16_000;
 
     private final String processor;
     private final @Nullable Function<String, RuntimeException> failure;
 
-    /** Written by the subscription's thread, or by the processor's while there is none. */
-    @Published private volatile long skipped;
+    private final AtomicLong skipped = new AtomicLong();
+
+    /** Grows if the processor cannot continue without a reply. Subscription's thread only. */
+    private long timeoutMillis = 1_000;
 
     /** True if the server refuses to return tombstones. Subscription's thread only. */
     private boolean isRefused;
@@ -34,15 +37,16 @@ public final class ExpiredEvents {
     /**
      * Checks the sequences that a queue is about to skip, up to before {@code end}.
      *
+     * @param receivedNanos when the subscription received the gap
      * @return false if they must not be skipped yet, because the tombstones are unavailable
      */
-    boolean maySkip(PartitionQueue queue, ExpiryDetector detector, long end) {
+    boolean maySkip(PartitionQueue queue, ExpiryDetector detector, long end, long receivedNanos) {
         if (isRefused) {
             return true;
         }
         long start = queue.receivedCheckpoint().position();
         try {
-            detector.refresh(start);
+            detector.refresh(start, receivedNanos);
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
             return false;
@@ -57,37 +61,47 @@ public final class ExpiredEvents {
                     processor,
                     e);
             if (failure != null) {
+                timeoutMillis = Math.min(2 * timeoutMillis, MAX_TIMEOUT_MILLIS);
                 return false;
             }
         }
         ExpiryDetector.Expiry missed = detector.skip(start, end);
         if (missed != null) {
-            report(missed);
+            requireSkippable(missed.streams());
+            onSkipped(missed.streams(), missed.events());
         }
         return true;
     }
 
-    private void report(ExpiryDetector.Expiry missed) {
+    /** Returns the timeout of a request for tombstones. */
+    long timeoutMillis() {
+        return timeoutMillis;
+    }
+
+    /** Throws if the processor needs every event. */
+    void requireSkippable(String streams) {
         if (failure != null) {
             throw failure.apply(
                     "%s cannot handle events of %s, because they have expired. To skip them, start the processor without failOnExpiredEvents()"
-                            .formatted(processor, missed.streams()));
+                            .formatted(processor, streams));
         }
-        long before = skipped;
-        skipped = before + missed.events();
+    }
+
+    void onSkipped(String streams, long events) {
+        long before = skipped.getAndAdd(events);
         LOG.log(
                 before == 0 ? Level.WARNING : Level.DEBUG,
                 "{0} is skipping expired events of {1}, so its results may be incomplete",
                 processor,
-                missed.streams());
+                streams);
     }
 
     /** Returns the least number of events that were skipped since the start or {@link #clear}. */
     long skipped() {
-        return skipped;
+        return skipped.get();
     }
 
     void clear() {
-        skipped = 0;
+        skipped.set(0);
     }
 }

@@ -36,7 +36,8 @@ final class ExpiryDetector {
     /** The sequence from which on tombstones are not yet read. */
     private long unread;
 
-    private long readNanos = System.nanoTime() - CACHE_NANOS;
+    private boolean hasRead;
+    private long readNanos;
     private long lastExpired = -1;
 
     /**
@@ -64,9 +65,15 @@ final class ExpiryDetector {
         this.unread = start;
     }
 
-    /** Reads new tombstones unless it just has. {@code position} is the first unpassed sequence. */
-    void refresh(long position) throws InterruptedException, ExecutionException, TimeoutException {
-        if (System.nanoTime() - readNanos < CACHE_NANOS) {
+    /**
+     * Reads new tombstones, unless they were read after or just before the gap was received. If the
+     * cache aged while a page is processed, slow replies would cause a request for every event.
+     *
+     * @param position the first unpassed sequence
+     */
+    void refresh(long position, long receivedNanos)
+            throws InterruptedException, ExecutionException, TimeoutException {
+        if (hasRead && receivedNanos - readNanos < CACHE_NANOS) {
             return;
         }
         NavigableMap<Long, Expiry> found = new TreeMap<>();
@@ -79,6 +86,7 @@ final class ExpiryDetector {
                         read(tombstone, position, found);
                     });
         } finally {
+            hasRead = true;
             readNanos = System.nanoTime();
         }
         unread = end[0];

@@ -15,7 +15,10 @@ public final class KeyedExecutor {
     /** Returned by a task that has finished. */
     static final long DONE = -1;
 
-    /** A task that can reschedule itself. It must handle its own exceptions. */
+    private static final System.Logger LOG = System.getLogger("io.sierra.client");
+    private static final long FAILURE_PAUSE_MILLIS = 1_000;
+
+    /** A task that can reschedule itself. A task that throws runs again. */
     @FunctionalInterface
     interface Task {
         /** Returns {@link #DONE}, or the delay in milliseconds before the task runs again. */
@@ -70,7 +73,17 @@ public final class KeyedExecutor {
     }
 
     private void run(Object key, Task task, CompletableFuture<Void> end) {
-        long pauseMillis = task.run();
+        long pauseMillis;
+        try {
+            pauseMillis = task.run();
+        } catch (Throwable e) { // a lost task would block its key forever
+            schedule(key, task, end, FAILURE_PAUSE_MILLIS);
+            LOG.log(
+                    System.Logger.Level.ERROR,
+                    name + " will retry a task that failed unexpectedly",
+                    e);
+            return;
+        }
         if (pauseMillis == DONE) {
             lastEnds.remove(key, end);
             end.complete(null);

@@ -6,6 +6,7 @@ import io.sierra.client.MissedEventsException;
 import io.sierra.client.Positions;
 import io.sierra.client.SierraException;
 import io.sierra.client.Subscription.State;
+import io.sierra.client.Subscription.Status;
 import io.sierra.client.UnavailableException;
 import io.sierra.client.internal.CauseChain;
 import io.sierra.client.internal.Published;
@@ -34,6 +35,7 @@ import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.atomic.AtomicLong;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -62,6 +64,8 @@ public final class ProcessorRunner extends SubscriptionTask {
     private final ExpiredEvents expired;
     private final PositionVerifier verifier;
     private final Thread thread;
+    private final ProgressMonitor progress;
+    private final AtomicLong ticks = new AtomicLong();
     private final MemoryBudget memory = new MemoryBudget();
     private final CountDownLatch firstAttempt = new CountDownLatch(1);
     private final CountDownLatch closing = new CountDownLatch(1);
@@ -150,6 +154,8 @@ public final class ProcessorRunner extends SubscriptionTask {
         this.share = share;
         this.worker = worker;
         this.verifier = new PositionVerifier(registration.history);
+        this.progress =
+                new ProgressMonitor(partitions, worker::successes, ticks::get, this::latestEnds);
         this.thread = new Thread(this::run, "sierra-" + worker.executor.name);
         thread.setDaemon(true);
     }
@@ -163,6 +169,9 @@ public final class ProcessorRunner extends SubscriptionTask {
     public ProcessorRunner begin(boolean canRegister) {
         context.subscriptions().add(this);
         thread.start();
+        Thread monitor = new Thread(this::logStalls, thread.getName() + "-monitor");
+        monitor.setDaemon(true);
+        monitor.start();
         try {
             var unused =
                     firstAttempt.await(canRegister ? REGISTER_MILLIS : 0, TimeUnit.MILLISECONDS);
@@ -177,6 +186,7 @@ public final class ProcessorRunner extends SubscriptionTask {
         try {
             do {
                 tick();
+                ticks.incrementAndGet();
             } while (!closing.await(nanosToNextTick(), TimeUnit.NANOSECONDS));
         } catch (RuntimeException | Error e) {
             LOG.log(Level.ERROR, name() + " has stopped because of an error", e);
@@ -195,6 +205,19 @@ public final class ProcessorRunner extends SubscriptionTask {
         } finally {
             context.subscriptions().remove(this);
             end.complete(Optional.ofNullable(failure));
+        }
+    }
+
+    /** Runs on its own thread, because each of the processor's other threads may be stuck. */
+    private void logStalls() {
+        try {
+            while (!closing.await(ProgressMonitor.PERIOD_SECONDS, TimeUnit.SECONDS)) {
+                if (progress.check()) {
+                    LOG.log(Level.WARNING, "{0} is stalled: {1}", name(), state().reason());
+                }
+            }
+        } catch (InterruptedException e) {
+            // an interrupt stops the monitor
         }
     }
 
@@ -224,7 +247,7 @@ public final class ProcessorRunner extends SubscriptionTask {
                 subscribe();
             }
             view = view.withParked(stored.parked());
-            worker.onTick(partitions, stored.toRetry(), share.mayHaveOlderClient());
+            worker.onTick(partitions, stored.toRetry(), share.mayHaveOlderClient(), expired);
             failedTicks = 0;
             view = view.withBlockedReason("");
             renewCaughtUp();
@@ -448,7 +471,8 @@ public final class ProcessorRunner extends SubscriptionTask {
             if (worker.isInTimeOrder()) {
                 runner = runner.inTimeOrder(feedName());
             }
-            view = view.withRunner(runner.begin(this::onPosition));
+            view = view.withRunner(runner);
+            var unused = runner.begin(this::onPosition);
         }
     }
 
@@ -492,6 +516,10 @@ public final class ProcessorRunner extends SubscriptionTask {
 
     /** Checks a gap for expired events. If that fails, the next tick reopens the partition. */
     private boolean maySkipTo(PartitionQueue queue, long sequence) {
+        SubscriptionRunner current = view.runner();
+        if (current == null) {
+            return false; // the processor's thread waits for this subscription to end
+        }
         if (sequence <= queue.receivedCheckpoint().position() || !queue.isReceiving()) {
             return true;
         }
@@ -502,10 +530,13 @@ public final class ProcessorRunner extends SubscriptionTask {
                                 new ExpiryDetector(
                                         (start, visitor) ->
                                                 worker.lookup.scanTombstones(
-                                                        partition, start, TICK_MILLIS, visitor),
+                                                        partition,
+                                                        start,
+                                                        expired.timeoutMillis(),
+                                                        visitor),
                                         registration.own.prefix(),
                                         queue.stored()));
-        if (!expired.maySkip(queue, detector, sequence)) {
+        if (!expired.maySkip(queue, detector, sequence, current.receivedNanos())) {
             queue.close();
             isPaused = worker.isInTimeOrder();
             return false;
@@ -556,6 +587,14 @@ public final class ProcessorRunner extends SubscriptionTask {
         if (!reason.isEmpty()) {
             return waiting(reason);
         }
+        State state = subscriptionState(current);
+        String stall = progress.stall();
+        return stall.isEmpty()
+                ? state
+                : waiting(state.reason().isEmpty() ? stall : state.reason() + "; " + stall);
+    }
+
+    private State subscriptionState(@Nullable SubscriptionRunner current) {
         if (current == null) {
             return waiting(
                     isSuperseded()
@@ -564,6 +603,9 @@ public final class ProcessorRunner extends SubscriptionTask {
                             : "partitions");
         }
         State state = current.state();
+        if (state.status() == Status.ENDED) { // the processor is resubscribing, or has yet to end
+            return waiting("subscription: " + state.reason());
+        }
         long skipped = expired.skipped();
         return skipped > 0 && state.equals(RUNNING)
                 ? new State(state.status(), "skipped expired events: at least " + skipped)

@@ -154,6 +154,10 @@ public abstract class ProcessorWorker<E> {
         successes.incrementAndGet();
     }
 
+    final long successes() {
+        return successes.get();
+    }
+
     private boolean knows(StoredEvent event) {
         return selection.selects(event) && !decoder.isNewer().test(event);
     }
@@ -404,7 +408,8 @@ public abstract class ProcessorWorker<E> {
     void onTick(
             Map<Integer, PartitionQueue> partitions,
             List<ParkedEvents.Entry> toRetry,
-            boolean storesSkips) {
+            boolean storesSkips,
+            ExpiredEvents expired) {
         boolean defersSkips = store.defersSkips() && !storesSkips;
         for (PartitionQueue queue : partitions.values()) {
             boolean isDue =
@@ -422,7 +427,7 @@ public abstract class ProcessorWorker<E> {
             if (queue != null && queue.retrying.add(entry.stream())) {
                 executor.add(
                         executorKeyOf(entry.partition(), entry.stream()),
-                        () -> retry(queue, entry.stream()));
+                        () -> retry(queue, entry.stream(), expired));
             }
         }
     }
@@ -635,10 +640,10 @@ public abstract class ProcessorWorker<E> {
     }
 
     /** Retries the first parked event of a stream. Runs as an executor task. */
-    private long retry(PartitionQueue queue, String stream) {
+    private long retry(PartitionQueue queue, String stream, ExpiredEvents expired) {
         if (queue.begin()) {
             try {
-                if (retryFirst(queue, stream)) {
+                if (retryFirst(queue, stream, expired)) {
                     return 0;
                 }
             } catch (Throwable e) { // the next tick tries again
@@ -672,7 +677,8 @@ public abstract class ProcessorWorker<E> {
     }
 
     /** Returns true if the stream may have another parked event to retry. */
-    private boolean retryFirst(PartitionQueue queue, String stream) throws Exception {
+    private boolean retryFirst(PartitionQueue queue, String stream, ExpiredEvents expired)
+            throws Exception {
         ParkedEvents.Entry entry =
                 store.transact(changes -> changes.firstOf(queue.partition, stream)).orElse(null);
         if (entry == null || entry.reason() != null) {
@@ -684,7 +690,11 @@ public abstract class ProcessorWorker<E> {
                 throw new IllegalStateException(
                         "the parked event was not found on any node, although it has not expired");
             }
-            if (event == null || !decoder.isVisible().test(event)) {
+            if (event == null) {
+                expired.requireSkippable("stream " + stream);
+                removeParked(entry);
+                expired.onSkipped("stream " + stream, /* events= */ 1);
+            } else if (!decoder.isVisible().test(event)) {
                 removeParked(entry);
             } else if (knows(event)) {
                 handleParked(queue, entry, read(event));

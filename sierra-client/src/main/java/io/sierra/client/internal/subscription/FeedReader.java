@@ -110,6 +110,7 @@ final class FeedReader {
         } catch (IllegalArgumentException e) {
             throw new ProtocolException("the token of the EFEED reply " + e.getMessage());
         }
+        cursor.pageNanos = System.nanoTime();
         events.forEach(cursor::deliver);
         if (!events.isEmpty()) {
             stalls.onEvent();
@@ -119,5 +120,6 @@ final class FeedReader {
                     cursor.logOf(partition),
                     Checkpoint.START.advance(token.next()[partition], token.hashes()[partition]));
         }
+        cursor.pageNanos = null;
     }
 }

@@ -14,6 +14,7 @@ import java.util.TreeMap;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.BiConsumer;
 import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Delivers a subscription's events and tracks its checkpoints across connections. The
@@ -25,6 +26,9 @@ final class SubscriptionCursor {
 
     /** Receives each checkpoint before which all events were delivered or filtered out. */
     BiConsumer<Integer, Checkpoint> listener = (partition, checkpoint) -> {};
+
+    /** When the page that is being delivered arrived; null for events that arrive one by one. */
+    @Nullable Long pageNanos;
 
     private final Consumer<StoredEvent> handler;
 

@@ -130,6 +130,13 @@ public final class SubscriptionRunner extends SubscriptionTask {
         return begin();
     }
 
+    /**
+     * Returns when the current event or position arrived. Only for the handler and the listener.
+     */
+    public long receivedNanos() {
+        return cursor.pageNanos == null ? System.nanoTime() : cursor.pageNanos;
+    }
+
     public boolean hasEnded() {
         return !thread.isAlive();
     }

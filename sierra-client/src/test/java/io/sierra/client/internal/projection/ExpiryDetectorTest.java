@@ -4,6 +4,8 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.sierra.client.resp.StoredEvent;
+import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.UUID;
 import org.junit.jupiter.api.Test;
@@ -24,7 +26,7 @@ class ExpiryDetectorTest {
                         json.getBytes(UTF_8));
         ExpiryDetector detector =
                 new ExpiryDetector((start, visitor) -> visitor.accept(tombstone), prefix, 0);
-        detector.refresh(0);
+        detector.refresh(0, System.nanoTime());
         return detector;
     }
 
@@ -34,6 +36,19 @@ class ExpiryDetectorTest {
                 "StreamTrimmed",
                 "{\"stream\":\"%s\",\"first_version\":0,\"last_version\":2,\"first_sequence\":10,\"last_sequence\":20}"
                         .formatted(stream));
+    }
+
+    @Test
+    void tombstones_areReadOnceForEachPage() throws Exception {
+        List<Long> scans = new ArrayList<>();
+        ExpiryDetector detector = new ExpiryDetector((start, visitor) -> scans.add(start), "", 0);
+        long minute = Duration.ofMinutes(1).toNanos();
+        long received = System.nanoTime() - minute;
+        detector.refresh(0, received);
+        detector.refresh(5, received);
+        assertThat(scans).hasSize(1);
+        detector.refresh(9, System.nanoTime() + minute);
+        assertThat(scans).hasSize(2);
     }
 
     @Test

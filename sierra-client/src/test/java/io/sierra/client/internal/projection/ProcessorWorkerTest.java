@@ -18,7 +18,10 @@ import java.util.Objects;
 import java.util.Properties;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.logging.Logger;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -110,6 +113,37 @@ class ProcessorWorkerTest {
         assertThat(lines.positions()).containsEntry(PARTITION, 20L);
     }
 
+    @Test
+    void finalCheckpoint_thatCannotBeStored_isLoggedAsWarning() {
+        PartitionQueue queue = advancedQueue();
+        queue.close();
+        failures = Integer.MAX_VALUE;
+        List<String> logged = new CopyOnWriteArrayList<>();
+        Logger log = Logger.getLogger("io.sierra.client");
+        log.setFilter(line -> logged.add(line.getLevel() + " " + line.getMessage()));
+        try {
+            worker.saveLast(List.of(queue));
+        } finally {
+            log.setFilter(null);
+        }
+        assertThat(logged).anyMatch(line -> line.matches("WARNING .* its last checkpoints.*"));
+    }
+
+    @Test
+    void taskThatThrows_runsAgain_andDoesNotBlockItsKey() throws Exception {
+        AtomicInteger runs = new AtomicInteger();
+        executor.add(
+                PARTITION,
+                () -> {
+                    if (runs.incrementAndGet() == 1) {
+                        throw new NoClassDefFoundError();
+                    }
+                    return KeyedExecutor.DONE;
+                });
+        awaitEnd(executor);
+        assertThat(runs).hasValue(2);
+    }
+
     /** An older checkpoint that overwrote the final one would cause events to be redelivered. */
     @Test
     void finalCheckpoint_isStoredAfterInFlightCheckpoint() throws Exception {
@@ -118,7 +152,11 @@ class ProcessorWorkerTest {
                     worker.open(Set.of(PARTITION), lines.selections(), new MemoryBudget());
             PartitionQueue queue = Objects.requireNonNull(queues.get(PARTITION));
             queue.skipTo(10);
-            worker.onTick(queues, List.of(), /* storesSkips= */ true);
+            worker.onTick(
+                    queues,
+                    List.of(),
+                    /* storesSkips= */ true,
+                    new ExpiredEvents("", /* failure= */ null));
             taskIsStoring.get(1, TimeUnit.MINUTES);
             queue.skipTo(20);
             queue.close();
