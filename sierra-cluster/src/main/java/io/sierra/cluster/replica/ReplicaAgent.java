@@ -68,6 +68,7 @@ public final class ReplicaAgent implements Runnable {
 
     private final Map<Integer, List<Member>> targets = new HashMap<>();
     private final AnsweredSinks sinks = new AnsweredSinks();
+    private final List<AppendRequest> group = new ArrayList<>();
     private final MessageBatcher outgoing;
 
     /** Start time of the last loop iteration, used to detect a hung disk. */
@@ -418,7 +419,7 @@ public final class ReplicaAgent implements Runnable {
                 fireDeadlines(owned, nowNanos);
             }
         }
-        work += mailbox.drain(this::onRequest, APPEND_LIMIT);
+        work += drainMailbox();
         if (time >= nextTick) {
             tick();
         }
@@ -553,6 +554,35 @@ public final class ReplicaAgent implements Runnable {
                 replica.log().noteAdded(entry);
             }
         });
+    }
+
+    /** Stages appends in groups, whose index lookups wait for the disk concurrently. */
+    private int drainMailbox() {
+        int drained = 0;
+        while (drained < APPEND_LIMIT
+                && mailbox.drain(group::add, BucketStore.PREFETCH_GROUP) > 0) {
+            if (group.size() > 1) {
+                prefetch();
+            }
+            group.forEach(this::onRequest);
+            drained += group.size();
+            group.clear();
+        }
+        return drained;
+    }
+
+    private void prefetch() {
+        for (AppendRequest request : group) {
+            OwnedBucket owned = bucketOf(partitionOf(request));
+            if (!owned.replicas.isEmpty()) {
+                owned.bucket.store().hintAppend(request.partitionKey(), request.events());
+            }
+        }
+        for (OwnedBucket owned : buckets) {
+            if (!owned.replicas.isEmpty()) {
+                owned.bucket.store().prefetch();
+            }
+        }
     }
 
     private void onRequest(AppendRequest request) {

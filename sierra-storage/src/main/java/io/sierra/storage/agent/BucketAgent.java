@@ -33,9 +33,6 @@ public final class BucketAgent implements Runnable {
     /** Maximum number of appends per batch, which bounds how long the first append waits. */
     static final int DRAIN_LIMIT = 4_096;
 
-    /** Number of appends whose index data is prefetched together. */
-    private static final int PREFETCH_GROUP = 32;
-
     /** Maximum number of tasks that run between two batches. */
     private static final int TASK_LIMIT = 16;
 
@@ -66,7 +63,7 @@ public final class BucketAgent implements Runnable {
     private final Mailbox mailbox = new Mailbox(MAILBOX_CAPACITY);
     private final Consumer<AppendRequest> take = this::take;
     private final BucketTask maintain = this::maintain;
-    private final List<AppendRequest> group = new ArrayList<>(PREFETCH_GROUP);
+    private final List<AppendRequest> group = new ArrayList<>(BucketStore.PREFETCH_GROUP);
 
     private final AnsweredSinks sinks = new AnsweredSinks();
     private final ArchiveWaitQueue archiveWaits;
@@ -237,7 +234,8 @@ public final class BucketAgent implements Runnable {
     private int drainMailbox() {
         int drained = 0;
         group.clear(); // leftovers from an error were reported as failed; never stage them
-        while (mailbox.drain(take, Math.min(PREFETCH_GROUP, DRAIN_LIMIT - drained)) > 0) {
+        while (mailbox.drain(take, Math.min(BucketStore.PREFETCH_GROUP, DRAIN_LIMIT - drained))
+                > 0) {
             if (group.size() > 1) {
                 prefetch();
             }

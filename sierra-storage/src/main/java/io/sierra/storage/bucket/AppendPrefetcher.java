@@ -55,6 +55,9 @@ final class AppendPrefetcher {
 
     /** Looks up the added event ids, and the added streams that {@code heads} has not cached. */
     void fetch(StreamHeadCache heads) {
+        if (fetched) {
+            return; // the group has no append for this bucket
+        }
         fetched = true;
         if (streams.size() > 1) {
             heads.touch(streams);

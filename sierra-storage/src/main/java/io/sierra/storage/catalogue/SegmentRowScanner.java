@@ -90,6 +90,7 @@ final class SegmentRowScanner {
 
     private void forEachFrame(long[] locations, FrameCursor cursor, Consumer<FrameReader> visitor)
             throws IOException {
+        cursor.setSequential(true, /* isBackwards= */ false);
         for (int i = 0; i < locations.length; i++) {
             if ((i & CANCEL_CHECK_MASK) == 0 && cancelled.getAsBoolean()) {
                 throw new IOException("building the stream list was canceled");

@@ -8,11 +8,11 @@ final class CorruptIndexException extends IOException {
     private static final long serialVersionUID = 1L;
 
     private final transient IndexFileId file;
-    private final transient VerifiedBlockSet openState;
+    private final transient VerifiedPageSet openState;
 
     CorruptIndexException(
             IndexFileId file,
-            VerifiedBlockSet openState,
+            VerifiedPageSet openState,
             String problem,
             @Nullable Throwable cause) {
         super(file + ": " + problem, cause);
@@ -25,7 +25,7 @@ final class CorruptIndexException extends IOException {
     }
 
     /** Identifies the opened instance of the file; a rebuilt file has a different instance. */
-    VerifiedBlockSet openState() {
+    VerifiedPageSet openState() {
         return openState;
     }
 }

@@ -29,7 +29,7 @@ final class EventIndexFile {
     }
 
     EventCursor cursor() {
-        return new FileCursor();
+        return new EventIndexFile(file.sequential()).new FileCursor();
     }
 
     /** Returns a cursor that re-verifies each block; see {@link IndexFile#unverified}. */

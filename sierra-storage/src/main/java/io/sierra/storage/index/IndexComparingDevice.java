@@ -71,6 +71,7 @@ final class IndexComparingDevice implements Device {
             expected.get(wanted);
             byte[] found = new byte[wanted.length];
             int count = actual.read(ByteBuffer.wrap(found), fileOffset);
+            IndexBlock.matchTrailerFormat(wanted, found);
             int difference = Arrays.mismatch(wanted, 0, count, found, 0, count);
             if (difference >= 0) {
                 int at = difference & -Long.BYTES;

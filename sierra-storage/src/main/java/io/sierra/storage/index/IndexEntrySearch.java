@@ -56,9 +56,11 @@ final class IndexEntrySearch {
         long low = file.firstEntry(line);
         // A corrupt file may hold any value here; the actual search reports the corruption.
         long high = Math.max(low, file.firstEntry(line + 1));
-        long position = position(Math.clamp(interpolate(word0, low, high), 0, count - 1));
-        long marginBytes = (long) MAX_GUESS_ERROR * entryLength;
-        file.addTo(touchList, position - marginBytes, position + marginBytes);
+        long guess = Math.clamp(interpolate(word0, low, high), 0, count - 1);
+        file.prefetch(
+                start + Math.max(0, guess - MAX_GUESS_ERROR) * entryLength,
+                start + (guess + MAX_GUESS_ERROR) * entryLength,
+                touchList);
     }
 
     /** Estimates a key's entry index within its filter line's entries, low to high. */
@@ -112,8 +114,8 @@ final class IndexEntrySearch {
         return order <= 0;
     }
 
-    /** Returns the file position of an entry, after verifying its block. */
+    /** Returns the file position of an entry, after loading and verifying the entry. */
     long position(long entry) throws CorruptIndexException {
-        return file.position(start + entry * entryLength);
+        return file.position(start + entry * entryLength, entryLength);
     }
 }

@@ -1,6 +1,7 @@
 package io.sierra.storage.index;
 
 import io.sierra.storage.io.MappedPages;
+import io.sierra.storage.io.SlowPages;
 import java.lang.foreign.MemorySegment;
 import java.lang.foreign.ValueLayout;
 import java.nio.ByteBuffer;
@@ -8,8 +9,8 @@ import java.nio.ByteOrder;
 import java.util.Optional;
 
 /**
- * A memory-mapped index file. Each block's checksum is verified on first access, so opening takes
- * constant time. Thread-safe for as long as the mapping is open.
+ * A memory-mapped index file. Each page is verified on first access, so opening takes constant
+ * time. Thread-safe for as long as the mapping is open.
  */
 final class IndexFile {
     /** Per-thread buffer for verifying a block, reused because merges re-verify every block. */
@@ -18,20 +19,23 @@ final class IndexFile {
 
     private final IndexFileHeader header;
     private final MemorySegment bytes;
-    private final VerifiedBlockSet verified;
+    private final SlowPages pages;
+    private final VerifiedPageSet verified;
 
     /** Identifies this opened file in exceptions; shared with its {@link #unverified} views. */
-    private final VerifiedBlockSet state;
+    private final VerifiedPageSet state;
 
     private final long seed;
 
     private IndexFile(
             IndexFileHeader header,
             MemorySegment bytes,
-            VerifiedBlockSet verified,
-            VerifiedBlockSet state) {
+            SlowPages pages,
+            VerifiedPageSet verified,
+            VerifiedPageSet state) {
         this.header = header;
         this.bytes = bytes;
+        this.pages = pages;
         this.verified = verified;
         this.state = state;
         this.seed = header.id().seed();
@@ -42,20 +46,22 @@ final class IndexFile {
      *
      * @throws CorruptIndexException if the header does not match {@code id}
      */
-    static IndexFile open(IndexFileId id, MemorySegment bytes, VerifiedBlockSet verified)
+    static IndexFile open(IndexFileId id, MemorySegment bytes, VerifiedPageSet verified)
             throws CorruptIndexException {
+        SlowPages pages = new SlowPages(bytes);
+        pages.fetch(0, IndexFileHeader.LENGTH);
         Optional<String> problem = headerProblem(id, bytes, verified);
         if (problem.isPresent()) {
             throw new CorruptIndexException(id, verified, problem.get(), null);
         }
         IndexFileHeader header = IndexFileHeader.decode(id, bytes);
-        IndexFile file = new IndexFile(header, bytes, verified, verified);
-        if (!verified.contains(0)) file.verify(0);
+        IndexFile file = new IndexFile(header, bytes, pages, verified, verified);
+        if (!verified.contains(0)) file.verifyBlock(0);
         return file;
     }
 
     private static Optional<String> headerProblem(
-            IndexFileId id, MemorySegment bytes, VerifiedBlockSet state)
+            IndexFileId id, MemorySegment bytes, VerifiedPageSet state)
             throws CorruptIndexException {
         try {
             Optional<String> problem = IndexFileHeader.problem(id, bytes, bytes.byteSize());
@@ -71,14 +77,20 @@ final class IndexFile {
      * block that became corrupt after its first verification would be copied as valid.
      */
     IndexFile unverified() {
-        return new IndexFile(header, bytes, new VerifiedBlockSet(bytes.byteSize()), state);
+        return new IndexFile(header, bytes, pages, new VerifiedPageSet(bytes.byteSize()), state);
+    }
+
+    /** Returns a view that reads ahead, for a pass over the whole file. */
+    IndexFile sequential() {
+        return new IndexFile(
+                header, bytes, pages.sequential(/* isBackwards= */ false), verified, state);
     }
 
     IndexFileHeader header() {
         return header;
     }
 
-    VerifiedBlockSet state() {
+    VerifiedPageSet state() {
         return state;
     }
 
@@ -88,17 +100,25 @@ final class IndexFile {
     }
 
     int getInt(long payloadOffset) throws CorruptIndexException {
-        return intAt(position(payloadOffset));
+        return intAt(position(payloadOffset, Integer.BYTES));
     }
 
     /**
-     * Converts a payload offset to a file position, verifying the block if necessary. A filter line
-     * or entry never spans blocks, so its remaining bytes follow the returned position.
+     * Converts a payload offset to a file position, and loads and verifies {@code length} bytes
+     * there. A filter line or entry never spans blocks, so its remaining bytes follow the returned
+     * position.
      */
-    long position(long payloadOffset) throws CorruptIndexException {
-        long block = payloadOffset / IndexBlock.PAYLOAD_LENGTH;
-        if (!verified.contains(block)) verify(block);
-        return payloadOffset + block * IndexBlock.TRAILER_LENGTH;
+    long position(long payloadOffset, int length) throws CorruptIndexException {
+        long position = positionOf(payloadOffset);
+        if (!verified.contains(position)) verify(position);
+        if (!verified.contains(position + length - 1)) verify(position + length - 1);
+        pages.fetch(position, position + length);
+        return position;
+    }
+
+    private static long positionOf(long payloadOffset) {
+        return payloadOffset
+                + payloadOffset / IndexBlock.PAYLOAD_LENGTH * IndexBlock.TRAILER_LENGTH;
     }
 
     long longAt(long position) {
@@ -120,10 +140,9 @@ final class IndexFile {
     }
 
     /** Adds a filter line to a prefetch list, unless the line number is out of range. */
-    void addFilterLine(long line, TouchList touchList) throws CorruptIndexException {
+    void addFilterLine(long line, TouchList touchList) {
         if (line < header.filterLineCount()) {
-            long position = linePosition(line);
-            touchList.add(bytes, position, position + BloomFilterLine.LENGTH);
+            prefetch(lineOffset(line), lineOffset(line + 1), touchList);
         }
     }
 
@@ -131,9 +150,15 @@ final class IndexFile {
         return BloomFilterLine.number(hash, header.filterLineCount());
     }
 
-    /** Adds a range of file positions, clamped to the file, to a prefetch list. */
-    void addTo(TouchList touchList, long start, long end) {
-        touchList.add(bytes, start, end);
+    /** Adds a payload range to a prefetch list, or else starts reading the range from the disk. */
+    void prefetch(long startOffset, long endOffset, TouchList touchList) {
+        long start = positionOf(startOffset);
+        long end = positionOf(endOffset - 1) + 1;
+        if (pages.request(start, end)) {
+            touchList.add(bytes, start, end);
+        } else if (!verified.contains(start)) {
+            var _ = pages.request(trailerOf(start), trailerOf(start) + IndexBlock.TRAILER_LENGTH);
+        }
     }
 
     /** Returns the index of a filter line's first entry; past the last line, the entry count. */
@@ -144,7 +169,11 @@ final class IndexFile {
     }
 
     private long linePosition(long line) throws CorruptIndexException {
-        return position(header.filterOffset() + line * BloomFilterLine.LENGTH);
+        return position(lineOffset(line), BloomFilterLine.LENGTH);
+    }
+
+    private long lineOffset(long line) {
+        return header.filterOffset() + line * BloomFilterLine.LENGTH;
     }
 
     /** Creates the exception for contents that are inconsistent, internally or with an index. */
@@ -152,10 +181,36 @@ final class IndexFile {
         return new CorruptIndexException(header.id(), state, problem, null);
     }
 
-    private void verify(long block) throws CorruptIndexException {
+    /** Returns the position of the trailer of the block that contains a position. */
+    private long trailerOf(long position) {
+        long blockEnd = position - position % IndexBlock.LENGTH + IndexBlock.LENGTH;
+        return Math.min(blockEnd, bytes.byteSize()) - IndexBlock.TRAILER_LENGTH;
+    }
+
+    /** Verifies the page at a position. If its checksum is absent or differs, the block decides. */
+    private void verify(long position) throws CorruptIndexException {
+        long blockStart = position - position % IndexBlock.LENGTH;
+        long trailer = trailerOf(position);
+        int page =
+                Math.min(
+                        (int) (position - blockStart) / IndexBlock.PAGE_LENGTH,
+                        IndexBlock.PAGE_COUNT - 1);
+        long start = blockStart + (long) page * IndexBlock.PAGE_LENGTH;
+        long end = blockStart + IndexBlock.pageEnd(page, (int) (trailer - blockStart));
+        var _ = pages.request(start, end); // overlaps with the read of the trailer
+        int expected = copy(trailer + (page + 1L) * Integer.BYTES, Integer.BYTES).getInt();
+        if (expected != 0
+                && expected
+                        == IndexBlock.pageChecksum(seed, start, copy(start, (int) (end - start)))) {
+            verified.add(start, end);
+        } else {
+            verifyBlock(blockStart / IndexBlock.LENGTH);
+        }
+    }
+
+    private void verifyBlock(long block) throws CorruptIndexException {
         long start = block * IndexBlock.LENGTH;
-        long end = Math.min(start + IndexBlock.LENGTH, bytes.byteSize());
-        int payloadLength = (int) (end - start - IndexBlock.TRAILER_LENGTH);
+        int payloadLength = (int) (trailerOf(start) - start);
         ByteBuffer copy = copy(start, payloadLength + Integer.BYTES);
         int expected = copy.getInt(payloadLength);
         int actual = IndexBlock.checksum(seed, block, copy.limit(payloadLength));
@@ -165,18 +220,22 @@ final class IndexFile {
                             "checksum of the block at %d is %08x, expected %08x",
                             start, actual, expected));
         }
-        verified.add(block);
+        verified.add(start, start + payloadLength);
     }
 
     /** Copies bytes into {@link #COPY}; throws if a mapped page is unreadable. */
     private ByteBuffer copy(long start, int length) throws CorruptIndexException {
         byte[] copy = COPY.get();
         try {
+            pages.fetch(start, start + length);
             MemorySegment.copy(bytes, ValueLayout.JAVA_BYTE, start, copy, 0, length);
             MappedPages.throwPendingError();
         } catch (InternalError e) {
             throw new CorruptIndexException(
-                    header.id(), state, "the block at " + start + " cannot be read", e);
+                    header.id(),
+                    state,
+                    "the block at " + (start - start % IndexBlock.LENGTH) + " cannot be read",
+                    e);
         }
         return ByteBuffer.wrap(copy, 0, length).order(ByteOrder.LITTLE_ENDIAN);
     }

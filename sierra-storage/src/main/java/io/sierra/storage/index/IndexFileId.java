@@ -59,7 +59,7 @@ record IndexFileId(
             return mappings.acquire(path());
         } catch (IOException e) {
             if (!isMissing(e)) throw e;
-            throw new CorruptIndexException(this, new VerifiedBlockSet(0), "is missing", e);
+            throw new CorruptIndexException(this, new VerifiedPageSet(0), "is missing", e);
         }
     }
 

@@ -23,7 +23,7 @@ final class IndexFileMapper implements AutoCloseable {
             IndexFileId id = check.idOf(kind, range, part);
             try (DeviceFile file = device.openForReading(id.path())) {
                 MemorySegment bytes = file.map(0, file.size(), arena);
-                mapped.put(kind, IndexFile.open(id, bytes, new VerifiedBlockSet(bytes.byteSize())));
+                mapped.put(kind, IndexFile.open(id, bytes, new VerifiedPageSet(bytes.byteSize())));
             }
         }
         return mapped;

@@ -1,5 +1,6 @@
 package io.sierra.storage.index;
 
+import io.sierra.storage.io.SlowPages;
 import java.io.IOException;
 import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
@@ -42,6 +43,9 @@ final class IndexSearcher {
             end = series.locate(keyHigh, keyLow, first, end, index.segmentNumber(), locations);
             if (end <= first) return countLocated(locations, max);
         }
+        if (first == 0 && SlowPages.hasRecentMisses()) {
+            requestEntries(snapshot, kind, keyHigh);
+        }
         CandidateTableIterator candidates = candidates(snapshot, kind, keyHigh);
         while (candidates.next()) {
             SeriesIndexFile series = candidates.table().series(kind);
@@ -49,6 +53,23 @@ final class IndexSearcher {
             if (end <= first) return countLocated(locations, max);
         }
         return countLocated(locations, max);
+    }
+
+    /**
+     * Reads a key's entries from all tables concurrently, for a lookup that must visit them all.
+     */
+    private static void requestEntries(IndexSnapshot snapshot, IndexKind kind, long keyHigh)
+            throws IOException {
+        TouchList resident = new TouchList();
+        for (IndexTable table : snapshot.tables()) {
+            IndexFile file = table.file(kind);
+            file.addFilterLine(file.filterLineNumber(keyHigh), resident);
+        }
+        for (IndexTable table : snapshot.tables()) {
+            if (table.file(kind).mayContain(keyHigh)) {
+                table.search(kind).addEntries(keyHigh, resident);
+            }
+        }
     }
 
     private static int countLocated(long[] locations, int max) {

@@ -1,6 +1,7 @@
 package io.sierra.storage.index;
 
 import io.sierra.storage.concurrent.Published;
+import io.sierra.storage.io.SlowPages;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -24,6 +25,7 @@ final class IndexSnapshotManager {
 
     /** Returns the current snapshot, which the caller must release. Throws if closed. */
     IndexSnapshot acquire() throws IOException {
+        SlowPages.refresh();
         while (!closed) {
             IndexSnapshot snapshot = current;
             if (snapshot.tryRetain()) return snapshot;

@@ -108,7 +108,7 @@ final class IndexTable {
     }
 
     /** Returns true if {@code state} belongs to one of this table's open files. */
-    boolean has(VerifiedBlockSet state) {
+    boolean has(VerifiedPageSet state) {
         return events.file().state() == state
                 || partitions.file().state() == state
                 || streams.file().state() == state;
@@ -150,7 +150,6 @@ final class IndexTable {
                         part.fileNumber());
         Lease lease = id.lease(mappings);
         leases.add(lease);
-        return IndexFile.open(
-                id, lease.segment(), new VerifiedBlockSet(lease.segment().byteSize()));
+        return IndexFile.open(id, lease.segment(), new VerifiedPageSet(lease.segment().byteSize()));
     }
 }

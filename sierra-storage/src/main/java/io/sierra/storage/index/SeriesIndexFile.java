@@ -92,7 +92,7 @@ final class SeriesIndexFile {
 
     /** Visits each number of a segment with its frame offset, sorted by key, then number. */
     void forEach(int segment, IndexCheck.NumberVisitor visitor) throws CorruptIndexException {
-        FileCursor cursor = new FileCursor();
+        FileCursor cursor = sequentialCursor();
         while (cursor.next()) {
             if (cursor.segmentNumber() != segment) continue;
             for (int index = 0; index < cursor.count(); index++) {
@@ -160,7 +160,11 @@ final class SeriesIndexFile {
     }
 
     SeriesCursor cursor() {
-        return new FileCursor();
+        return sequentialCursor();
+    }
+
+    private FileCursor sequentialCursor() {
+        return new SeriesIndexFile(file.sequential()).new FileCursor();
     }
 
     /** Returns a cursor that re-verifies each block; see {@link IndexFile#unverified}. */

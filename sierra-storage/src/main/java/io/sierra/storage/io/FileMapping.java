@@ -20,7 +20,8 @@ final class FileMapping extends RefCounted {
     /** The extent table of a packed file; published by the later write to {@link #segment}. */
     private @Nullable PackedTable pieces;
 
-    @Published private volatile @Nullable SlowPages slowPages;
+    /** Published like {@link #pieces}. */
+    private @Nullable SlowPages slowPages;
 
     @Published private volatile boolean evicted;
     @Published private volatile boolean outdated;
@@ -48,6 +49,7 @@ final class FileMapping extends RefCounted {
             bytes = file.mapAll(arena);
             pieces = file.piecesIn(bytes);
         }
+        slowPages = new SlowPages(bytes);
         segment = bytes;
         return true;
     }
@@ -62,17 +64,10 @@ final class FileMapping extends RefCounted {
         return pieces;
     }
 
-    /** Returns the page loader for a file on slow storage. Valid after {@link #load}; may block. */
+    /** Returns the page loader. Valid after {@link #load}. */
     SlowPages slowPages() {
-        SlowPages known = slowPages;
-        if (known == null || known.isStale()) {
-            known = new SlowPages(bytes());
-            if (pieces != null) {
-                pieces.fetch(known);
-            }
-            slowPages = known;
-        }
-        return known;
+        SlowPages.refresh();
+        return Objects.requireNonNull(slowPages);
     }
 
     /** Drops a reference; returns true if it was the last. */

@@ -239,7 +239,7 @@ public final class MappingCache implements AutoCloseable {
             return mapping.pieces();
         }
 
-        /** Returns the loader through which pages on slow storage must be fetched before use. */
+        /** Returns the loader through which pages must be fetched before use. */
         public SlowPages slowPages() {
             return mapping.slowPages();
         }

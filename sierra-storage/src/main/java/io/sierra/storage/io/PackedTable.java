@@ -1,5 +1,6 @@
 package io.sierra.storage.io;
 
+import io.sierra.protocol.internal.Internal;
 import java.io.IOException;
 import java.lang.foreign.MemorySegment;
 import java.lang.foreign.ValueLayout;
@@ -47,6 +48,10 @@ public final class PackedTable {
             ValueLayout.JAVA_INT_UNALIGNED.withOrder(ByteOrder.LITTLE_ENDIAN);
 
     private final MemorySegment entries;
+
+    /** The loader of a mapped table; null for a table on the heap. */
+    private final @Nullable SlowPages pages;
+
     private final int count;
 
     /** Physical offset of the copy of the table that was read. */
@@ -58,8 +63,13 @@ public final class PackedTable {
     private final long lengthBytes;
 
     private PackedTable(
-            MemorySegment entries, long entriesOffset, long piecesEnd, long lengthBytes) {
+            MemorySegment entries,
+            @Nullable SlowPages pages,
+            long entriesOffset,
+            long piecesEnd,
+            long lengthBytes) {
         this.entries = entries;
+        this.pages = pages;
         this.count = (int) (entries.byteSize() / ENTRY_BYTES);
         this.entriesOffset = entriesOffset;
         this.piecesEnd = piecesEnd;
@@ -101,6 +111,7 @@ public final class PackedTable {
                                 == head.getInt(TABLE_CHECKSUM_OFFSET)) {
                     return new PackedTable(
                             MemorySegment.ofArray(entries.array()),
+                            /* pages= */ null,
                             offset,
                             start,
                             head.getLong(LENGTH_OFFSET));
@@ -180,14 +191,10 @@ public final class PackedTable {
     PackedTable in(MemorySegment mapped) {
         return new PackedTable(
                 mapped.asSlice(entriesOffset, entries.byteSize()),
+                new SlowPages(mapped),
                 entriesOffset,
                 piecesEnd,
                 lengthBytes);
-    }
-
-    /** Loads the pages of a {@linkplain #in mapped} table from slow storage. */
-    void fetch(SlowPages pages) {
-        pages.fetch(entries, 0, entries.byteSize());
     }
 
     /** Returns the logical length of the file, including the omitted zeros. */
@@ -214,6 +221,17 @@ public final class PackedTable {
         return high;
     }
 
+    /** Returns the physical offset of a logical offset, or -1 if the file omits that byte. */
+    @Internal
+    public long physicalOffsetOf(long fileOffset) {
+        int piece = pieceAt(fileOffset);
+        if (piece < 0) {
+            return -1;
+        }
+        long offset = placeOf(piece) + fileOffset - startOf(piece);
+        return offset < endOf(piece) ? offset : -1;
+    }
+
     /** Returns the logical offset at which an extent starts. */
     public long startOf(int piece) {
         return bytes((long) piece * ENTRY_BYTES);
@@ -230,6 +248,9 @@ public final class PackedTable {
     }
 
     private long bytes(long offset) {
+        if (pages != null) {
+            pages.fetch(entries, offset, Integer.BYTES);
+        }
         return Integer.toUnsignedLong(entries.get(INT, offset)) * UNIT_BYTES;
     }
 }

@@ -1,82 +1,79 @@
 package io.sierra.storage.io;
 
-import static java.lang.foreign.ValueLayout.JAVA_INT;
-import static java.lang.foreign.ValueLayout.JAVA_LONG;
-
-import java.lang.foreign.FunctionDescriptor;
-import java.lang.foreign.Linker;
+import io.sierra.protocol.internal.Internal;
 import java.lang.foreign.MemorySegment;
-import java.lang.invoke.MethodHandle;
-import java.util.concurrent.TimeUnit;
-import org.jspecify.annotations.Nullable;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
+import java.util.Queue;
+import java.util.concurrent.ArrayBlockingQueue;
+import java.util.concurrent.ThreadLocalRandom;
 
 /**
- * Preloads pages of a file that is mapped from slow or hanging storage. Thread-safe.
+ * Loads the pages of a mapped file before they are accessed. Thread-safe.
  *
- * <p>A thread that blocks on a page fault in Java code cannot reach a safepoint, so the next
- * garbage collection would stall all threads. This class blocks in {@code madvise} instead. It
- * requires Linux 5.14 and native access, and otherwise does nothing.
+ * <p>A page fault in Java code has two drawbacks. The kernel reads the device's whole read-ahead
+ * window around the page. And the thread cannot reach a safepoint, so a hanging disk would stall
+ * all threads at the next garbage collection. This class reads only the needed pages, and waits for
+ * them in a system call.
+ *
+ * <p>{@code MADV_RANDOM} would also disable read-ahead, but makes recent kernels ignore the
+ * mapping's accesses when they choose pages to evict.
  */
 public final class SlowPages {
-    private static final Logger LOG = LoggerFactory.getLogger(SlowPages.class);
-    private static final int MADV_POPULATE_READ = 22;
+    /** A chunk has 32 pages. The kernel truncates a request that exceeds its read-ahead window. */
+    private static final int CHUNK_SHIFT = PageCache.PAGE_SHIFT + 5;
 
-    /** How long a fetched page is assumed to stay in memory. */
-    private static final long FRESH_NANOS = TimeUnit.SECONDS.toNanos(10);
+    private static final int ALL_PAGES = -1;
+    private static final int READ_AHEAD_CHUNKS = Math.max(1, (2 << 20) >> CHUNK_SHIFT);
 
-    private static final @Nullable NativeCalls CALLS = NativeCalls.find();
+    /** The pages that scans have read from the disk most recently, and may still be using. */
+    private static final Queue<ScannedPages> SCANNED =
+            new ArrayBlockingQueue<>((32 << 20) >> CHUNK_SHIFT);
+
+    private record ScannedPages(MemorySegment chunk, int pages) {}
 
     private final MemorySegment mapped;
-    private final long sinceNanos = System.nanoTime();
 
-    /** One bit per fetched page. A race may lose a bit, which only costs another system call. */
-    private final long[] fetched;
+    /** False for the files of an in-memory device. */
+    private final boolean isEnabled;
 
-    private record NativeCalls(MethodHandle madvise, int pageShift) {
-        @SuppressWarnings("restricted")
-        static @Nullable NativeCalls find() {
-            if (!System.getProperty("os.name", "").equals("Linux")
-                    || !SlowPages.class.getModule().isNativeAccessEnabled()) {
-                return null;
-            }
-            try {
-                Linker linker = Linker.nativeLinker();
-                MethodHandle pageSize =
-                        linker.downcallHandle(
-                                linker.defaultLookup().findOrThrow("getpagesize"),
-                                FunctionDescriptor.of(JAVA_INT));
-                return new NativeCalls(
-                        linker.downcallHandle(
-                                linker.defaultLookup().findOrThrow("madvise"),
-                                FunctionDescriptor.of(JAVA_INT, JAVA_LONG, JAVA_LONG, JAVA_INT)),
-                        Integer.numberOfTrailingZeros((int) pageSize.invokeExact()));
-            } catch (Throwable e) {
-                LOG.debug("madvise is unavailable, so mapped pages are not prefetched", e);
-                return null;
-            }
-        }
+    /** The key of the file's first chunk in the {@link ResidencyTable}. */
+    private final long firstKey;
 
-        boolean populate(long address, long lengthBytes) {
-            try {
-                return (int) madvise.invokeExact(address, lengthBytes, MADV_POPULATE_READ) == 0;
-            } catch (Throwable e) {
-                throw new IllegalStateException(
-                        "the madvise call to prefetch mapped pages failed", e);
-            }
-        }
+    /** 1 or -1 to read ahead in that direction, or 0 for random access. */
+    private final int direction;
+
+    /** Creates a loader for random access to a file that is mapped from its first byte. */
+    @Internal
+    public SlowPages(MemorySegment mapped) {
+        this(mapped, ThreadLocalRandom.current().nextLong(), /* direction= */ 0);
     }
 
-    /** Creates a loader for a file that is mapped from its first byte. */
-    SlowPages(MemorySegment mapped) {
+    private SlowPages(MemorySegment mapped, long firstKey, int direction) {
         this.mapped = mapped;
-        this.fetched = new long[(int) (mapped.byteSize() / MappedPages.PAGE_BYTES / Long.SIZE) + 1];
+        // Without asynchronous requests, the kernel's read-ahead serves a scan better.
+        this.isEnabled = mapped.isMapped() && (PageCache.IS_NATIVE || direction == 0);
+        this.firstKey = firstKey;
+        this.direction = direction;
     }
 
-    /** Returns true if the OS may have evicted the fetched pages by now. */
-    boolean isStale() {
-        return System.nanoTime() - sinceNanos > FRESH_NANOS;
+    /**
+     * Returns a loader for a scan of the same file. The loader reads ahead, and lets the kernel
+     * evict the pages that it has read before the working set of other readers.
+     */
+    @Internal
+    public SlowPages sequential(boolean isBackwards) {
+        return new SlowPages(mapped, firstKey, isBackwards ? -1 : 1);
+    }
+
+    /** Discards outdated knowledge of resident pages. Call before each series of accesses. */
+    @Internal
+    public static void refresh() {
+        ResidencyTable.expire(System.nanoTime());
+    }
+
+    /** Returns true if reads are going to the disk, so that requesting pages early pays off. */
+    @Internal
+    public static boolean hasRecentMisses() {
+        return ResidencyTable.hasMisses();
     }
 
     /**
@@ -84,23 +81,126 @@ public final class SlowPages {
      * clamped to the slice, which must stay mapped. Errors are left to the subsequent read.
      */
     public void fetch(MemorySegment part, long start, long lengthBytes) {
-        long end = Math.min(start + lengthBytes, part.byteSize());
-        if (CALLS == null || !mapped.isMapped() || start < 0 || start >= end) {
-            return;
+        if (isEnabled && start >= 0) {
+            long partOffset = part.address() - mapped.address();
+            fetch(partOffset + start, partOffset + Math.min(start + lengthBytes, part.byteSize()));
         }
-        int shift = CALLS.pageShift;
-        long partOffset = part.address() - mapped.address();
-        long first = (partOffset + start) >> shift;
-        long last = (partOffset + end - 1) >> shift;
-        while (first <= last && (fetched[(int) (first / Long.SIZE)] & 1L << first) != 0) {
-            first++;
+    }
+
+    /** Blocks until a range of the file is in memory. The range is clamped to the file. */
+    @Internal
+    public void fetch(long start, long end) {
+        if (!request(start, end)) {
+            await(Math.max(0, start), Math.min(end, mapped.byteSize()));
         }
-        if (first <= last
-                && CALLS.populate(
-                        mapped.address() + (first << shift), (last + 1 - first) << shift)) {
-            for (long page = first; page <= last; page++) {
-                fetched[(int) (page / Long.SIZE)] |= 1L << page;
+    }
+
+    /** Returns true if a range of the file is in memory, and otherwise starts reading the range. */
+    @Internal
+    public boolean request(long start, long end) {
+        return !isEnabled
+                || isKnownResident(start, end)
+                || requestChunks(Math.max(0, start), Math.min(end, mapped.byteSize()));
+    }
+
+    private boolean isKnownResident(long start, long end) {
+        long chunk = start >> CHUNK_SHIFT;
+        return chunk == (end - 1) >> CHUNK_SHIFT
+                && (pagesOf(chunk, start, end) & ~(int) stateOf(chunk)) == 0;
+    }
+
+    private boolean requestChunks(long start, long end) {
+        refresh();
+        boolean isResident = true;
+        for (long chunk = start >> CHUNK_SHIFT;
+                start < end && chunk << CHUNK_SHIFT < end;
+                chunk++) {
+            isResident &= requestPages(chunk, pagesOf(chunk, start, end));
+        }
+        return isResident;
+    }
+
+    private boolean requestPages(long chunk, int wanted) {
+        long state = stateOf(chunk);
+        if ((wanted & ~(int) state) == 0) {
+            return true;
+        }
+        if (direction != 0 && (state & ResidencyTable.READ_AHEAD) != 0) {
+            readAhead(chunk, READ_AHEAD_CHUNKS);
+            return false;
+        }
+        MemorySegment bytes = bytesOf(chunk);
+        int examined = state == ResidencyTable.UNKNOWN ? ALL_PAGES : wanted;
+        int missing = PageCache.missing(bytes, examined);
+        // Where pages are missing, others may be about to be evicted, unless they are used now.
+        ResidencyTable.add(
+                firstKey + chunk,
+                ResidencyTable.EXAMINED,
+                missing == 0 ? examined : wanted & ~missing);
+        if ((missing & wanted) == 0) {
+            return true;
+        }
+        ResidencyTable.recordMiss();
+        if (direction == 0) {
+            PageCache.request(bytes, wanted);
+        } else {
+            readAhead(chunk, 1); // the window grows if the scan reaches the next chunk
+        }
+        return false;
+    }
+
+    /** Requests a chunk and the next {@code count} chunks of the scan. */
+    private void readAhead(long first, int count) {
+        for (int i = 0; i <= count; i++) {
+            long chunk = first + (long) i * direction;
+            if (chunk >= 0
+                    && chunk << CHUNK_SHIFT < mapped.byteSize()
+                    && (stateOf(chunk) & ResidencyTable.READ_AHEAD) == 0) {
+                ResidencyTable.add(firstKey + chunk, ResidencyTable.READ_AHEAD, 0);
+                requestForScan(bytesOf(chunk));
             }
         }
+    }
+
+    private static void requestForScan(MemorySegment chunk) {
+        int missing = PageCache.missing(chunk, ALL_PAGES);
+        if (missing == 0) {
+            return;
+        }
+        PageCache.request(chunk, missing);
+        ScannedPages scanned = new ScannedPages(chunk, missing);
+        while (!SCANNED.offer(scanned)) {
+            ScannedPages oldest = SCANNED.poll();
+            // A concurrent unmapping is harmless, because the advice never changes any contents.
+            if (oldest != null && oldest.chunk.scope().isAlive()) {
+                PageCache.deactivate(oldest.chunk, oldest.pages);
+            }
+        }
+    }
+
+    private void await(long start, long end) {
+        for (long chunk = start >> CHUNK_SHIFT; chunk << CHUNK_SHIFT < end; chunk++) {
+            boolean isWhole = direction != 0 && (stateOf(chunk) & ResidencyTable.READ_AHEAD) != 0;
+            int pages = isWhole ? ALL_PAGES : pagesOf(chunk, start, end);
+            PageCache.await(bytesOf(chunk), pages);
+            ResidencyTable.add(firstKey + chunk, ResidencyTable.EXAMINED, pages);
+        }
+    }
+
+    private long stateOf(long chunk) {
+        return ResidencyTable.stateOf(firstKey + chunk);
+    }
+
+    private MemorySegment bytesOf(long chunk) {
+        long start = chunk << CHUNK_SHIFT;
+        return mapped.asSlice(start, Math.min(1L << CHUNK_SHIFT, mapped.byteSize() - start));
+    }
+
+    /** Returns the mask of a chunk's pages that overlap a range of the file. */
+    private static int pagesOf(long chunk, long start, long end) {
+        long offset = chunk << CHUNK_SHIFT;
+        long first = Math.max(0, start - offset) >> PageCache.PAGE_SHIFT;
+        long last = Math.min(Integer.SIZE - 1, (end - 1 - offset) >> PageCache.PAGE_SHIFT);
+        return (int) ((2L << last) - (1L << first));
     }
 }

@@ -143,7 +143,7 @@ public final class BucketReader {
                 : null;
     }
 
-    /** Loads index data and frames into the CPU caches. Leaves errors to the actual reads. */
+    /** Loads index data and frames concurrently. Leaves errors to the actual reads. */
     public void prefetch(Prefetch wanted) {
         try {
             MappedPages.read(() -> {
@@ -168,7 +168,7 @@ public final class BucketReader {
                     frames.add(wanted.location(n));
                 }
             }
-            frames.touch();
+            frames.load();
         }
     }
 

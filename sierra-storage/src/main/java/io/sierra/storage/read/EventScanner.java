@@ -2,6 +2,7 @@ package io.sierra.storage.read;
 
 import io.sierra.storage.index.FoundEvent;
 import io.sierra.storage.index.FrameLocation;
+import io.sierra.storage.io.SlowPages;
 import java.io.IOException;
 
 /**
@@ -27,6 +28,10 @@ abstract class EventScanner {
     private long batchStart;
     private int batchSize;
     private int nextBatchSize;
+
+    /** End of the batch's frames that need no request, because they are already being read. */
+    private int requestedEnd;
+
     private long number;
 
     /** The segment whose time range was last checked, cached because events cluster by segment. */
@@ -60,6 +65,9 @@ abstract class EventScanner {
 
     /** Fills {@code found} with frame locations, or {@link FrameLocation#NONE} where unindexed. */
     abstract void locate(long first, long[] found, int count) throws IOException;
+
+    /** Returns true if reading ahead in the file suits a batch better than reading each frame. */
+    abstract boolean isSequential(long[] batch, int count);
 
     /** Moves the cursor to an event; returns its number, or where to resume if it is hidden. */
     abstract long moveTo(long location, long wanted) throws IOException;
@@ -112,12 +120,29 @@ abstract class EventScanner {
             batchSize = 0;
             return false;
         } else if (segmentMayMatch(FrameLocation.segmentNumber(location))) {
-            cursor.touch(locations, (int) Math.abs(wanted - batchStart), batchSize);
+            prefetch((int) Math.abs(wanted - batchStart));
             number = moveTo(location, wanted);
         } else {
             number = skipSegment(wanted);
         }
         return number == wanted;
+    }
+
+    /** Overlaps the disk reads or CPU cache misses of the batch's frames from {@code next} on. */
+    private void prefetch(int next) throws IOException {
+        if (next >= requestedEnd && SlowPages.hasRecentMisses()) {
+            int limit = Math.min(next + FramePrefetcher.MAX_SEGMENTS, batchSize);
+            requestedEnd = next + 1;
+            while (requestedEnd < limit
+                    && locations[requestedEnd] != FrameLocation.NONE
+                    && segmentMayMatch(FrameLocation.segmentNumber(locations[requestedEnd]))) {
+                requestedEnd++;
+            }
+            if (requestedEnd > next + 1) {
+                cursor.request(locations, next, requestedEnd);
+            }
+        }
+        cursor.touch(locations, next, batchSize);
     }
 
     /** Returns true if a segment's time range may contain selected events. */
@@ -181,6 +206,9 @@ abstract class EventScanner {
         } else {
             locate(number, locations, batchSize);
         }
+        boolean isSequential = isSequential(locations, batchSize);
+        cursor.setSequential(isSequential, isBackwards());
+        requestedEnd = isSequential ? batchSize : 0;
     }
 
     private static void reverse(long[] numbers, int count) {

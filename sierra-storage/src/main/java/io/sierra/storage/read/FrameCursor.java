@@ -10,6 +10,7 @@ import io.sierra.storage.index.TouchList;
 import io.sierra.storage.io.MappedPages;
 import io.sierra.storage.io.MappingCache;
 import io.sierra.storage.io.PackedTable;
+import io.sierra.storage.io.SlowPages;
 import io.sierra.storage.read.DataFileCache.DataFile;
 import io.sierra.storage.segment.CorruptSegmentException;
 import io.sierra.storage.segment.FrameDirectory;
@@ -53,8 +54,14 @@ public final class FrameCursor implements EventView, AutoCloseable {
     /** The directory of the current frame, once an event of a large frame has been selected. */
     private @Nullable FrameDirectory directory;
 
-    /** True if the segment is in cold storage, so its pages must be fetched before use. */
+    /** True if the segment is in cold storage, where every request is slow. */
     private boolean isInArchive;
+
+    private boolean isSequential;
+    private boolean readsBackwards;
+
+    /** The page loader of the current segment. */
+    private @Nullable SlowPages pages;
 
     /** The extent table of the current segment, if its file is packed. */
     private @Nullable PackedTable pieces;
@@ -99,6 +106,16 @@ public final class FrameCursor implements EventView, AutoCloseable {
     FrameCursor asOf(long partitionWatermark) {
         watermark = partitionWatermark;
         return this;
+    }
+
+    /** Turns read-ahead on or off. Read-ahead suits a caller that visits most pages in order. */
+    @Internal
+    public void setSequential(boolean sequential, boolean isBackwards) {
+        isSequential = sequential;
+        readsBackwards = isBackwards;
+        if (frame != null) {
+            choosePageLoader(frame);
+        }
     }
 
     /**
@@ -298,6 +315,25 @@ public final class FrameCursor implements EventView, AutoCloseable {
                 || (moveToVersion(streamId, version, /* isBackwards= */ false) && isExpired());
     }
 
+    /** Reads the frames at {@code locations[first..end)} from the local disk concurrently. */
+    void request(long[] locations, int first, int end) {
+        MappedPages.throwPendingError(); // do not swallow an error of the index lookup
+        try (FramePrefetcher frames = new FramePrefetcher(files, new TouchList())) {
+            MappedPages.read(() -> {
+                for (int i = first; i < end; i++) {
+                    boolean isRepeated = i > first && locations[i] == locations[i - 1];
+                    if (!isRepeated && !archived.areIn(FrameLocation.segmentNumber(locations[i]))) {
+                        frames.add(locations[i]);
+                    }
+                }
+                frames.load();
+                return null;
+            });
+        } catch (IOException _) {
+            return; // moving to the frame will report the error
+        }
+    }
+
     /**
      * Prefetches the start of the upcoming frames in one segment, so that their cache misses
      * overlap. Call before each move; it acts on every {@value #PREFETCH_BATCH}th call. Avoids a
@@ -314,27 +350,42 @@ public final class FrameCursor implements EventView, AutoCloseable {
         if (frame == null || frame.segment().segmentNumber() != segmentNumber) {
             var _ = moveToHeader(locations[next]);
         }
-        if (isInArchive) {
+        if (isInArchive || pieces != null) {
             return;
         }
         MemorySegment data = Objects.requireNonNull(lease).segment();
         MappedPages.throwPendingError(); // do not swallow an error of the index lookup
         try {
-            touched = sumOfLines(data, segmentNumber, locations, next, end);
+            touched =
+                    sumOfLines(
+                            data,
+                            locations,
+                            next,
+                            endOfResident(segmentNumber, locations, next, end));
             MappedPages.throwPendingError();
         } catch (InternalError _) {
             return; // moving to the unreadable frame will report it
         }
     }
 
-    private static int sumOfLines(
-            MemorySegment data, int segmentNumber, long[] locations, int next, int end) {
+    /** Returns the index of the first frame that is in another segment or not in memory. */
+    private int endOfResident(int segmentNumber, long[] locations, int next, int end) {
+        for (int i = next; i < end; i++) {
+            long start = FrameLocation.fileOffset(locations[i]);
+            if (FrameLocation.segmentNumber(locations[i]) != segmentNumber
+                    || !Objects.requireNonNull(pages).request(start, start + TOUCHED_BYTES)) {
+                return i;
+            }
+        }
+        return end;
+    }
+
+    private static int sumOfLines(MemorySegment data, long[] locations, int next, int end) {
         int sum = 0;
         for (int line = 0; line < TOUCHED_BYTES; line += TouchList.CACHE_LINE_BYTES) {
             for (int i = next; i < end; i++) {
                 long fileOffset = FrameLocation.fileOffset(locations[i]) + line;
-                boolean isHere = FrameLocation.segmentNumber(locations[i]) == segmentNumber;
-                if (isHere && fileOffset < data.byteSize()) {
+                if (fileOffset < data.byteSize()) {
                     sum += data.get(ValueLayout.JAVA_BYTE, fileOffset);
                 }
             }
@@ -373,14 +424,18 @@ public final class FrameCursor implements EventView, AutoCloseable {
         FrameReader reader =
                 new FrameReader(file.segment(), file.description(), newLease.segment());
         lease = newLease;
-        if (isInArchive) {
-            reader.fetchFrom(newLease.slowPages());
-        }
+        choosePageLoader(reader);
         pieces = newLease.pieces();
         piece = -1;
         resolvedOffset = -1;
         frame = reader;
         return reader;
+    }
+
+    private void choosePageLoader(FrameReader reader) {
+        SlowPages random = Objects.requireNonNull(lease).slowPages();
+        pages = isSequential || isInArchive ? random.sequential(readsBackwards) : random;
+        reader.fetchFrom(pages);
     }
 
     /** Releases the current segment. The cursor can still be moved afterwards. */

@@ -3,18 +3,41 @@ package io.sierra.storage.read;
 import io.sierra.storage.index.FrameLocation;
 import io.sierra.storage.index.TouchList;
 import io.sierra.storage.io.MappingCache.Lease;
+import io.sierra.storage.io.PackedTable;
+import io.sierra.storage.segment.FrameReader;
 import java.io.IOException;
+import java.util.ArrayList;
+import java.util.List;
 
-/** Loads the first bytes of a batch of frames, in any segments, into the CPU caches. */
+/**
+ * Loads a batch of frames, in any segments, concurrently: from the disk into the page cache, or, if
+ * a frame is already there, its first bytes into the CPU caches.
+ */
 final class FramePrefetcher implements AutoCloseable {
     /** Maximum number of segments leased at once, since more would evict each other. */
-    private static final int MAX_SEGMENTS = 32;
+    static final int MAX_SEGMENTS = 32;
+
+    /** Bytes requested before a frame's length is known; enough for a typical event. */
+    private static final int FIRST_REQUEST_BYTES = 640;
 
     private final DataFileCache files;
     private final TouchList touchList;
     private final Lease[] leases = new Lease[MAX_SEGMENTS];
     private final int[] segmentNumbers = new int[MAX_SEGMENTS];
+    private final List<RequestedFrame> requested = new ArrayList<>();
     private int count;
+
+    /** A frame whose first bytes are being read from the disk. */
+    private record RequestedFrame(Lease file, long start) {
+        /** Waits for the header. Skips a large frame, of which a read may need only a part. */
+        void requestRest() {
+            file.slowPages().fetch(start, start + FrameReader.HEADER_BYTES);
+            int length = FrameReader.peekLengthBytes(file.segment(), start);
+            if (length > FIRST_REQUEST_BYTES && length < LargeFrameCache.MIN_FRAME_BYTES) {
+                var _ = file.slowPages().request(start, start + length);
+            }
+        }
+    }
 
     /** Creates a prefetcher that borrows an empty list, and leaves it empty on close. */
     FramePrefetcher(DataFileCache files, TouchList touchList) {
@@ -36,12 +59,26 @@ final class FramePrefetcher implements AutoCloseable {
             segmentNumbers[count] = segmentNumber;
             count++;
         }
-        long start = FrameLocation.fileOffset(location);
-        touchList.add(leases[held].segment(), start, start + FrameCursor.TOUCHED_BYTES);
+        add(leases[held], FrameLocation.fileOffset(location));
     }
 
-    void touch() {
+    private void add(Lease file, long fileOffset) {
+        PackedTable pieces = file.pieces();
+        long start = pieces == null ? fileOffset : pieces.physicalOffsetOf(fileOffset);
+        if (start < 0 || start + FrameReader.HEADER_BYTES > file.segment().byteSize()) {
+            return;
+        }
+        if (file.slowPages().request(start, start + FIRST_REQUEST_BYTES)) {
+            touchList.add(file.segment(), start, start + FrameCursor.TOUCHED_BYTES);
+        } else {
+            requested.add(new RequestedFrame(file, start));
+        }
+    }
+
+    void load() {
         touchList.touch();
+        // The last request tends to complete last, so the thread sleeps only once.
+        requested.reversed().forEach(RequestedFrame::requestRest);
     }
 
     @Override

@@ -19,7 +19,7 @@ final class LargeFrameCache {
     static final LargeFrameCache SHARED = new LargeFrameCache(Share.LARGE_TRANSACTIONS.bytes());
 
     /** A smaller frame is verified in a few microseconds. */
-    private static final int MIN_FRAME_BYTES = 64 << 10;
+    static final int MIN_FRAME_BYTES = 64 << 10;
 
     private static final int ENTRY_OVERHEAD_BYTES = 256;
 

@@ -17,6 +17,7 @@ record MappedBytes(MappingCache.Lease lease, MemorySegment bytes) implements Sto
     public void copy(int offset, ByteBuffer target) throws IOException {
         MappedPages.read(() -> {
             int length = target.remaining();
+            lease.slowPages().fetch(bytes, offset, length);
             MemorySegment.copy(bytes, offset, MemorySegment.ofBuffer(target), 0, length);
             return null;
         });

@@ -32,6 +32,12 @@ final class PartitionScanner extends EventScanner {
         var _ = index.locateSequences(partitionId, first, found, count);
     }
 
+    /** A replay also reads the bucket's other partitions, whose frames fill the gaps. */
+    @Override
+    boolean isSequential(long[] batch, int count) {
+        return count > 1;
+    }
+
     @Override
     long moveTo(long location, long wanted) throws IOException {
         FrameReader frame = cursor.moveToHeader(location);

@@ -6,6 +6,8 @@ import io.sierra.protocol.id.PartitionKey;
 import io.sierra.protocol.id.StreamId;
 import io.sierra.storage.index.BucketIndex;
 import io.sierra.storage.index.FoundEvent;
+import io.sierra.storage.index.FrameLocation;
+import io.sierra.storage.io.MappedPages;
 import io.sierra.storage.segment.FrameKind;
 import io.sierra.storage.segment.FrameReader;
 import java.io.IOException;
@@ -20,6 +22,8 @@ final class StreamScanner extends EventScanner {
             return StreamKey.of(id, partitionId);
         }
     }
+
+    private static final int MIN_SEQUENTIAL_EVENTS = 64;
 
     private final BucketIndex index;
     private final IntFunction<@Nullable String> offlineReason;
@@ -59,6 +63,17 @@ final class StreamScanner extends EventScanner {
     @Override
     void locate(long first, long[] found, int count) throws IOException {
         var _ = index.locateStreamVersions(key.high(), key.low(), first, found, count);
+    }
+
+    /** True for a long stream with at least one event on each page. */
+    @Override
+    boolean isSequential(long[] batch, int count) {
+        long first = batch[0];
+        long last = batch[count - 1];
+        return count >= MIN_SEQUENTIAL_EVENTS
+                && FrameLocation.segmentNumber(first) == FrameLocation.segmentNumber(last)
+                && Math.abs(FrameLocation.fileOffset(last) - FrameLocation.fileOffset(first))
+                        <= (long) count * MappedPages.PAGE_BYTES;
     }
 
     @Override

@@ -47,7 +47,7 @@ public final class FrameReader {
     /** Cache of decoded stream ids; created lazily, because most readers never need it. */
     private @Nullable StreamIdCache streamIds;
 
-    /** Loads pages from slow storage before they are read; null for a local file. */
+    /** Loads pages before they are read; null if the data is not a mapped file. */
     private @Nullable SlowPages slowPages;
 
     private SegmentId segment;
@@ -116,7 +116,7 @@ public final class FrameReader {
         hasImplicitZeros = true;
     }
 
-    /** Makes {@link #look} fetch each frame's pages from slow storage before reading them. */
+    /** Makes this reader fetch the pages of a mapped file before reading them. */
     public void fetchFrom(SlowPages pages) {
         slowPages = pages;
     }
@@ -733,6 +733,14 @@ public final class FrameReader {
         return equal(nameOffset, nameLengthBytes(), name)
                 && equal(metadataOffset(), metadataLengthBytes(), metadata)
                 && equal(metadataOffset() + metadataLengthBytes(), payloadLengthBytes(), payload);
+    }
+
+    /**
+     * Returns the unverified length field of the header at an offset, as a hint for prefetching.
+     */
+    @Internal
+    public static int peekLengthBytes(MemorySegment file, long offset) {
+        return file.get(INT, offset + FrameLayout.LENGTH_OFFSET);
     }
 
     /** Returns the length of the frame's header and body, without alignment padding. */

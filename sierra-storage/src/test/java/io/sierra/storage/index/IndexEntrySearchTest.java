@@ -74,7 +74,7 @@ class IndexEntrySearchTest {
         try (Arena arena = Arena.ofConfined();
                 var opened = device.openForReading(ID.path())) {
             var bytes = opened.map(0, opened.size(), arena);
-            IndexFile file = IndexFile.open(ID, bytes, new VerifiedBlockSet(bytes.byteSize()));
+            IndexFile file = IndexFile.open(ID, bytes, new VerifiedPageSet(bytes.byteSize()));
             IndexEntrySearch search = new IndexEntrySearch(file, 2);
             for (int i = 0; i < 3_000; i++) {
                 long hash = random.nextBoolean() ? hashes.getAsLong() : random.nextLong();

@@ -1,0 +1,129 @@
+package io.sierra.storage.io;
+
+import static java.lang.foreign.ValueLayout.JAVA_BYTE;
+import static java.lang.foreign.ValueLayout.JAVA_INT;
+import static java.lang.foreign.ValueLayout.JAVA_LONG;
+
+import java.lang.foreign.Arena;
+import java.lang.foreign.FunctionDescriptor;
+import java.lang.foreign.Linker;
+import java.lang.foreign.MemorySegment;
+import java.lang.invoke.MethodHandle;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.LoggerFactory;
+
+/**
+ * The system calls that query and control the page cache. Each method takes a <i>chunk</i>, a
+ * page-aligned slice of a mapped file with at most 32 pages, and a bit mask of the chunk's pages.
+ *
+ * <p>The calls require Linux and native access. Elsewhere, the JDK's portable methods still read
+ * only the selected pages, but one range at a time and without allowing safepoints.
+ */
+final class PageCache {
+    private static final int MADV_WILLNEED = 3;
+    private static final int MADV_COLD = 20;
+    private static final int MADV_POPULATE_READ = 22;
+
+    private static final @Nullable NativeCalls CALLS = NativeCalls.find();
+
+    static final boolean IS_NATIVE = CALLS != null;
+
+    static final int PAGE_SHIFT =
+            Integer.numberOfTrailingZeros(CALLS == null ? MappedPages.PAGE_BYTES : CALLS.pageBytes);
+
+    private PageCache() {}
+
+    /** All functions share one method handle, because linking another slows down startup. */
+    private record NativeCalls(
+            MethodHandle invoker, MemorySegment madvise, MemorySegment mincore, int pageBytes) {
+        @SuppressWarnings("restricted")
+        static @Nullable NativeCalls find() {
+            if (!System.getProperty("os.name", "").equals("Linux")
+                    || !PageCache.class.getModule().isNativeAccessEnabled()) {
+                return null;
+            }
+            try {
+                Linker linker = Linker.nativeLinker();
+                MethodHandle invoker =
+                        linker.downcallHandle(
+                                FunctionDescriptor.of(JAVA_INT, JAVA_LONG, JAVA_LONG, JAVA_LONG));
+                return new NativeCalls(
+                        invoker,
+                        linker.defaultLookup().findOrThrow("madvise"),
+                        linker.defaultLookup().findOrThrow("mincore"),
+                        call(
+                                invoker,
+                                linker.defaultLookup().findOrThrow("getpagesize"),
+                                MemorySegment.NULL,
+                                0));
+            } catch (RuntimeException | LinkageError e) {
+                LoggerFactory.getLogger(PageCache.class).debug("madvise is unavailable", e);
+                return null;
+            }
+        }
+    }
+
+    private static int call(
+            MethodHandle invoker, MemorySegment function, MemorySegment range, long argument) {
+        try {
+            return (int) invoker.invokeExact(function, range.address(), range.byteSize(), argument);
+        } catch (RuntimeException | Error e) {
+            throw e;
+        } catch (Throwable e) {
+            throw new IllegalStateException("a system call threw a checked exception", e);
+        }
+    }
+
+    /** Returns the subset of consecutive pages that is not in memory. Never reads from the disk. */
+    static int missing(MemorySegment chunk, int pages) {
+        MemorySegment range = slice(chunk, pages);
+        if (CALLS == null) {
+            return range.isLoaded() ? 0 : pages;
+        }
+        try (Arena arena = Arena.ofConfined()) {
+            MemorySegment resident = arena.allocate(Integer.SIZE); // stays zero if the call fails
+            call(CALLS.invoker, CALLS.mincore, range, resident.address());
+            int missing = 0;
+            for (int i = 0; (long) i << PAGE_SHIFT < range.byteSize(); i++) {
+                missing |= (~resident.get(JAVA_BYTE, i) & 1) << i;
+            }
+            return missing << Integer.numberOfTrailingZeros(pages);
+        }
+    }
+
+    /** Starts reading pages, without the kernel's read-ahead and without waiting for them. */
+    static void request(MemorySegment chunk, int pages) {
+        advise(slice(chunk, pages), MADV_WILLNEED);
+    }
+
+    /** Waits for requested pages. Before Linux 5.14 the call fails, and the next access waits. */
+    static void await(MemorySegment chunk, int pages) {
+        if (IS_NATIVE) {
+            advise(slice(chunk, pages), MADV_POPULATE_READ);
+        } else {
+            slice(chunk, pages).load();
+        }
+    }
+
+    /** Makes the kernel evict these pages before pages that are in regular use. */
+    static void deactivate(MemorySegment chunk, int pages) {
+        for (int left = pages; left != 0; ) {
+            int firstRun = left & ~(left + Integer.lowestOneBit(left));
+            advise(slice(chunk, firstRun), MADV_COLD);
+            left &= ~firstRun;
+        }
+    }
+
+    private static void advise(MemorySegment range, int advice) {
+        if (CALLS != null) {
+            call(CALLS.invoker, CALLS.madvise, range, advice);
+        }
+    }
+
+    /** Returns the range from the first to the last page of a mask that is not empty. */
+    private static MemorySegment slice(MemorySegment chunk, int pages) {
+        long start = (long) Integer.numberOfTrailingZeros(pages) << PAGE_SHIFT;
+        long end = (long) (Integer.SIZE - Integer.numberOfLeadingZeros(pages)) << PAGE_SHIFT;
+        return chunk.asSlice(start, Math.min(end, chunk.byteSize()) - start);
+    }
+}
