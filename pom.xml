@@ -105,7 +105,7 @@
     <tests.passwordIterations>1000</tests.passwordIterations>
     <!-- If true, tests rewrite the generated pages of the manual instead of comparing them. -->
     <sierra.docs.update>false</sierra.docs.update>
-    <!-- Test JVMs for each module. Modules whose tests mostly wait for timeouts have more. -->
+    <!-- Test JVMs for each module. Modules whose tests mostly wait for timeouts have more. TestJvmLimiter caps the total. -->
     <tests.forks>1</tests.forks>
     <!-- Set by the profile coverage. -->
     <tests.agent/>

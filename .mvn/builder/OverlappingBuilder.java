@@ -35,6 +35,7 @@ public final class OverlappingBuilder implements Builder {
     private final LifecycleModuleBuilder modules;
     private final Map<MavenProject, CompletableFuture<Void>> packaged = new ConcurrentHashMap<>();
     private final Map<MavenProject, CompletableFuture<Void>> finished = new ConcurrentHashMap<>();
+    private TestJvmLimiter testJvms;
 
     @Inject
     public OverlappingBuilder(LifecycleModuleBuilder modules) {
@@ -49,6 +50,8 @@ public final class OverlappingBuilder implements Builder {
             List<TaskSegment> taskSegments,
             ReactorBuildStatus status)
             throws ExecutionException, InterruptedException {
+        testJvms = new TestJvmLimiter(session.getUserProperties().getProperty("tests.jvms"));
+        System.out.println("Limit of concurrent test JVMs (-Dtests.jvms): " + testJvms.limit());
         session.setParallel(true);
         session.getRequest().setExecutionListener(phaseTracker(session));
         for (TaskSegment tasks : taskSegments) {
@@ -79,6 +82,7 @@ public final class OverlappingBuilder implements Builder {
                         module.getSession(), session, context, project, module.getTaskSegment());
             }
         } finally {
+            testJvms.release(project);
             packaged.get(project).complete(null);
             finished.get(project).complete(null);
         }
@@ -93,11 +97,15 @@ public final class OverlappingBuilder implements Builder {
                         return method.invoke(logger, arguments);
                     }
                     ExecutionEvent event = (ExecutionEvent) arguments[0];
+                    testJvms.release(event.getProject()); // The previous goal has ended.
                     String phase = event.getMojoExecution().getLifecyclePhase();
                     if ("integration-test".equals(phase)) {
                         packaged.get(event.getProject()).complete(null);
                     } else if ("verify".equals(phase)) {
                         awaitDependencies(session, event.getProject(), finished);
+                    }
+                    if (event.getMojoExecution().getArtifactId().equals("maven-surefire-plugin")) {
+                        testJvms.acquire(event.getProject(), event.getMojoExecution());
                     }
                     return null;
                 };

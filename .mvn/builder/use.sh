@@ -29,12 +29,12 @@ wants_overlapping_builder() {
 }
 
 compile_builder() {
-  source=${root:?}/.mvn/builder/OverlappingBuilder.java
-  builder=$root/target/builder/$({ cat "$source" && echo "$maven_home"; } | cksum | cut -d ' ' -f 1)
+  sources=${root:?}/.mvn/builder
+  builder=$root/target/builder/$({ cat "$sources"/*.java && echo "$maven_home"; } | cksum | cut -d ' ' -f 1)
   [ ! -f "$builder/META-INF/sisu/javax.inject.Named" ] || return 0
   mkdir -p "$builder/META-INF/sisu" || return 1
   # The dependency injection of Maven 3.8 cannot read newer class files.
-  "$JAVA_HOME/bin/javac" --release 11 -proc:none -cp "$maven_home/lib/*" -d "$builder" "$source" \
+  "$JAVA_HOME/bin/javac" --release 11 -proc:none -cp "$maven_home/lib/*" -d "$builder" "$sources"/*.java \
     2>"$builder/javac.log" || return 1
   echo io.sierra.build.OverlappingBuilder >"$builder/META-INF/sisu/javax.inject.Named"
 }
