@@ -5,8 +5,6 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import java.io.FileDescriptor;
 import java.io.FileOutputStream;
 import java.io.PrintStream;
-import java.io.PrintWriter;
-import java.io.StringWriter;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.extension.AfterAllCallback;
 import org.junit.jupiter.api.extension.BeforeAllCallback;
@@ -72,14 +70,12 @@ public final class FailedTestOutputPrinter
                 console.println(reason.substring(reason.indexOf("SKIPPED")));
             }
         } else if (failure != null) {
-            StringWriter trace = new StringWriter();
-            failure.printStackTrace(new PrintWriter(trace));
             console.printf(
                     "FAILED: %s%s %s%n%s%s",
                     context.getRequiredTestClass().getName(),
                     context.getTestMethod().map(method -> "#" + method.getName()).orElse(""),
                     context.getDisplayName(),
-                    trace,
+                    StackTraceFormatter.format(failure),
                     output.isBlank() ? "" : "Output of the test:\n" + output);
         }
     }

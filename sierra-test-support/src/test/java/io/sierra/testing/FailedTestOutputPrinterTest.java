@@ -34,7 +34,7 @@ final class FailedTestOutputPrinterTest {
         void fails() {
             System.out.println("beginning" + ".".repeat(100_000));
             System.err.println("größe 客户");
-            throw new IllegalStateException("reason");
+            throw new IllegalStateException("reason", new ArithmeticException("cause"));
         }
     }
 
@@ -62,6 +62,8 @@ final class FailedTestOutputPrinterTest {
         assertThat(CONSOLE.toString(UTF_8))
                 .contains("Example#fails", "IllegalStateException: reason", "...\ngröße 客户")
                 .contains("SKIPPED: no program", "SKIPPED: no database")
+                .contains("Example.fails(", "Caused by: java.lang.ArithmeticException: cause")
+                .doesNotContain("org.junit", "reflect", "ArrayList.forEach")
                 .doesNotContain("beginning", "quiet")
                 .hasSizeLessThan(50_000);
     }

@@ -1,0 +1,125 @@
+package io.sierra.testing;
+
+import static org.junit.jupiter.api.Assertions.fail;
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
+
+import java.io.File;
+import java.io.IOException;
+import java.lang.management.ManagementFactory;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Set;
+import java.util.regex.Pattern;
+import java.util.stream.Stream;
+
+/**
+ * Takes the previous release's tests of the current module from the git history, and compiles and
+ * runs them against the current build. Omits the sources that use an internal package.
+ */
+public final class PreviousReleaseSuite {
+    /** The commit of release 0.4.0. */
+    private static final String RELEASE = "44fe331c";
+
+    private static final Pattern USES_INTERNALS =
+            Pattern.compile("io\\.sierra\\.[a-z.]*\\binternal\\b");
+    private static final Set<String> ALWAYS_EXCLUDED =
+            Set.of("package-info", "PreviousReleaseTest");
+    private static final Path MODULE = Path.of("").toAbsolutePath();
+    private static final Path DIFFERENCES = MODULE.resolve("src/test/intended-differences.txt");
+
+    private final Path checkout;
+    private final Path oldModule;
+
+    /** Extracts the release into an empty directory, or skips the test if the clone lacks it. */
+    public PreviousReleaseSuite(Path checkout) throws IOException, InterruptedException {
+        this.checkout = checkout;
+        this.oldModule = checkout.resolve(MODULE.getFileName());
+        assumeTrue(
+                succeeds(MODULE, List.of("sh", "-c", "git cat-file -e " + RELEASE)),
+                "SKIPPED: the tests of " + RELEASE + ": git or its history is missing");
+        execute(
+                MODULE,
+                List.of("git", "-C", "..", "archive", "-o", checkout + "/release.tar", RELEASE));
+        execute(checkout, List.of("tar", "-xf", "release.tar"));
+    }
+
+    /** Returns the directory into which {@link #run} compiles the released tests. */
+    public Path classes() {
+        return checkout.resolve("classes");
+    }
+
+    /**
+     * Fails unless exactly the tests in the module's {@code intended-differences.txt} fail.
+     *
+     * @param sources source files and directories, relative to the module
+     * @param excluded the tests to omit, as {@code Class} or {@code Class#method}
+     */
+    public void run(List<String> sources, Set<String> excluded)
+            throws IOException, InterruptedException {
+        String classes = Files.createDirectories(classes()).toString();
+        List<String> entries = new ArrayList<>(List.of(classes, "src/test/resources"));
+        Stream.of(System.getProperty("java.class.path").split(File.pathSeparator))
+                .filter(entry ->
+                        !(Path.of(entry).startsWith(MODULE) && entry.endsWith("test-classes")))
+                .forEach(entries::add);
+        String classPath = String.join(File.pathSeparator, entries);
+
+        List<String> javac =
+                new ArrayList<>(List.of(ChildJvm.JAVA + "c", "-J" + ChildJvm.QUICK_START));
+        javac.addAll(List.of("-proc:none", "-parameters", "-cp", classPath, "-d", classes));
+        for (String source : sources) {
+            javac.addAll(sourceFiles(oldModule.resolve(source), excluded));
+        }
+        execute(oldModule, javac);
+
+        List<String> java = new ArrayList<>(List.of(ChildJvm.JAVA));
+        java.addAll(ManagementFactory.getRuntimeMXBean().getInputArguments());
+        java.addAll(List.of("-Dsierra.passwordIterations=1000", "-Dsierra.countWaitMillis=5000"));
+        java.addAll(List.of("-cp", classPath, PreviousReleaseRunner.class.getName()));
+        java.addAll(List.of(classes, DIFFERENCES.toString()));
+        java.addAll(excluded);
+        execute(oldModule, java);
+    }
+
+    private static List<String> sourceFiles(Path root, Set<String> excluded) throws IOException {
+        List<String> selected = new ArrayList<>();
+        try (Stream<Path> files = Files.walk(root)) {
+            for (Path file : files.filter(path -> path.toString().endsWith(".java")).toList()) {
+                String name = file.getFileName().toString().replace(".java", "");
+                if (!ALWAYS_EXCLUDED.contains(name)
+                        && !excluded.contains(name)
+                        && !USES_INTERNALS.matcher(Files.readString(file)).find()) {
+                    selected.add(file.toString());
+                }
+            }
+        }
+        return selected;
+    }
+
+    private void execute(Path directory, List<String> command)
+            throws IOException, InterruptedException {
+        boolean isSuccess = succeeds(directory, command);
+        String output = Files.readString(checkout.resolve("output"));
+        if (!isSuccess) {
+            fail("The tests of release " + RELEASE + " fail with this build:\n" + output);
+        }
+        System.out.print(output);
+    }
+
+    private boolean succeeds(Path directory, List<String> command)
+            throws IOException, InterruptedException {
+        Process process =
+                new ProcessBuilder(command)
+                        .directory(directory.toFile())
+                        .redirectErrorStream(true)
+                        .redirectOutput(checkout.resolve("output").toFile())
+                        .start();
+        try {
+            return process.waitFor() == 0;
+        } finally {
+            process.destroy();
+        }
+    }
+}

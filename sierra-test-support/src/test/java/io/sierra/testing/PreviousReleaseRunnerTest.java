@@ -1,0 +1,61 @@
+package io.sierra.testing;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.junit.jupiter.api.Assumptions.abort;
+import static org.junit.platform.engine.discovery.DiscoverySelectors.selectClass;
+
+import java.util.List;
+import org.junit.jupiter.api.Test;
+
+final class PreviousReleaseRunnerTest {
+    private static final String LISTED = "Reason: A correction.\n  Example#fails\n";
+
+    /** Stands for a released test. Surefire does not run static nested classes itself. */
+    static class Example {
+        @Test
+        void passes() {}
+
+        @Test
+        void fails() {
+            throw new AssertionError("another result");
+        }
+
+        @Test
+        void lacksADatabase() {
+            abort();
+        }
+    }
+
+    @Test
+    void unlistedFailure_isReported() {
+        assertThat(run("")).singleElement().asString().contains("Example#fails", "another result");
+    }
+
+    @Test
+    void listedTest_mayFailOrBeSkipped() {
+        assertThat(run(LISTED + "  Example#lacksADatabase")).isEmpty();
+    }
+
+    @Test
+    void entryOfPassingOrUnknownTest_isStale() {
+        assertThat(run(LISTED + "  Example#passes\n  Example#unknown"))
+                .hasSize(2)
+                .allMatch(problem -> problem.startsWith("Stale entry"));
+    }
+
+    @Test
+    void entryWithoutReason_isReported() {
+        assertThat(run("Reason: Of another entry.\n\n  Example#fails"))
+                .containsExactly("Expected a 'Reason:' line above Example#fails");
+    }
+
+    @Test
+    void runWithoutPassingTest_fails() {
+        assertThat(run(LISTED, "Example#passes")).containsExactly("No test passed.");
+    }
+
+    private static List<String> run(String differences, String... excluded) {
+        return new PreviousReleaseRunner(differences)
+                .run(List.of(selectClass(Example.class)), List.of(excluded));
+    }
+}
