@@ -107,6 +107,8 @@
     <sierra.docs.update>false</sierra.docs.update>
     <!-- Test JVMs for each module. Modules whose tests mostly wait for timeouts have more. TestJvmLimiter caps the total. -->
     <tests.forks>1</tests.forks>
+    <!-- More than one, because many tests wait for timers, disks or other processes. -->
+    <tests.jvmsPerProcessor>2.5</tests.jvmsPerProcessor>
     <!-- Set by the profile coverage. -->
     <tests.agent/>
     <!-- Most tests end before the optimizing compiler has paid off. -->
@@ -601,6 +603,8 @@
         <tests.integration.tags>system | scaled</tests.integration.tags>
         <tests.reports>surefire-reports/system</tests.reports>
         <tests.fullScale>true</tests.fullScale>
+        <!-- System tests spend even more of their time waiting. -->
+        <tests.jvmsPerProcessor>4</tests.jvmsPerProcessor>
         <tests.system.excluded>false</tests.system.excluded>
         <tests.passwordIterations/>
       </properties>

@@ -50,7 +50,7 @@ public final class OverlappingBuilder implements Builder {
             List<TaskSegment> taskSegments,
             ReactorBuildStatus status)
             throws ExecutionException, InterruptedException {
-        testJvms = new TestJvmLimiter(session.getUserProperties().getProperty("tests.jvms"));
+        testJvms = new TestJvmLimiter(session);
         System.out.println("Limit of concurrent test JVMs (-Dtests.jvms): " + testJvms.limit());
         session.setParallel(true);
         session.getRequest().setExecutionListener(phaseTracker(session));
