@@ -25,7 +25,10 @@ final class TestJvmLimiter {
             throw new IllegalArgumentException(
                     "tests.jvms must be a number from 1 to 999, but is '" + setting + "'");
         }
-        limit = setting == null ? machineLimit(session.getTopLevelProject()) : Integer.parseInt(setting);
+        limit =
+                setting == null
+                        ? machineLimit(session.getTopLevelProject())
+                        : Integer.parseInt(setting);
         // Fair, so that modules with few forks do not delay the modules that take longest.
         available = new Semaphore(limit, true);
     }
@@ -35,8 +38,7 @@ final class TestJvmLimiter {
     }
 
     /** Caps the forks of a Surefire execution at the limit, and waits until they can all start. */
-    void acquire(MavenProject module, MojoExecution surefire)
-            throws InterruptedException {
+    void acquire(MavenProject module, MojoExecution surefire) throws InterruptedException {
         Xpp3Dom forkCount = surefire.getConfiguration().getChild("forkCount");
         int forks = Math.min(limit, Integer.parseInt(forkCount.getValue()));
         forkCount.setValue(Integer.toString(forks));
@@ -52,7 +54,9 @@ final class TestJvmLimiter {
 
     /** The JVM's figures respect the CPU affinity and the limits of a container. */
     private static int machineLimit(MavenProject project) {
- double perProcessor = Double.parseDouble(project.getProperties().getProperty("tests.jvmsPerProcessor", "1"));
+        double perProcessor =
+                Double.parseDouble(
+                        project.getProperties().getProperty("tests.jvmsPerProcessor", "1"));
         OperatingSystemMXBean system =
                 ManagementFactory.getPlatformMXBean(OperatingSystemMXBean.class);
         long byProcessors = (long) (system.getAvailableProcessors() * perProcessor);

@@ -19,13 +19,14 @@ class PreviousReleaseTest {
             List.of(
                     "src/test/java",
                     "../examples/spring/src",
-                    FIXTURES + "AbstractDatabaseFaultsTest.java",
                     FIXTURES + "FaultyDatabase.java",
                     FIXTURES + "FaultyProxy.java",
                     FIXTURES + "OrderFixture.java",
                     FIXTURES + "TestDatabases.java");
     private static final Set<String> EXCLUDED =
-            Set.of("ServiceConnectionTest"); // builds a container image
+            Set.of(
+                    "JpaFaultsTest", // slow; the client's JdbcFaultsTest injects the same faults
+                    "ServiceConnectionTest"); // builds a container image
 
     @Test
     void releasedTests_pass_exceptForIntendedDifferences(@TempDir Path checkout) throws Exception {

@@ -15,6 +15,9 @@ class PreviousReleaseTest {
             List.of("src/test/java", "../sierra-client/src/test/java", "../examples/orders/src");
     private static final Set<String> EXCLUDED =
             Set.of(
+                    // The next two restart clusters, which takes too long to run a second time.
+                    "ClientClusterTest",
+                    "ConsumerGroupTest#workers_surviveNodeRestarts_andStoreEachResultOnce",
                     "ArgumentParserTest", // tests a package-private class
                     "OlderClientTest"); // does not use the current client
 
