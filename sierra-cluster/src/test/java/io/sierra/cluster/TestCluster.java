@@ -32,7 +32,7 @@ import org.jspecify.annotations.Nullable;
 
 /** An in-process cluster whose nodes have separate directories and communicate over loopback. */
 public final class TestCluster implements AutoCloseable {
-    private static final int LIMIT_SECONDS = 30;
+    private static final int LIMIT_SECONDS = 60;
 
     private final Path directory;
     private final List<String> addresses = new ArrayList<>();

@@ -20,6 +20,7 @@ import io.sierra.storage.index.IndexOptions;
 import io.sierra.storage.io.DiskFaultInjector.Operation;
 import io.sierra.storage.io.FaultyDevice;
 import io.sierra.storage.io.FileDevice;
+import io.sierra.testing.PollingSupport;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -89,8 +90,9 @@ final class EmbeddedStoreTest {
                                     }
                                 }));
             }
-            while (store.streamVersion(ORDER) < acknowledged.get() + 3) {
-                Thread.onSpinWait();
+            long target = acknowledged.get() + 20;
+            while (store.streamVersion(ORDER) < target) {
+                PollingSupport.pause();
             }
             store.close();
             Threads.join(threads);

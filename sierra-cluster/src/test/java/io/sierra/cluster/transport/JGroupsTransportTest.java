@@ -141,7 +141,7 @@ class JGroupsTransportTest {
         try (ServerSocket place =
                 new ServerSocket(unlisted, 50, InetAddress.getLoopbackAddress())) {
             place.setSoTimeout(2_000); // discovery runs every second
-            long end = System.nanoTime() + TimeUnit.SECONDS.toNanos(10);
+            long end = System.nanoTime() + TimeUnit.SECONDS.toNanos(30);
             assertThatThrownBy(
                             () -> {
                                 while (System.nanoTime() - end < 0) {

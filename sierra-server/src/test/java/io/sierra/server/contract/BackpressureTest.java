@@ -57,7 +57,7 @@ class BackpressureTest {
             for (int length = 1; length <= 2; length++) {
                 greedy.send("XADD", "s", "*", "a", "x".repeat(MEBIBYTE / 2));
                 while (!other.call("XLEN", "s").equals(":" + length + "\r\n")) {
-                    Thread.onSpinWait();
+                    PollingSupport.pause();
                 }
             }
             other.call("XADD", "s", "*", "a", "b");

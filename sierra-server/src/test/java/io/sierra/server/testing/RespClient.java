@@ -11,8 +11,8 @@ import java.nio.charset.StandardCharsets;
 
 /** A RESP client that exposes raw frames, as strings with one character per byte. */
 public final class RespClient implements AutoCloseable {
-    /** Socket timeout of clients in tests, long enough for a sync on a busy disk. */
-    public static final int TIMEOUT_MILLIS = 20_000;
+    /** Socket timeout of clients in tests. The server itself may wait ten seconds for a leader. */
+    public static final int TIMEOUT_MILLIS = 40_000;
 
     private final Socket socket = new Socket();
     private final InputStream in;

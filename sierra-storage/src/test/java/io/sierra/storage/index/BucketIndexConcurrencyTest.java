@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.sierra.storage.index.EventSink.Event;
 import io.sierra.storage.io.FileDevice;
 import io.sierra.storage.io.MappingCache;
+import io.sierra.testing.PollingSupport;
 import io.sierra.testing.RandomTestSeeds;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -84,7 +85,7 @@ class BucketIndexConcurrencyTest {
             OpenIndex open = index.beginSegment(segment);
             index.seal(open, emit(segment, open));
             published.set(segment + 1);
-            while (index.status().pendingSeals() > 3) Thread.onSpinWait();
+            while (index.status().pendingSeals() > 3) PollingSupport.pause();
         }
     }
 

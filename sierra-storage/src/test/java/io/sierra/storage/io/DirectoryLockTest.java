@@ -175,9 +175,14 @@ class DirectoryLockTest {
     @Timeout(60)
     void processIdentity_ofZombieProcess_isEmpty() throws Exception {
         assumeThat(Path.of("/proc/self/stat")).exists();
-        Process parent = new ProcessBuilder("sh", "-c", "sleep 0 & echo $!; exec sleep 60").start();
+        Process parent = new ProcessBuilder("sh", "-c", "sleep 60 & echo $!; exec cat").start();
         try (BufferedReader output = parent.inputReader()) {
             long child = Long.parseLong(output.readLine());
+            // The shell could reap the child, so the child must live until cat has replaced the
+            // shell.
+            parent.outputWriter().append("ready\n").flush();
+            assertThat(output.readLine()).isEqualTo("ready");
+            ProcessHandle.of(child).orElseThrow().destroyForcibly();
             while (!ProcessIdentity.of(child).isEmpty()) {
                 Thread.sleep(10);
             }

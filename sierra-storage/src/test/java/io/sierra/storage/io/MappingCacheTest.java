@@ -9,6 +9,7 @@ import io.sierra.storage.io.DiskFaultInjector.Operation;
 import io.sierra.storage.io.MappingCache.Counters;
 import io.sierra.storage.io.MappingCache.Lease;
 import io.sierra.testing.IntegrationTest;
+import io.sierra.testing.PollingSupport;
 import java.io.IOException;
 import java.lang.foreign.MemorySegment;
 import java.nio.ByteBuffer;
@@ -208,7 +209,7 @@ class MappingCacheTest {
                         () -> {
                             thread.start();
                             while (thread.getState() == Thread.State.RUNNABLE) {
-                                Thread.onSpinWait();
+                                PollingSupport.pause();
                             }
                             throw new StackOverflowError("planted");
                         });

@@ -197,7 +197,8 @@ final class FakeServer implements AutoCloseable {
             List<StoredEvent> found,
             ByteArrayOutputStream out)
             throws IOException {
-        int start = Math.min(found.size(), Integer.parseInt(arguments.get(2).toString()));
+        String from = arguments.get(2).toString();
+        int start = from.equals("-") ? 0 : Math.min(found.size(), Integer.parseInt(from));
         int count = Math.min(3, Integer.parseInt(string(options, "COUNT", "100")));
         int end = Math.min(found.size(), start + count);
         text(out, "%2\r\n+has_more\r\n" + (end < found.size() ? "#t" : "#f") + "\r\n+events\r\n");

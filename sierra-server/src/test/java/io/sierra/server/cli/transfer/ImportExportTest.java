@@ -537,8 +537,11 @@ final class ImportExportTest {
         assertThat(Files.readAllLines(file))
                 .hasSize(1)
                 .allMatch(line -> line.contains("Elsewhere"));
-        export("--partition", "0", "-o", file.toString());
-        assertThat(Files.readAllLines(file)).allMatch(line -> line.contains("\"partition_id\":0"));
+        CommandLineResult run = export("--partition", "0", "-o", file.toString());
+        assertThat(run.exitCode()).as(run.err()).isZero();
+        assertThat(Files.readAllLines(file))
+                .isNotEmpty()
+                .allMatch(line -> line.contains("\"partition_id\":0"));
     }
 
     @Test
