@@ -1,6 +1,8 @@
 package io.sierra.storage.read;
 
+import io.sierra.protocol.id.EventId;
 import io.sierra.protocol.id.StreamId;
+import io.sierra.protocol.internal.Internal;
 import io.sierra.storage.erase.Erasure;
 import io.sierra.storage.erase.Erasures;
 import io.sierra.storage.index.FrameLocation;
@@ -8,8 +10,10 @@ import io.sierra.storage.index.TouchList;
 import io.sierra.storage.io.MappedPages;
 import io.sierra.storage.io.MappingCache;
 import io.sierra.storage.io.PackedTable;
+import io.sierra.storage.io.SlowPages;
 import io.sierra.storage.read.DataFileCache.DataFile;
 import io.sierra.storage.segment.CorruptSegmentException;
+import io.sierra.storage.segment.FrameDirectory;
 import io.sierra.storage.segment.FrameKind;
 import io.sierra.storage.segment.FrameReader;
 import java.io.IOException;
@@ -19,6 +23,8 @@ import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.util.Objects;
 import java.util.function.LongConsumer;
+import java.util.function.LongSupplier;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -45,8 +51,17 @@ public final class FrameCursor implements EventView, AutoCloseable {
     private MappingCache.@Nullable Lease lease;
     private @Nullable FrameReader frame;
 
-    /** True if the segment is in cold storage, so its pages must be fetched before use. */
+    /** The directory of the current frame, once an event of a large frame has been selected. */
+    private @Nullable FrameDirectory directory;
+
+    /** True if the segment is in cold storage, where every request is slow. */
     private boolean isInArchive;
+
+    private boolean isSequential;
+    private boolean readsBackwards;
+
+    /** The page loader of the current segment. */
+    private @Nullable SlowPages pages;
 
     /** The extent table of the current segment, if its file is packed. */
     private @Nullable PackedTable pieces;
@@ -93,6 +108,16 @@ public final class FrameCursor implements EventView, AutoCloseable {
         return this;
     }
 
+    /** Turns read-ahead on or off. Read-ahead suits a caller that visits most pages in order. */
+    @Internal
+    public void setSequential(boolean sequential, boolean isBackwards) {
+        isSequential = sequential;
+        readsBackwards = isBackwards;
+        if (frame != null) {
+            choosePageLoader(frame);
+        }
+    }
+
     /**
      * Moves before the first event of the frame at a {@link FrameLocation}. If the cursor is
      * already on that frame, it keeps its current event.
@@ -116,6 +141,19 @@ public final class FrameCursor implements EventView, AutoCloseable {
      * compaction has merged the frame into an expired range that starts elsewhere.
      */
     public @Nullable FrameReader moveToUnlessGone(long location) throws IOException {
+        FrameReader reader = moveToHeader(location);
+        if (reader != null) {
+            verifyFrame();
+        }
+        return reader;
+    }
+
+    /**
+     * Like {@link #moveToUnlessGone}, for a caller that reads only the header, or the events that
+     * it selects through this cursor. In a large transaction, the other events are not read.
+     */
+    @Internal
+    public @Nullable FrameReader moveToHeader(long location) throws IOException {
         if (isWriter) {
             archived.requireAtHand(location);
         }
@@ -124,14 +162,105 @@ public final class FrameCursor implements EventView, AutoCloseable {
                     moveTo(
                             FrameLocation.segmentNumber(location),
                             FrameLocation.fileOffset(location));
+            if (reader != null && !LargeFrameCache.isLarge(reader)) {
+                reader.verifyBody();
+            }
             return reader == null || (pieces != null && reader.kind() == FrameKind.FILLER)
                     ? null
                     : reader;
         } catch (CorruptSegmentException e) {
-            close(); // or the next move to this location would skip verification
-            onCorruptFrame.accept(location);
-            throw e;
+            throw reported(e, location);
         }
+    }
+
+    /** Verifies the whole current frame, so that the caller can iterate over its events. */
+    @Internal
+    public void verifyFrame() throws CorruptSegmentException {
+        try {
+            frame().verifyBody();
+        } catch (CorruptSegmentException e) {
+            throw reported(e, location());
+        }
+    }
+
+    /** Moves to the event at a zero-based index of the current frame. */
+    @Internal
+    public void moveToEvent(int index) throws IOException {
+        try {
+            FrameDirectory events = directoryOrVerify();
+            if (events == null) {
+                frame().moveToEvent(index);
+            } else {
+                events.moveToEvent(frame(), index);
+            }
+        } catch (CorruptSegmentException e) {
+            throw reported(e, location());
+        }
+    }
+
+    /** Moves to the current frame's event with a stream version; returns false if there is none. */
+    boolean moveToVersion(StreamId streamId, long version, boolean isBackwards) throws IOException {
+        byte[] stream = streamId.utf8();
+        return find(
+                () -> FrameDirectory.keyOfVersion(stream, version),
+                event -> event.streamVersion() == version && event.hasStreamId(stream),
+                isBackwards);
+    }
+
+    /** Moves to the current frame's event with an id; returns false if there is none. */
+    boolean moveToId(EventId id) throws IOException {
+        long high = id.mostSignificantBits();
+        long low = id.leastSignificantBits();
+        return find(
+                () -> FrameDirectory.keyOfId(high, low),
+                event ->
+                        event.eventIdMostSignificantBits() == high
+                                && event.eventIdLeastSignificantBits() == low,
+                /* isBackwards= */ false);
+    }
+
+    /** Searches the frame's directory, or else its events, circularly from the current event. */
+    private boolean find(LongSupplier key, Predicate<FrameReader> isWanted, boolean isBackwards)
+            throws IOException {
+        FrameReader reader = frame();
+        try {
+            FrameDirectory events = directoryOrVerify();
+            if (events != null) {
+                return events.find(reader, key.getAsLong(), isWanted);
+            }
+        } catch (CorruptSegmentException e) {
+            throw reported(e, location());
+        }
+        int count = reader.eventCount();
+        for (int i = 0; i < count; i++) {
+            int next = reader.eventIndex() + (isBackwards ? -1 : 1);
+            reader.moveToEvent(next < 0 ? count - 1 : next == count ? 0 : next);
+            if (isWanted.test(reader)) {
+                return true;
+            }
+        }
+        return false;
+    }
+
+    /** Returns the current frame's directory. If there is none, verifies the whole frame. */
+    private @Nullable FrameDirectory directoryOrVerify() throws IOException {
+        if (directory == null) {
+            directory = LargeFrameCache.SHARED.directoryOf(frame());
+        }
+        if (directory == null) {
+            frame().verifyBody();
+        }
+        return directory;
+    }
+
+    private long location() {
+        return FrameLocation.pack(frame().segment().segmentNumber(), frame().fileOffset());
+    }
+
+    private CorruptSegmentException reported(CorruptSegmentException corruption, long location) {
+        close(); // or the next move to this location would skip verification
+        onCorruptFrame.accept(location);
+        return corruption;
     }
 
     private @Nullable FrameReader moveTo(int segmentNumber, long fileOffset) throws IOException {
@@ -146,9 +275,10 @@ public final class FrameCursor implements EventView, AutoCloseable {
         if (!moveToPiece(reader, fileOffset)) {
             return null;
         }
+        directory = null;
         long mappedBytes = mappedBytes();
         try {
-            reader.moveTo(fileOffset);
+            reader.moveToHeader(fileOffset);
             return reader;
         } catch (CorruptSegmentException e) {
             return moveInGrownFile(segmentNumber, fileOffset, mappedBytes, e);
@@ -179,17 +309,29 @@ public final class FrameCursor implements EventView, AutoCloseable {
 
     /** Returns true if the event at an indexed location has expired. Moves the cursor. */
     boolean isExpiredAt(long location, StreamId streamId, long version) throws IOException {
-        FrameReader event = moveToUnlessGone(location);
-        if (event == null || event.kind() == FrameKind.GONE) {
-            return true;
+        FrameReader event = moveToHeader(location);
+        return event == null
+                || event.kind() == FrameKind.GONE
+                || (moveToVersion(streamId, version, /* isBackwards= */ false) && isExpired());
+    }
+
+    /** Reads the frames at {@code locations[first..end)} from the local disk concurrently. */
+    void request(long[] locations, int first, int end) {
+        MappedPages.throwPendingError(); // do not swallow an error of the index lookup
+        try (FramePrefetcher frames = new FramePrefetcher(files, new TouchList())) {
+            MappedPages.read(() -> {
+                for (int i = first; i < end; i++) {
+                    boolean isRepeated = i > first && locations[i] == locations[i - 1];
+                    if (!isRepeated && !archived.areIn(FrameLocation.segmentNumber(locations[i]))) {
+                        frames.add(locations[i]);
+                    }
+                }
+                frames.load();
+                return null;
+            });
+        } catch (IOException _) {
+            return; // moving to the frame will report the error
         }
-        event.rewindEvents();
-        while (event.nextEvent()) {
-            if (event.streamVersion() == version && event.hasStreamId(streamId.utf8())) {
-                return isExpired();
-            }
-        }
-        return false;
     }
 
     /**
@@ -206,29 +348,44 @@ public final class FrameCursor implements EventView, AutoCloseable {
         }
         int segmentNumber = FrameLocation.segmentNumber(locations[next]);
         if (frame == null || frame.segment().segmentNumber() != segmentNumber) {
-            var _ = moveToUnlessGone(locations[next]);
+            var _ = moveToHeader(locations[next]);
         }
-        if (isInArchive) {
+        if (isInArchive || pieces != null) {
             return;
         }
         MemorySegment data = Objects.requireNonNull(lease).segment();
         MappedPages.throwPendingError(); // do not swallow an error of the index lookup
         try {
-            touched = sumOfLines(data, segmentNumber, locations, next, end);
+            touched =
+                    sumOfLines(
+                            data,
+                            locations,
+                            next,
+                            endOfResident(segmentNumber, locations, next, end));
             MappedPages.throwPendingError();
         } catch (InternalError _) {
             return; // moving to the unreadable frame will report it
         }
     }
 
-    private static int sumOfLines(
-            MemorySegment data, int segmentNumber, long[] locations, int next, int end) {
+    /** Returns the index of the first frame that is in another segment or not in memory. */
+    private int endOfResident(int segmentNumber, long[] locations, int next, int end) {
+        for (int i = next; i < end; i++) {
+            long start = FrameLocation.fileOffset(locations[i]);
+            if (FrameLocation.segmentNumber(locations[i]) != segmentNumber
+                    || !Objects.requireNonNull(pages).request(start, start + TOUCHED_BYTES)) {
+                return i;
+            }
+        }
+        return end;
+    }
+
+    private static int sumOfLines(MemorySegment data, long[] locations, int next, int end) {
         int sum = 0;
         for (int line = 0; line < TOUCHED_BYTES; line += TouchList.CACHE_LINE_BYTES) {
             for (int i = next; i < end; i++) {
                 long fileOffset = FrameLocation.fileOffset(locations[i]) + line;
-                boolean isHere = FrameLocation.segmentNumber(locations[i]) == segmentNumber;
-                if (isHere && fileOffset < data.byteSize()) {
+                if (fileOffset < data.byteSize()) {
                     sum += data.get(ValueLayout.JAVA_BYTE, fileOffset);
                 }
             }
@@ -247,7 +404,7 @@ public final class FrameCursor implements EventView, AutoCloseable {
         if (!moveToPiece(reader, fileOffset)) {
             return null;
         }
-        reader.moveTo(fileOffset);
+        reader.moveToHeader(fileOffset);
         return reader;
     }
 
@@ -267,14 +424,18 @@ public final class FrameCursor implements EventView, AutoCloseable {
         FrameReader reader =
                 new FrameReader(file.segment(), file.description(), newLease.segment());
         lease = newLease;
-        if (isInArchive) {
-            reader.fetchFrom(newLease.slowPages());
-        }
+        choosePageLoader(reader);
         pieces = newLease.pieces();
         piece = -1;
         resolvedOffset = -1;
         frame = reader;
         return reader;
+    }
+
+    private void choosePageLoader(FrameReader reader) {
+        SlowPages random = Objects.requireNonNull(lease).slowPages();
+        pages = isSequential || isInArchive ? random.sequential(readsBackwards) : random;
+        reader.fetchFrom(pages);
     }
 
     /** Releases the current segment. The cursor can still be moved afterwards. */
@@ -285,6 +446,7 @@ public final class FrameCursor implements EventView, AutoCloseable {
             held.close();
         }
         lease = null;
+        directory = null;
         frame = null;
     }
 

@@ -6,6 +6,8 @@ import io.sierra.protocol.id.PartitionKey;
 import io.sierra.protocol.id.StreamId;
 import io.sierra.storage.index.BucketIndex;
 import io.sierra.storage.index.FoundEvent;
+import io.sierra.storage.index.FrameLocation;
+import io.sierra.storage.io.MappedPages;
 import io.sierra.storage.segment.FrameKind;
 import io.sierra.storage.segment.FrameReader;
 import java.io.IOException;
@@ -20,6 +22,8 @@ final class StreamScanner extends EventScanner {
             return StreamKey.of(id, partitionId);
         }
     }
+
+    private static final int MIN_SEQUENTIAL_EVENTS = 64;
 
     private final BucketIndex index;
     private final IntFunction<@Nullable String> offlineReason;
@@ -61,9 +65,20 @@ final class StreamScanner extends EventScanner {
         var _ = index.locateStreamVersions(key.high(), key.low(), first, found, count);
     }
 
+    /** True for a long stream with at least one event on each page. */
+    @Override
+    boolean isSequential(long[] batch, int count) {
+        long first = batch[0];
+        long last = batch[count - 1];
+        return count >= MIN_SEQUENTIAL_EVENTS
+                && FrameLocation.segmentNumber(first) == FrameLocation.segmentNumber(last)
+                && Math.abs(FrameLocation.fileOffset(last) - FrameLocation.fileOffset(first))
+                        <= (long) count * MappedPages.PAGE_BYTES;
+    }
+
     @Override
     long moveTo(long location, long wanted) throws IOException {
-        FrameReader frame = cursor.moveToUnlessGone(location);
+        FrameReader frame = cursor.moveToHeader(location);
         if (frame == null || frame.kind() == FrameKind.GONE) {
             return skipExpired(wanted);
         }
@@ -72,7 +87,7 @@ final class StreamScanner extends EventScanner {
             return next;
         }
 
-        if (!moveToVersion(frame, wanted)) {
+        if (!cursor.moveToVersion(stream.id(), wanted, isBackwards())) {
             throw new IOException(
                     "%s: the index points to offset %d for version %d of stream %s, but the event is not at that offset: run 'sierradb verify' to check for corruption"
                             .formatted(
@@ -118,26 +133,6 @@ final class StreamScanner extends EventScanner {
             }
         }
         return expired + 1;
-    }
-
-    /** Finds a version in the frame, searching circularly from the current event. */
-    private boolean moveToVersion(FrameReader frame, long version) {
-        int count = frame.eventCount();
-        int step = isBackwards() ? -1 : 1;
-        int event = frame.eventIndex();
-        for (int i = 0; i < count; i++) {
-            event += step;
-            if (event < 0) {
-                event = count - 1;
-            } else if (event == count) {
-                event = 0;
-            }
-            frame.moveToEvent(event);
-            if (frame.streamVersion() == version && frame.hasStreamId(stream.id().utf8())) {
-                return true;
-            }
-        }
-        return false;
     }
 
     @Override
