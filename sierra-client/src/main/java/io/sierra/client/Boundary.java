@@ -82,10 +82,11 @@ public final class Boundary<E> {
             VersionedState<S> known = new VersionedState<>(view.state(), -1);
             Supplier<VersionedState<S>> intact =
                     () ->
-                            known.isIntact()
+                            known.isIntact() && known.image().claim()
                                     ? known
                                     : new VersionedState<>(replay(decider, view.events()), -1);
-            Decision<S, E> decision = Decision.of(decider, events.types(), known, command, intact);
+            Decision<S, E> decision =
+                    Decision.of(decider, mutations, events.types(), known, command, intact);
             mutations.requireInitialIntact();
             if (!decision.events().isEmpty()) {
                 try {
@@ -180,10 +181,12 @@ public final class Boundary<E> {
     }
 
     private <S> S replay(Decider<?, S, E> decider, List<Recorded<E>> all) {
+        MutationCheck<S> mutations = new MutationCheck<>(decider.initial());
         S state = decider.initial();
         for (Recorded<E> event : all) {
-            state = decider.evolve(state, event.event());
+            state = mutations.evolve(decider::evolve, state, event.event());
         }
+        mutations.requireInitialIntact();
         return state;
     }
 

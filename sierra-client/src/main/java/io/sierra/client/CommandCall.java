@@ -11,6 +11,7 @@ import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.HexFormat;
 import java.util.List;
+import java.util.Map;
 import java.util.UUID;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -23,38 +24,56 @@ final class CommandCall<C> {
     final C command;
     final @Nullable CommandId id;
 
-    /** The caller's metadata and, if the command has an id, its digest. */
-    final Metadata metadata;
+    private final Metadata metadata;
 
     /**
      * The stored result of an earlier call.
      *
      * @param events without erased events
-     * @param digest null if the events are erased or were not stored by a command handler
+     * @param metadata has no digest if the events are erased or not from a command handler
      */
     record Earlier<E>(
             List<E> events,
             long firstVersion,
             long firstSequence,
             Appended appended,
-            @Nullable String digest) {}
+            Map<String, String> metadata) {}
 
     CommandCall(String stream, C command, @Nullable CommandId id, Metadata metadata) {
         this.stream = stream;
         this.command = command;
         this.id = id;
-        this.metadata =
-                id == null
-                        ? metadata
-                        : metadata.with(
-                                MetadataJsonCodec.COMMAND_DIGEST, digestOf(id.id(), command));
+        this.metadata = metadata;
+    }
+
+    /** Called after {@code decide}, so that a field that it fills lazily is the same in a retry. */
+    Metadata metadataWithDigest() {
+        if (id == null) {
+            return metadata;
+        }
+        ValueDigest.Result digest = ValueDigest.of(command);
+        return metadata.with(
+                digest.isPartial()
+                        ? MetadataJsonCodec.PARTIAL_DIGEST
+                        : MetadataJsonCodec.COMMAND_DIGEST,
+                salted(id.id(), digest));
+    }
+
+    /** A partial digest cannot be compared with a full one, which 0.4.0 stored for any command. */
+    private boolean differsFrom(Earlier<?> earlier) {
+        ValueDigest.Result digest = ValueDigest.of(command);
+        String stored = earlier.metadata().get(MetadataJsonCodec.PARTIAL_DIGEST);
+        if (stored == null && !digest.isPartial()) {
+            stored = earlier.metadata().get(MetadataJsonCodec.COMMAND_DIGEST);
+        }
+        return id != null && stored != null && !stored.equals(salted(id.id(), digest));
     }
 
     /** The id is not stored, so as a salt it keeps readers from guessing the command's fields. */
-    private static String digestOf(UUID id, Object command) {
+    private static String salted(UUID id, ValueDigest.Result digest) {
         ByteBuffer source = ByteBuffer.allocate(3 * Long.BYTES);
         source.putLong(id.getMostSignificantBits()).putLong(id.getLeastSignificantBits());
-        source.putLong(ValueDigest.of(command));
+        source.putLong(digest.hash());
         return HexFormat.of().formatHex(EventIds.sha256(source.array()), 0, DIGEST_BYTES);
     }
 
@@ -89,8 +108,7 @@ final class CommandCall<C> {
                 first.version(),
                 first.sequence(),
                 new Appended(stream, version, first.partition(), sequence, ids),
-                MetadataJsonCodec.read(Utf8.of(first.metadata()))
-                        .get(MetadataJsonCodec.COMMAND_DIGEST));
+                MetadataJsonCodec.read(Utf8.of(first.metadata())));
     }
 
     /**
@@ -101,9 +119,7 @@ final class CommandCall<C> {
      */
     <S, E> void requireRepeats(
             Earlier<E> earlier, Decider<C, S, E> decider, EventTypes<E> types, Supplier<S> before) {
-        if (earlier.digest() == null
-                || earlier.digest()
-                        .equals(metadata.entries().get(MetadataJsonCodec.COMMAND_DIGEST))) {
+        if (!differsFrom(earlier)) {
             return;
         }
         S state = before.get();
@@ -113,7 +129,8 @@ final class CommandCall<C> {
         } catch (RuntimeException e) {
             decided = List.of(); // the earlier command was not rejected
         }
-        if (ValueDigest.of(decided) != ValueDigest.of(earlier.events())) {
+        if (differsFrom(earlier)
+                && !ValueDigest.of(decided).equals(ValueDigest.of(earlier.events()))) {
             throw new IdConflictException(
                     "the CommandId was already used for a different command, which stored version %d of stream %s; a retry must pass the same command"
                             .formatted(earlier.appended().lastVersion(), stream));

@@ -10,12 +10,15 @@ import io.sierra.client.internal.connection.RetryingDispatcher;
 import io.sierra.client.internal.history.Checkpoint;
 import io.sierra.client.internal.history.HistoryCheck;
 import io.sierra.client.internal.request.AppendRequest;
+import io.sierra.client.internal.request.EventIds;
 import io.sierra.client.internal.request.EventLookup;
 import io.sierra.client.internal.request.ScanTarget;
 import io.sierra.client.internal.request.StreamTrimmer;
 import io.sierra.client.internal.subscription.ClientContext;
 import io.sierra.protocol.version.ExpectedVersion;
 import java.lang.System.Logger.Level;
+import java.time.Duration;
+import java.time.Instant;
 import java.util.Collections;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -36,11 +39,13 @@ import org.jspecify.annotations.Nullable;
  * <p>The 1,000 most recently used states are cached, so most commands take one round trip: the
  * expected version of the append detects a stale state. After a reconnect, a cached state is
  * checked against the store before its next use. Once a state is modified in place, the handler
- * stops caching and loads a new state for each call.
+ * stops caching and loads a new state for each call. A state with a part that the handler cannot
+ * inspect is also loaded for each call.
  */
 public final class CommandHandler<C, S, E> {
     private static final System.Logger LOG = System.getLogger("io.sierra.client");
     private static final int DEFAULT_ATTEMPTS = 5;
+    private static final Duration DEFAULT_RETRY_WINDOW = Duration.ofDays(1);
     private static final int CACHED_STATES = 1000;
 
     /** How long to omit {@code IF_EXISTS} before testing whether the server was upgraded. */
@@ -52,6 +57,7 @@ public final class CommandHandler<C, S, E> {
     private final HistoryCheck history;
     private final Decider<C, S, E> decider;
     private final int attempts;
+    private final Duration retryWindow;
     private final @Nullable SnapshotStore<S> snapshots;
     private final Map<String, CachedState<S>> states;
     private final MutationCheck<S> mutations;
@@ -95,7 +101,14 @@ public final class CommandHandler<C, S, E> {
     }
 
     CommandHandler(TypedEvents<E> events, ClientContext context, Decider<C, S, E> decider) {
-        this(events, context, decider, DEFAULT_ATTEMPTS, /* snapshots= */ null, /* caches= */ true);
+        this(
+                events,
+                context,
+                decider,
+                DEFAULT_ATTEMPTS,
+                DEFAULT_RETRY_WINDOW,
+                /* snapshots= */ null,
+                /* caches= */ true);
     }
 
     private CommandHandler(
@@ -103,6 +116,7 @@ public final class CommandHandler<C, S, E> {
             ClientContext context,
             Decider<C, S, E> decider,
             int attempts,
+            Duration retryWindow,
             @Nullable SnapshotStore<S> snapshots,
             boolean caches) {
         this.events = events;
@@ -115,13 +129,20 @@ public final class CommandHandler<C, S, E> {
                         "Restart the application to discard its cached states");
         this.decider = decider;
         this.attempts = attempts;
+        this.retryWindow = retryWindow;
         this.snapshots = snapshots;
         this.states = Collections.synchronizedMap(new StateCache<>());
         this.mutations = new MutationCheck<>(decider.initial());
         this.uncached =
                 caches
                         ? new CommandHandler<>(
-                                events, context, decider, attempts, snapshots, /* caches= */ false)
+                                events,
+                                context,
+                                decider,
+                                attempts,
+                                retryWindow,
+                                snapshots,
+                                /* caches= */ false)
                         : null;
     }
 
@@ -145,7 +166,20 @@ public final class CommandHandler<C, S, E> {
                     "attempts must be at least 1, but got " + newAttempts);
         }
         return new CommandHandler<>(
-                events, context, decider, newAttempts, snapshots, /* caches= */ true);
+                events, context, decider, newAttempts, retryWindow, snapshots, /* caches= */ true);
+    }
+
+    /**
+     * Returns a handler whose {@link #trimToSnapshots} keeps the events of a command with a {@link
+     * CommandId} for this long, so that a retry is recognized. The default is 24 hours.
+     */
+    public CommandHandler<C, S, E> retryWindow(Duration window) {
+        if (window.isNegative()) {
+            throw new IllegalArgumentException(
+                    "the retry window must not be negative, but got " + window);
+        }
+        return new CommandHandler<>(
+                events, context, decider, attempts, window, snapshots, /* caches= */ true);
     }
 
     /**
@@ -154,7 +188,8 @@ public final class CommandHandler<C, S, E> {
      * a stream whose id has the maximum length of 255 bytes gets none.
      *
      * <p>Existing snapshots are ignored once the fields of the state class change or an event class
-     * gets a new version. A state that does not read back unchanged is logged and not stored.
+     * gets a new version. A state that does not read back with the same values is not stored; see
+     * {@link SierraClient#snapshotFailures}.
      *
      * @param version increase this to ignore existing snapshots when the meaning of a field changes
      */
@@ -164,6 +199,7 @@ public final class CommandHandler<C, S, E> {
                 new SnapshotStore<>(
                         dispatcher,
                         range -> new EventQuery<>(dispatcher, EventTypes.raw(), range),
+                        events.snapshotHealth(),
                         everyEvents,
                         new SnapshotFormat<>(types.codec(), types.versions(), state, version)));
     }
@@ -178,11 +214,21 @@ public final class CommandHandler<C, S, E> {
      */
     public CommandHandler<C, S, E> upcastSnapshots(
             int version, Consumer<Map<String, Object>> change) {
-        return with(requireSnapshots().withUpcaster(version, change));
+        return upcastSnapshots(version, version + 1, change);
+    }
+
+    /**
+     * Like {@link #upcastSnapshots(int, Consumer)}, but skips the versions between {@code from} and
+     * {@code to}, which belong to other handlers of the same streams.
+     */
+    public CommandHandler<C, S, E> upcastSnapshots(
+            int from, int to, Consumer<Map<String, Object>> change) {
+        return with(requireSnapshots().withUpcaster(from, to, change));
     }
 
     private CommandHandler<C, S, E> with(SnapshotStore<S> store) {
-        return new CommandHandler<>(events, context, decider, attempts, store, /* caches= */ true);
+        return new CommandHandler<>(
+                events, context, decider, attempts, retryWindow, store, /* caches= */ true);
     }
 
     private SnapshotStore<S> requireSnapshots() {
@@ -196,30 +242,42 @@ public final class CommandHandler<C, S, E> {
     /**
      * Permanently removes the events before the last event of this handler's newest snapshot, after
      * comparing that snapshot with a replay. Keeps the events that another kind of state needs
-     * after its own newest snapshot. Removes nothing if this handler has no snapshot of the stream,
-     * or if a newer snapshot interferes with the comparison.
+     * after its own newest snapshot, and the commands within the {@link #retryWindow}. Removes
+     * nothing if this handler has no snapshot of the stream, or if a newer snapshot interferes with
+     * the comparison.
      *
      * @throws IllegalStateException if the snapshot differs from the replayed state, or the handler
      *     has no {@link #snapshots}
      * @throws RefusedException if the user lacks permission
      */
     public Trimmed trimToSnapshots(String stream) {
-        long version =
-                requireSnapshots()
-                        .verifiedVersion(
-                                stream,
-                                last ->
-                                        rebuild(
-                                                stream,
-                                                new VersionedState<>(decider.initial(), -1),
-                                                last,
-                                                last));
+        long covered =
+                requireSnapshots().verifiedVersion(stream, decider.initial(), advance(stream));
+        long version = covered <= 0 ? covered : firstRetryableVersion(stream, covered);
         if (version <= 0) {
             return new Trimmed(stream, 0, -1, -1);
         }
         return dispatcher.await(
                 new StreamTrimmer(dispatcher, stream, AppendRequest.keyOf(stream))
                         .start(StreamTrimmer.newId(), "BEFORE", version));
+    }
+
+    /** Returns the first version that a retry may look for, or {@code limit} if that is lower. */
+    private long firstRetryableVersion(String stream, long limit) {
+        Instant now = Instant.now();
+        for (Recorded<RawEvent> event : events.raw().read(stream)) {
+            if (event.version() >= limit || retryWindow.isZero()) {
+                break;
+            } else if (EventIds.isDerived(event.id())
+                    && Duration.between(event.time(), now).compareTo(retryWindow) < 0) {
+                return event.version();
+            }
+        }
+        return limit;
+    }
+
+    private SnapshotStore.Replay<S> advance(String stream) {
+        return (from, version) -> rebuild(stream, from, version, version);
     }
 
     /** Executes a command without a {@link CommandId} and without metadata. */
@@ -305,6 +363,7 @@ public final class CommandHandler<C, S, E> {
         Decision<S, E> decision =
                 Decision.of(
                         decider,
+                        mutations,
                         events.types(),
                         known,
                         call.command,
@@ -313,11 +372,16 @@ public final class CommandHandler<C, S, E> {
         return decision;
     }
 
-    /** Rebuilds an unshared state that was modified. A shared one aborts the call instead. */
+    /** Returns the state to pass to {@code evolve}, which is rebuilt if it may have changed. */
     private VersionedState<S> unmodified(String stream, VersionedState<S> known) {
-        return uncached != null || known.isIntact()
+        return claim(known)
                 ? known
                 : rebuild(stream, start(stream), known.version(), known.version());
+    }
+
+    /** A modified state that is shared passes here, because {@link #checkForMutation} follows. */
+    private boolean claim(VersionedState<S> known) {
+        return (uncached != null || known.isIntact()) && known.image().claim();
     }
 
     private Outcome<S, E> withoutEvents(
@@ -462,7 +526,10 @@ public final class CommandHandler<C, S, E> {
 
     private VersionedState<S> cachedOrLoaded(String stream) {
         VersionedState<S> known = verifiedState(stream);
-        return known == null ? load(stream) : known;
+        if (known == null) {
+            return load(stream);
+        }
+        return known.image().isSpent() ? catchUp(stream, known, -1) : known;
     }
 
     /** Returns the cached state or null, after checking it if the client has reconnected since. */
@@ -499,7 +566,9 @@ public final class CommandHandler<C, S, E> {
         boolean isCurrent =
                 last == known.version()
                         && (isAlive || lookup().generation(stream).firstRetained() <= last);
-        return isCurrent && known.isIntact() ? known : catchUp(stream, known, last);
+        return isCurrent && known.isIntact() && !known.image().isSpent()
+                ? known
+                : catchUp(stream, known, last);
     }
 
     private VersionedState<S> load(String stream) {
@@ -516,8 +585,8 @@ public final class CommandHandler<C, S, E> {
     private VersionedState<S> catchUp(String stream, VersionedState<S> known, long version) {
         long epoch = dispatcher.connectionEpoch();
         var unused = verifiedState(stream); // an earlier call of this command may have reconnected
-        // Without a cache, the state may include events of this call that were not stored.
-        VersionedState<S> from = uncached == null && !known.isIntact() ? start(stream) : known;
+        // A state that evolve has seen may include events that were not stored.
+        VersionedState<S> from = claim(known) ? known : start(stream);
         VersionedState<S> current;
         try {
             current = replay(stream).catchUp(from, Math.max(version, known.version()));
@@ -534,8 +603,11 @@ public final class CommandHandler<C, S, E> {
                 dispatcher,
                 stream,
                 decider::initial,
-                (state, event) -> decider.evolve(state, event.event()),
-                version -> snapshots == null ? null : snapshots.covering(stream, version));
+                (state, event) -> mutations.evolve(decider::evolve, state, event.event()),
+                version ->
+                        snapshots == null
+                                ? null
+                                : snapshots.covering(stream, version, advance(stream)));
     }
 
     private void cache(String stream, long before, VersionedState<S> known, long epoch) {
@@ -554,6 +626,7 @@ public final class CommandHandler<C, S, E> {
                     stream,
                     before,
                     known.version(),
+                    /* isMutable= */ uncached == null || known.image().isSpent(),
                     () -> rebuild(stream, start(stream), /* version= */ -1, known.version()));
         }
     }

@@ -83,7 +83,7 @@ public interface Decider<C, S, E> {
 
             @Override
             public S evolve(S state, E event) {
-                return evolve.apply(state, event);
+                return check.evolve(evolve, state, event);
             }
         };
     }

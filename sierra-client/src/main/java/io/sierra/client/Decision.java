@@ -1,5 +1,6 @@
 package io.sierra.client;
 
+import io.sierra.client.internal.aggregate.MutationCheck;
 import io.sierra.client.internal.aggregate.VersionedState;
 import io.sierra.protocol.version.ExpectedVersion;
 import java.util.List;
@@ -22,17 +23,19 @@ record Decision<S, E>(
     /** Adds the events and the deadline to a transaction. */
     Transaction<E> addTo(
             Transaction<E> transaction, CommandCall<?> call, ExpectedVersion expected) {
-        transaction.append(call.stream, expected, events, call.metadata);
-        return later == null ? transaction : transaction.later(call.stream, later, call.metadata);
+        Metadata metadata = call.metadataWithDigest();
+        transaction.append(call.stream, expected, events, metadata);
+        return later == null ? transaction : transaction.later(call.stream, later, metadata);
     }
 
     /**
      * Calls {@link Decider#decide}, and applies the events as a later read would return them.
      *
-     * @param beforeEvolve returns {@code known}, or a new copy if the decision has modified it
+     * @param beforeEvolve returns {@code known}, or a new copy if it may have been modified
      */
     static <C, S, E> Decision<S, E> of(
             Decider<C, S, E> decider,
+            MutationCheck<S> mutations,
             EventTypes<E> types,
             VersionedState<S> known,
             C command,
@@ -50,7 +53,7 @@ record Decision<S, E>(
         try {
             S state = before.state();
             for (E event : events.stream().map(types::storedAndRead).toList()) {
-                state = decider.evolve(state, event);
+                state = mutations.evolve(decider::evolve, state, event);
             }
             Later<E> later = decider.laterOf(state);
             if (later != null) {

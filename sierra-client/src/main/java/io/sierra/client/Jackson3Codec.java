@@ -2,6 +2,7 @@ package io.sierra.client;
 
 import com.fasterxml.jackson.annotation.JsonFormat;
 import io.sierra.client.internal.codec.RenamedFieldDetector;
+import io.sierra.client.internal.codec.StoredTimes;
 import java.sql.Timestamp;
 import java.time.Month;
 import java.time.OffsetDateTime;
@@ -18,6 +19,7 @@ import java.util.Objects;
 import java.util.Set;
 import java.util.stream.Collectors;
 import java.util.stream.StreamSupport;
+import org.jspecify.annotations.Nullable;
 import tools.jackson.core.JacksonException;
 import tools.jackson.core.JacksonException.Reference;
 import tools.jackson.databind.DeserializationFeature;
@@ -39,11 +41,11 @@ public final class Jackson3Codec implements Codec {
     private final ObjectWriter writer;
     private final ObjectReader reader;
 
-    /** A reader that ignores unknown fields. */
-    private final ObjectReader lenientReader;
+    /** A reader that converts times to the mapper's zone. */
+    private final ObjectReader adjustingReader;
 
-    /** A reader that ignores unknown fields, but fails on missing fields. */
-    private final ObjectReader completeReader;
+    /** Null if the mapper does not convert times. */
+    private final @Nullable StoredTimes times;
 
     /** Creates a codec with the {@link #defaultMapper}. */
     public Jackson3Codec() {
@@ -61,9 +63,15 @@ public final class Jackson3Codec implements Codec {
                 adapted.reader()
                         .with(DeserializationFeature.USE_BIG_DECIMAL_FOR_FLOATS)
                         .without(DeserializationFeature.FAIL_ON_NULL_FOR_PRIMITIVES);
-        lenientReader = reader.without(DeserializationFeature.FAIL_ON_UNKNOWN_PROPERTIES);
-        completeReader =
-                lenientReader.with(DeserializationFeature.FAIL_ON_MISSING_CREATOR_PROPERTIES);
+        adjustingReader = reader.with(DateTimeFeature.ADJUST_DATES_TO_CONTEXT_TIME_ZONE);
+        times =
+                mapper.deserializationConfig()
+                                .isEnabled(DateTimeFeature.ADJUST_DATES_TO_CONTEXT_TIME_ZONE)
+                        ? new StoredTimes(
+                                reader.getConfig().getTimeZone(),
+                                mapper.writer()::writeValueAsBytes,
+                                writer::writeValueAsBytes)
+                        : null;
     }
 
     /** Returns a copy that keeps the zones of times and the order of sets. */
@@ -140,7 +148,14 @@ public final class Jackson3Codec implements Codec {
     @Override
     public <T> T decode(byte[] bytes, Class<T> type) {
         try {
-            return read(bytes, type);
+            if (times == null) {
+                return read(reader, bytes, type);
+            }
+            List<String> stored = times.affectedIn(bytes);
+            T asWritten = stored.isEmpty() ? null : read(reader, bytes, type);
+            return asWritten != null && times.wereWrittenWithZones(stored, asWritten)
+                    ? asWritten
+                    : read(adjustingReader, bytes, type);
         } catch (JacksonException e) {
             String field =
                     e.getPath().stream()
@@ -155,17 +170,21 @@ public final class Jackson3Codec implements Codec {
         }
     }
 
-    private <T> T read(byte[] bytes, Class<T> type) {
+    private <T> T read(ObjectReader base, byte[] bytes, Class<T> type) {
         try {
-            return reader.forType(type).readValue(bytes);
+            return base.forType(type).readValue(bytes);
         } catch (UnrecognizedPropertyException e) {
-            return readLeniently(bytes, type);
+            return readLeniently(
+                    base.without(DeserializationFeature.FAIL_ON_UNKNOWN_PROPERTIES), bytes, type);
         }
     }
 
-    private <T> T readLeniently(byte[] bytes, Class<T> type) {
+    private <T> T readLeniently(ObjectReader lenientReader, byte[] bytes, Class<T> type) {
         try {
-            return completeReader.forType(type).readValue(bytes);
+            return lenientReader
+                    .with(DeserializationFeature.FAIL_ON_MISSING_CREATOR_PROPERTIES)
+                    .forType(type)
+                    .readValue(bytes);
         } catch (MismatchedInputException missing) {
             T value = lenientReader.forType(type).readValue(bytes);
 

@@ -15,6 +15,7 @@ import com.fasterxml.jackson.databind.exc.MismatchedInputException;
 import com.fasterxml.jackson.databind.exc.UnrecognizedPropertyException;
 import com.fasterxml.jackson.databind.module.SimpleModule;
 import io.sierra.client.internal.codec.RenamedFieldDetector;
+import io.sierra.client.internal.codec.StoredTimes;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.time.OffsetDateTime;
@@ -29,6 +30,7 @@ import java.util.Objects;
 import java.util.Set;
 import java.util.stream.Collectors;
 import java.util.stream.StreamSupport;
+import org.jspecify.annotations.Nullable;
 
 /**
  * A codec for Jackson 2, which writes JSON or the mapper's other format, such as CBOR. For Jackson
@@ -38,17 +40,20 @@ public final class JacksonCodec implements Codec {
     private final ObjectWriter writer;
     private final ObjectReader reader;
 
-    /** A reader that ignores unknown fields. */
-    private final ObjectReader lenientReader;
+    /** A reader that converts times to the mapper's zone. */
+    private final ObjectReader adjustingReader;
 
-    /** A reader that ignores unknown fields, but fails on missing fields. */
-    private final ObjectReader completeReader;
+    /** Null if the mapper does not convert times. */
+    private final @Nullable StoredTimes times;
 
     /**
-     * Creates a codec that uses {@code mapper} with these overrides: times keep their zone and
-     * offset, sets keep their order, decimals in maps keep their exact value, and unknown fields
-     * are ignored. If a payload has both an unknown and a missing field, a field was probably
-     * renamed, so a mapper that fails on unknown fields still rejects it.
+     * Creates a codec that uses {@code mapper} with these overrides: times are written with their
+     * zone and offset, sets keep their order, decimals in maps keep their exact value, and unknown
+     * fields are ignored. If a payload has both an unknown and a missing field, a field was
+     * probably renamed, so a mapper that fails on unknown fields still rejects it.
+     *
+     * <p>If the mapper alone would have written the same times, its setting {@code
+     * ADJUST_DATES_TO_CONTEXT_TIME_ZONE} decides how they are read.
      */
     public JacksonCodec(ObjectMapper mapper) {
         ObjectMapper adapted = preservingValues(mapper);
@@ -60,9 +65,15 @@ public final class JacksonCodec implements Codec {
                 adapted.reader()
                         .with(DeserializationFeature.USE_BIG_DECIMAL_FOR_FLOATS)
                         .without(DeserializationFeature.ADJUST_DATES_TO_CONTEXT_TIME_ZONE);
-        lenientReader = reader.without(DeserializationFeature.FAIL_ON_UNKNOWN_PROPERTIES);
-        completeReader =
-                lenientReader.with(DeserializationFeature.FAIL_ON_MISSING_CREATOR_PROPERTIES);
+        adjustingReader = reader.with(DeserializationFeature.ADJUST_DATES_TO_CONTEXT_TIME_ZONE);
+        times =
+                mapper.getDeserializationConfig()
+                                .isEnabled(DeserializationFeature.ADJUST_DATES_TO_CONTEXT_TIME_ZONE)
+                        ? new StoredTimes(
+                                reader.getConfig().getTimeZone(),
+                                mapper.writer()::writeValueAsBytes,
+                                writer::writeValueAsBytes)
+                        : null;
     }
 
     /** Returns a copy that writes times with a zone as text, and keeps the order of sets. */
@@ -99,7 +110,14 @@ public final class JacksonCodec implements Codec {
     @Override
     public <T> T decode(byte[] bytes, Class<T> type) {
         try {
-            return read(bytes, type);
+            if (times == null) {
+                return read(reader, bytes, type);
+            }
+            List<String> stored = times.affectedIn(bytes);
+            T asWritten = stored.isEmpty() ? null : read(reader, bytes, type);
+            return asWritten != null && times.wereWrittenWithZones(stored, asWritten)
+                    ? asWritten
+                    : read(adjustingReader, bytes, type);
         } catch (JsonMappingException e) {
             String field =
                     e.getPath().stream()
@@ -118,17 +136,22 @@ public final class JacksonCodec implements Codec {
         }
     }
 
-    private <T> T read(byte[] bytes, Class<T> type) throws IOException {
+    private <T> T read(ObjectReader base, byte[] bytes, Class<T> type) throws IOException {
         try {
-            return reader.forType(type).readValue(bytes);
+            return base.forType(type).readValue(bytes);
         } catch (UnrecognizedPropertyException e) {
-            return readLeniently(bytes, type);
+            return readLeniently(
+                    base.without(DeserializationFeature.FAIL_ON_UNKNOWN_PROPERTIES), bytes, type);
         }
     }
 
-    private <T> T readLeniently(byte[] bytes, Class<T> type) throws IOException {
+    private <T> T readLeniently(ObjectReader lenientReader, byte[] bytes, Class<T> type)
+            throws IOException {
         try {
-            return completeReader.forType(type).readValue(bytes);
+            return lenientReader
+                    .with(DeserializationFeature.FAIL_ON_MISSING_CREATOR_PROPERTIES)
+                    .forType(type)
+                    .readValue(bytes);
         } catch (MismatchedInputException missing) {
             T value = lenientReader.forType(type).readValue(bytes);
 

@@ -37,6 +37,7 @@ public final class Metadata {
                     Map<String, String> read =
                             new LinkedHashMap<>(MetadataJsonCodec.read(Utf8.of(stored)));
                     read.remove(MetadataJsonCodec.COMMAND_DIGEST); // not written by the application
+                    read.remove(MetadataJsonCodec.PARTIAL_DIGEST);
                     return Collections.unmodifiableMap(read);
                 };
     }

@@ -4,6 +4,8 @@ import io.sierra.client.internal.Utf8;
 import io.sierra.client.internal.codec.LostFieldDetector;
 import io.sierra.client.internal.codec.MetadataJsonCodec;
 import io.sierra.client.internal.codec.ValueComparator;
+import io.sierra.client.internal.codec.ValueComparator.Strictness;
+import io.sierra.client.internal.codec.ValueDigest;
 import io.sierra.client.resp.StoredEvent;
 import java.lang.System.Logger.Level;
 import java.util.ArrayList;
@@ -191,8 +193,8 @@ final class SealedEventTypes<E> extends EventTypes<E> {
 
     /** Only logs a changed value, because a mapper may change it on purpose, for example to UTC. */
     private void checkValues(Object event, Object read) {
-        if (!reportedClasses.contains(event.getClass())) {
-            String changed = ValueComparator.difference(event, read);
+        if (!reportedClasses.contains(event.getClass()) && !ValueDigest.of(event).isPartial()) {
+            String changed = ValueComparator.difference(event, read, Strictness.BEHAVIOR);
             if (changed != null && reportedClasses.add(event.getClass())) {
                 LOG.log(Level.WARNING, "{0} does not read back as it was written", changed);
             }

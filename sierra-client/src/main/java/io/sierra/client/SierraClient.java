@@ -1,5 +1,6 @@
 package io.sierra.client;
 
+import io.sierra.client.internal.aggregate.SnapshotHealth;
 import io.sierra.client.internal.aggregate.SnapshotStore;
 import io.sierra.client.internal.connection.NodeAddress;
 import io.sierra.client.internal.connection.NodeConnector;
@@ -77,6 +78,7 @@ public final class SierraClient implements AutoCloseable {
             Set.of("EAPPEND", "EMAPPEND", "EERASE", "ETRIM", "XTRIM");
 
     private final ClientContext context;
+    final SnapshotHealth snapshotHealth = new SnapshotHealth();
     private final RetryingDispatcher dispatcher;
     private final Runnable onClose;
 
@@ -282,6 +284,15 @@ public final class SierraClient implements AutoCloseable {
      */
     public Optional<DivergedException> divergence() {
         return context.divergences().values().stream().findAny();
+    }
+
+    /**
+     * Returns why command handlers cannot store snapshots, by state class and snapshot version.
+     * Commands still succeed, but a trim or a retention policy may remove events that no snapshot
+     * covers. An entry disappears when a later snapshot shows that the cause is gone.
+     */
+    public Map<String, String> snapshotFailures() {
+        return snapshotHealth.failures();
     }
 
     SharedPoll pollOf(Object database) {

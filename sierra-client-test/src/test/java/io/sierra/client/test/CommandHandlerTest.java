@@ -17,12 +17,20 @@ import io.sierra.client.SierraClient;
 import io.sierra.client.Subscription;
 import io.sierra.client.TypedEvents;
 import io.sierra.protocol.version.ExpectedVersion;
+import java.math.BigDecimal;
 import java.time.Duration;
+import java.time.Instant;
+import java.util.AbstractList;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Function;
+import java.util.function.Supplier;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterEach;
@@ -188,6 +196,138 @@ class CommandHandlerTest {
             assertThat(handler.handle(BILL, 1).state().total()).isEqualTo(total);
         }
         assertThat(evolved).hasValue(3);
+    }
+
+    /** A collection of a library, which the client cannot inspect. */
+    static final class Unknown extends AbstractList<Integer> {
+        private transient List<Integer> contents = List.of();
+
+        @Override
+        public boolean add(Integer amount) {
+            contents = new ArrayList<>(contents);
+            return contents.add(amount);
+        }
+
+        @Override
+        public Integer get(int index) {
+            return contents.get(index);
+        }
+
+        @Override
+        public int size() {
+            return contents.size();
+        }
+    }
+
+    static final class Hidden {
+        final transient List<Integer> amounts = new ArrayList<>();
+    }
+
+    @Test
+    void stateWithHiddenContents_keepsNoUnstoredEvent() {
+        assertKeepsNoUnstoredEvent(BILL, Unknown::new, state -> state);
+        assertKeepsNoUnstoredEvent(GUEST, Hidden::new, state -> state.amounts);
+    }
+
+    private <S> void assertKeepsNoUnstoredEvent(
+            String stream, Supplier<S> initial, Function<S, List<Integer>> amounts) {
+        var handler =
+                events.handler(
+                        new Decider<Integer, S, Added>() {
+                            @Override
+                            public S initial() {
+                                return initial.get();
+                            }
+
+                            @Override
+                            public List<Added> decide(S state, Integer amount) {
+                                return amounts.apply(state).contains(amount)
+                                        ? List.of()
+                                        : List.of(new Added(amount, 0));
+                            }
+
+                            @Override
+                            public S evolve(S state, Added event) {
+                                new InPlace().evolve(new Account(amounts.apply(state)), event);
+                                return state;
+                            }
+                        });
+        handler.handle(stream, 1, ID, Metadata.NONE);
+        events.append(stream, ExpectedVersion.any(), new Added(2, 0));
+
+        assertThat(amounts.apply(handler.handle(stream, 3).state())).containsExactly(1, 2, 3);
+        assertThatThrownBy(() -> handler.handle(stream, -1)).hasMessage("negative");
+        assertThatThrownBy(() -> handler.handle(stream, 4, ID, Metadata.NONE))
+                .isInstanceOf(IdConflictException.class);
+        assertThat(amounts.apply(handler.state(stream))).containsExactly(1, 2, 3);
+    }
+
+    static final class Label {
+        private @Nullable String text;
+
+        Label filled() {
+            text = text == null ? "computed" : text;
+            return this;
+        }
+    }
+
+    @Test
+    void sharedInitialState_mayFillAFieldLazily_butNotBecomeTheNextState() {
+        Decider<Integer, Label, Added> lazy =
+                Decider.of(
+                        new Label(),
+                        (label, _) -> List.of(new Added(label.filled().hashCode(), 0)),
+                        (_, _) -> new Label());
+        Decider<Integer, Label, Added> inPlace =
+                Decider.of(
+                        new Label(),
+                        (_, _) -> List.of(new Added(1, 0)),
+                        (label, _) -> label.filled());
+
+        assertThat(events.handler(lazy).handle(BILL, 1).version()).isZero();
+        assertThatIllegalStateException()
+                .isThrownBy(() -> events.handler(inPlace).handle(GUEST, 1));
+        assertThat(events.read(GUEST)).isEmpty();
+    }
+
+    record Wrapped(int amount, Object part) {}
+
+    @Test
+    void retry_isRecognizedAcrossReleases_andWithOpaqueParts() {
+        Decider<Wrapped, Integer, Added> rules =
+                Decider.of(0, (total, command) -> sum.decide(total, command.amount()), sum::evolve);
+        var handler = events.handler(rules);
+        List<Object> known =
+                List.of(
+                        Instant.EPOCH,
+                        new BigDecimal("1.50"),
+                        Optional.of(Set.of("a")),
+                        new byte[] {1},
+                        Collections.unmodifiableMap(Map.of("k", new int[] {2})));
+        Map<String, Object> storedByRelease040 =
+                Map.of(
+                        "d7ea9b1d",
+                        known,
+                        "08bc8e25",
+                        new Unknown(),
+                        "7a4a826f",
+                        new Basket(List.of(1)));
+        storedByRelease040.forEach((digest, part) -> {
+            Metadata stored = Metadata.NONE.with("command_digest", digest);
+            events.append(digest, ExpectedVersion.any(), List.of(new Added(1, 0)), ID, stored);
+            assertThat(handler.handle(digest, new Wrapped(1, part), ID, Metadata.NONE).repeated())
+                    .isTrue();
+
+            String fresh = "new-" + digest;
+            handler.handle(fresh, new Wrapped(1, part), ID, Metadata.NONE);
+            assertThat(handler.handle(fresh, new Wrapped(1, part), ID, Metadata.NONE).repeated())
+                    .isTrue();
+            assertThatThrownBy(() -> handler.handle(fresh, new Wrapped(2, part), ID, Metadata.NONE))
+                    .isInstanceOf(IdConflictException.class);
+        });
+        assertThatThrownBy(
+                        () -> handler.handle("d7ea9b1d", new Wrapped(2, known), ID, Metadata.NONE))
+                .isInstanceOf(IdConflictException.class);
     }
 
     record Add(int amount, String traceId) {}

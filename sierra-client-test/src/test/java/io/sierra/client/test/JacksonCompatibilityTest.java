@@ -37,12 +37,15 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Set;
+import java.util.TimeZone;
 import java.util.UUID;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.MethodSource;
+import tools.jackson.databind.cfg.DateTimeFeature;
 import tools.jackson.databind.json.JsonMapper;
 
 /** Checks that an application can switch between Jackson 2 and 3 without affecting its events. */
@@ -211,6 +214,41 @@ class JacksonCompatibilityTest {
         Formatted formatted =
                 EventTypes.of(Formatted.class, JACKSON_3).storedAndRead(new Formatted(arrival));
         assertThat(formatted.arrival().toOffsetDateTime()).isEqualTo(arrival.toOffsetDateTime());
+    }
+
+    /** Each row has a mapper, what 0.2.0 or 0.4.0 wrote with it, and what that release read. */
+    @ParameterizedTest
+    @CsvSource(
+            textBlock =
+                    """
+                    keep, "2026-01-01T00:30:00+01:00", 2026-01-01T00:30+01:00
+                    numbers, 1767223800.000000000, 2025-12-31T23:30Z
+                    plain, "2026-01-01T00:30:00+01:00", 2025-12-31T23:30Z
+                    tokyo, "2026-01-01T08:30:00+09:00", 2026-01-01T08:30+09:00[Asia/Tokyo]
+                    numbers, "2026-01-01T00:30:00+01:00", 2026-01-01T00:30+01:00
+                    plain, "2026-01-01T00:30:00+01:00[CET]", 2026-01-01T00:30+01:00[CET]
+                    tokyo, "2026-01-01T00:30:00+01:00", 2026-01-01T00:30+01:00
+                    """)
+    void storedTime_readsAsInTheReleaseThatWroteIt(String mapper, String stored, String read) {
+        JsonMapper.Builder builder = JsonMapper.builder();
+        Codec codec =
+                switch (mapper) {
+                    case "numbers" ->
+                            new JacksonCodec(
+                                    new ObjectMapper().registerModule(new JavaTimeModule()));
+                    case "tokyo" ->
+                            new Jackson3Codec(
+                                    builder.defaultTimeZone(TimeZone.getTimeZone("Asia/Tokyo"))
+                                            .build());
+                    case "keep" ->
+                            new Jackson3Codec(
+                                    builder.disable(
+                                                    DateTimeFeature
+                                                            .ADJUST_DATES_TO_CONTEXT_TIME_ZONE)
+                                            .build());
+                    default -> new Jackson3Codec(builder.build());
+                };
+        assertThat(codec.decode(stored.getBytes(UTF_8), ZonedDateTime.class)).hasToString(read);
     }
 
     private static Line read(Codec codec, String json) {

@@ -6,17 +6,22 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.sierra.client.Codec;
 import io.sierra.client.CommandHandler;
+import io.sierra.client.CommandId;
 import io.sierra.client.Decider;
 import io.sierra.client.EventName;
 import io.sierra.client.EventTypes;
 import io.sierra.client.ExpiredEventsException;
 import io.sierra.client.Jackson3Codec;
+import io.sierra.client.Metadata;
 import io.sierra.client.RawEvent;
 import io.sierra.client.Recorded;
 import io.sierra.client.SierraClient;
 import io.sierra.client.Trimmed;
 import io.sierra.client.TypedEvents;
+import java.time.Duration;
 import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.UnaryOperator;
 import org.junit.jupiter.api.AfterEach;
@@ -99,6 +104,94 @@ class SnapshotTest {
                 2);
 
         assertThat(snapshots()).hasSize(1);
+    }
+
+    @Test
+    void failedSnapshot_isReportedUntilItsStreamSucceeds() {
+        var handler =
+                handler(
+                        1,
+                        Hollow.class,
+                        new Hollow(),
+                        before -> {
+                            Hollow after = new Hollow();
+                            after.hidden = 1 - before.hidden;
+                            return after;
+                        });
+        handler.handle(STREAM, "tick");
+        ProcessorTest.await(() -> !client.snapshotFailures().isEmpty());
+        assertThat(client.snapshotFailures().get(Hollow.class.getName() + "-1"))
+                .contains(STREAM, "Hollow.hidden");
+
+        handler.handle(STREAM, "tick");
+        ProcessorTest.await(() -> client.snapshotFailures().isEmpty());
+    }
+
+    static final class Stock {
+        public Map<String, Object> items = Map.of();
+        transient int total;
+    }
+
+    private CommandHandler<String, Stock, Ticked> stocks(Object tea) {
+        return handler(
+                3,
+                Stock.class,
+                new Stock(),
+                _ -> {
+                    Stock next = new Stock();
+                    next.items = new TreeMap<>(Map.of("tea", tea));
+                    next.total = 1;
+                    return next;
+                });
+    }
+
+    @Test
+    void snapshot_ignoresCollectionClassesAndTransientFields() {
+        tick(stocks(1), 3);
+
+        assertThat(stocks(1).trimToSnapshots(STREAM).events()).isEqualTo(2);
+        assertThat(stocks(1).state(STREAM).items).containsEntry("tea", 1);
+        assertThat(stocks(1).state(STREAM).total).isZero();
+    }
+
+    @Test
+    void snapshotThatMayBehaveDifferently_isUsedOnlyForExpiredEvents() {
+        tick(stocks(1L), 3);
+
+        assertThat(stocks(1L).state(STREAM).items).containsEntry("tea", 1L);
+        assertThat(stocks(1L).trimToSnapshots(STREAM).events()).isZero();
+        client.trimBefore(STREAM, 2);
+        assertThat(stocks(1L).state(STREAM).items).containsEntry("tea", 1);
+    }
+
+    @Test
+    void trimToSnapshots_keepsCommandsWithinTheRetryWindow() {
+        var handler = counts(4);
+        CommandId id = CommandId.of("request");
+        handler.handle(STREAM, "tick");
+        handler.handle(STREAM, "tick", id, Metadata.NONE);
+        tick(handler, 2);
+
+        assertThat(handler.trimToSnapshots(STREAM).events()).isOne();
+        assertThat(handler.handle(STREAM, "tick", id, Metadata.NONE).repeated()).isTrue();
+        assertThat(handler.retryWindow(Duration.ofNanos(1)).trimToSnapshots(STREAM).events())
+                .isEqualTo(2);
+        assertThatThrownBy(() -> handler.retryWindow(Duration.ofDays(-1)))
+                .hasMessageContaining("retry window");
+    }
+
+    @Test
+    void upcast_neverChoosesBetweenTheSnapshotsOfTwoHandlers() {
+        tick(counts(3), 3);
+        var doubled = handler(4, Count.class, new Count(0), count -> new Count(count.ticks() + 2));
+        tick(doubled.snapshots(4, Count.class, 2), 1);
+        counts(3).trimToSnapshots(STREAM);
+        var next = counts(100).snapshots(100, Count.class, 3);
+
+        assertThatThrownBy(() ->
+                        next.upcastSnapshots(1, _ -> {}).upcastSnapshots(2, _ -> {}).state(STREAM))
+                .isInstanceOf(ExpiredEventsException.class);
+        assertThat(next.upcastSnapshots(1, 3, _ -> {}).state(STREAM)).isEqualTo(new Count(4));
     }
 
     @Test

@@ -1,23 +1,59 @@
 package io.sierra.client.internal.aggregate;
 
+import io.sierra.client.internal.Published;
 import io.sierra.client.internal.codec.ObjectImage;
+import io.sierra.client.internal.codec.ObjectImage.Slot;
+import java.lang.reflect.Modifier;
+import java.util.List;
+import java.util.function.BiFunction;
 
 /** Rejects the modification of an initial state that several streams share. */
 public final class MutationCheck<S> {
     private final S initial;
     private final ObjectImage image;
+    private final List<Slot> possibleCaches;
+    @Published private volatile boolean isModified;
 
     /** Watches an initial state. It changes only if the decider uses it for several streams. */
     public MutationCheck(S initial) {
         this.initial = initial;
         this.image = ObjectImage.of(initial);
+        this.possibleCaches = image.slots().stream().filter(MutationCheck::mayBeCache).toList();
+    }
+
+    private static boolean mayBeCache(Slot slot) {
+        return slot.value() == null
+                && Modifier.isPrivate(slot.field().getModifiers())
+                && !slot.field().getType().isEnum();
+    }
+
+    /** Calls {@code evolve}. A field is no cache if evolve sets it in an object that it keeps. */
+    @SuppressWarnings("ReferenceEquality") // looks for the same object
+    public <E> S evolve(BiFunction<S, E, S> evolve, S state, E event) {
+        if (possibleCaches.isEmpty()) {
+            return evolve.apply(state, event);
+        }
+        List<Slot> before = possibleCaches.stream().map(Slot::reread).toList();
+        S next = initial; // the state that remains if evolve throws
+        try {
+            next = evolve.apply(state, event);
+            return next;
+        } finally {
+            for (Slot slot : before) {
+                if (!slot.isIntact()
+                        && ObjectImage.of(next).slots().stream()
+                                .anyMatch(kept -> kept.owner() == slot.owner())) {
+                    isModified = true;
+                }
+            }
+        }
     }
 
     /** Throws {@link IllegalStateException} if the initial state has been modified. */
     public void requireInitialIntact() {
-        if (!image.isIntact()) {
+        if (isModified || !image.isIntact(MutationCheck::mayBeCache)) {
             throw new IllegalStateException(
-                    "the initial state, a %s that all streams share, was modified in place: return a new state from evolve(), or implement Decider.initial() to create a new object on each call"
+                    "the initial state, a %s that all streams share, was modified in place: return a new state from evolve(), or implement Decider.initial() to create a new object on each call; declare a field that only caches a result as transient"
                             .formatted(initial.getClass().getName()));
         }
     }

@@ -6,6 +6,7 @@ import io.sierra.client.internal.Utf8;
 import io.sierra.client.internal.codec.ClassFingerprint;
 import io.sierra.client.internal.codec.MetadataJsonCodec;
 import io.sierra.client.internal.codec.ValueComparator;
+import io.sierra.client.internal.codec.ValueComparator.Strictness;
 import java.util.Arrays;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
@@ -23,11 +24,24 @@ public final class SnapshotFormat<S> {
     /** The key under which an upcaster sees a state that is not a JSON object. */
     private static final String VALUE = "value";
 
+    /** Ends the fields hash of a fallback snapshot, so that older clients ignore the snapshot. */
+    private static final String FALLBACK = "~";
+
+    private record Upcaster(int to, Consumer<Map<String, Object>> change) {}
+
+    /**
+     * A serialized state.
+     *
+     * @param altered a field that has its value but may behave differently, which makes the
+     *     snapshot a fallback for expired events; null if there is none
+     */
+    record Encoded(byte[] payload, @Nullable String altered) {}
+
     private final Codec codec;
     private final Class<S> type;
     private final int version;
     private final String fields;
-    private final Map<Integer, Consumer<Map<String, Object>>> upcasters;
+    private final Map<Integer, Upcaster> upcasters;
 
     public SnapshotFormat(Codec codec, String eventVersions, Class<S> type, int version) {
         this(
@@ -44,7 +58,7 @@ public final class SnapshotFormat<S> {
             Class<S> type,
             int version,
             String fields,
-            Map<Integer, Consumer<Map<String, Object>>> upcasters) {
+            Map<Integer, Upcaster> upcasters) {
         this.codec = codec;
         this.type = type;
         this.version = version;
@@ -52,37 +66,60 @@ public final class SnapshotFormat<S> {
         this.upcasters = upcasters;
     }
 
-    /** Returns a copy that converts snapshots of version {@code from} to the next version. */
-    public SnapshotFormat<S> withUpcaster(int from, Consumer<Map<String, Object>> change) {
+    /** Returns a copy that converts snapshots of version {@code from} to version {@code to}. */
+    public SnapshotFormat<S> withUpcaster(int from, int to, Consumer<Map<String, Object>> change) {
         if (from >= version) {
             throw new IllegalArgumentException(
                     "the snapshots are at version %d, so they cannot have an upcaster from version %d"
                             .formatted(version, from));
         }
-        Map<Integer, Consumer<Map<String, Object>>> more = new HashMap<>(upcasters);
-        more.put(from, change);
+        if (to <= from || to > version) {
+            throw new IllegalArgumentException(
+                    "the upcaster's target version must be between %d and %d, but got %d"
+                            .formatted(from + 1, version, to));
+        }
+        Map<Integer, Upcaster> more = new HashMap<>(upcasters);
+        more.put(from, new Upcaster(to, change));
         return new SnapshotFormat<>(codec, type, version, fields, more);
     }
 
     String stateName() {
-        return type.getName();
+        return type.getName() + "-" + version;
     }
 
-    Metadata metadataAt(long streamVersion) {
+    Metadata metadataAt(long streamVersion, Encoded encoded) {
         return Metadata.NONE
                 .with(MetadataJsonCodec.EVENT_VERSION, Integer.toString(version))
-                .with(StoredSnapshot.FIELDS, fields)
+                .with(StoredSnapshot.FIELDS, encoded.altered() == null ? fields : fields + FALLBACK)
                 .with(StoredSnapshot.STREAM_VERSION, Long.toString(streamVersion));
     }
 
     /** Serializes a state, or throws if the payload does not read back as the same state. */
-    byte[] encode(S state) {
+    Encoded encode(S state, Strictness strictness) {
         byte[] payload = codec.encode(state);
-        String changed = ValueComparator.difference(state, codec.decode(payload, type));
-        if (changed != null) {
-            throw new IllegalArgumentException("serialization loses or changes " + changed);
+        S copy = codec.decode(payload, type);
+        String altered = difference(state, copy, strictness);
+        String lost = altered == null ? null : difference(state, copy, Strictness.VALUES);
+        if (lost != null) {
+            throw new IllegalArgumentException("serialization loses or changes " + lost);
         }
-        return payload;
+        return new Encoded(payload, altered);
+    }
+
+    /** Returns the path of a field in which two states differ, or null. */
+    @Nullable String difference(S state, S other, Strictness strictness) {
+        if (ValueComparator.difference(state, other, strictness) == null) {
+            return null;
+        }
+        List.of(state, other).forEach(codec::encode); // the codec's getters may fill lazy fields
+        return ValueComparator.difference(state, other, strictness);
+    }
+
+    /** Like {@link #decode}, but also accepts a fallback snapshot. */
+    @Nullable S decodeAny(StoredSnapshot stored) {
+        return stored.version() == version && (fields + FALLBACK).equals(stored.fields())
+                ? codec.decode(stored.payload(), type)
+                : decode(stored);
     }
 
     /** Returns the state in a snapshot of this kind, or null. Throws if it cannot be decoded. */
@@ -106,12 +143,13 @@ public final class SnapshotFormat<S> {
             return null;
         }
         Object json = codec.decode(stored.payload(), Object.class);
-        for (int from = stored.version(); from < version; from++) {
-            Consumer<Map<String, Object>> change = upcasters.get(from);
-            if (change == null) {
+        for (int from = stored.version(); from < version; ) {
+            Upcaster step = upcasters.get(from);
+            if (step == null) {
                 return null;
             }
-            json = apply(change, json);
+            json = apply(step.change(), json);
+            from = step.to();
         }
         S state;
         try {
@@ -124,7 +162,8 @@ public final class SnapshotFormat<S> {
             state = codec.decode(codec.encode(json), type);
         }
         Set<String> given = pathsOf(json);
-        Set<String> expected = pathsOf(codec.decode(encode(state), Object.class));
+        Set<String> expected =
+                pathsOf(codec.decode(encode(state, Strictness.VALUES).payload(), Object.class));
         if (!given.equals(expected)) {
             Set<String> all = new TreeSet<>(given);
             all.addAll(expected);

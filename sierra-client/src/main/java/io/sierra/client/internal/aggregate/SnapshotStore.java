@@ -4,7 +4,7 @@ import io.sierra.client.EventQuery;
 import io.sierra.client.RawEvent;
 import io.sierra.client.RefusedException;
 import io.sierra.client.internal.Utf8;
-import io.sierra.client.internal.codec.ValueComparator;
+import io.sierra.client.internal.codec.ValueComparator.Strictness;
 import io.sierra.client.internal.connection.RetryingDispatcher;
 import io.sierra.client.internal.request.EventLookup;
 import io.sierra.client.internal.request.ScanTarget;
@@ -12,13 +12,15 @@ import io.sierra.client.internal.request.StreamGeneration;
 import io.sierra.protocol.id.StreamId;
 import io.sierra.protocol.version.ExpectedVersion;
 import java.lang.System.Logger.Level;
+import java.util.Comparator;
+import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Consumer;
 import java.util.function.Function;
-import java.util.function.LongFunction;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
@@ -39,6 +41,7 @@ public final class SnapshotStore<S> {
 
     private final RetryingDispatcher dispatcher;
     private final Function<ScanTarget, EventQuery<RawEvent>> rawQuery;
+    private final SnapshotHealth health;
     private final int everyEvents;
     private final SnapshotFormat<S> format;
 
@@ -48,9 +51,15 @@ public final class SnapshotStore<S> {
     /** The problems that have been logged. */
     private final Set<String> problems = ConcurrentHashMap.newKeySet();
 
+    /** Applies the stream's events up to a version, as far as they exist. */
+    public interface Replay<S> {
+        VersionedState<S> advance(VersionedState<S> from, long version);
+    }
+
     public SnapshotStore(
             RetryingDispatcher dispatcher,
             Function<ScanTarget, EventQuery<RawEvent>> rawQuery,
+            SnapshotHealth health,
             int everyEvents,
             SnapshotFormat<S> format) {
         if (everyEvents < 1) {
@@ -59,14 +68,15 @@ public final class SnapshotStore<S> {
         }
         this.dispatcher = dispatcher;
         this.rawQuery = rawQuery;
+        this.health = health;
         this.everyEvents = everyEvents;
         this.format = format;
     }
 
-    /** Returns a copy that converts snapshots of {@code version} to the next version. */
-    public SnapshotStore<S> withUpcaster(int version, Consumer<Map<String, Object>> change) {
+    /** Returns a copy that converts snapshots of version {@code from} to version {@code to}. */
+    public SnapshotStore<S> withUpcaster(int from, int to, Consumer<Map<String, Object>> change) {
         return new SnapshotStore<>(
-                dispatcher, rawQuery, everyEvents, format.withUpcaster(version, change));
+                dispatcher, rawQuery, health, everyEvents, format.withUpcaster(from, to, change));
     }
 
     /** Returns true if the stream id is short enough to take the snapshot suffix. */
@@ -82,18 +92,48 @@ public final class SnapshotStore<S> {
     }
 
     /**
-     * Returns a snapshot at or after a version, or null. Only this method upcasts, because a replay
-     * is the safer way to a state as long as the events exist.
+     * Returns a snapshot at or after a version, or null. Only this method uses upcasts and fallback
+     * snapshots, because a replay is the safer way to a state as long as the events exist.
      */
-    public @Nullable VersionedState<S> covering(String stream, long leastVersion) {
+    public @Nullable VersionedState<S> covering(
+            String stream, long leastVersion, Replay<S> replay) {
         if (!supports(stream)) {
             return null;
         }
-        VersionedState<S> found = covering(stream, leastVersion, format::decode);
-        return found == null ? covering(stream, leastVersion, format::upcast) : found;
+        VersionedState<S> found = search(stream, leastVersion, format::decodeAny);
+        return found == null ? upcast(stream, leastVersion, replay) : found;
     }
 
-    private @Nullable VersionedState<S> covering(
+    /**
+     * Returns the newest upcast snapshot, or null. A snapshot version does not identify a handler,
+     * so all kinds that the upcasters accept must lead to the same state.
+     */
+    private @Nullable VersionedState<S> upcast(String stream, long leastVersion, Replay<S> replay) {
+        List<VersionedState<S>> candidates =
+                snapshotsOf(stream).newestOfEachKind().stream()
+                        .filter(stored -> stored.streamVersion() >= leastVersion)
+                        .sorted(Comparator.comparingLong(StoredSnapshot::streamVersion).reversed())
+                        .map(stored -> read(stored, format::upcast))
+                        .filter(Objects::nonNull)
+                        .toList();
+        if (candidates.isEmpty()) {
+            return null;
+        }
+        VersionedState<S> newest = candidates.get(0);
+        for (VersionedState<S> older : candidates.subList(1, candidates.size())) {
+            S replayed = replay.advance(older, newest.version()).state();
+            String changed = format.difference(replayed, newest.state(), Strictness.VALUES);
+            if (changed != null) {
+                warnOnce(
+                        "ignoring snapshots whose upcasts disagree in %s: skip the versions of other handlers with upcastSnapshots(from, to, change)"
+                                .formatted(changed));
+                return null;
+            }
+        }
+        return newest;
+    }
+
+    private @Nullable VersionedState<S> search(
             String stream, long leastVersion, Function<StoredSnapshot, @Nullable S> decoder) {
         return snapshotsOf(stream)
                 .search(
@@ -120,24 +160,24 @@ public final class SnapshotStore<S> {
     /**
      * Returns the last version that every kind of state has a snapshot for, or -1.
      *
-     * @param replay computes the state at a version, from the events as far as they exist
      * @throws IllegalStateException if the snapshot of this kind differs from the replayed state
      */
-    public long verifiedVersion(String stream, LongFunction<VersionedState<S>> replay) {
+    public long verifiedVersion(String stream, S initial, Replay<S> replay) {
         if (!supports(stream)) {
             return -1;
         }
         StreamGeneration generation = new EventLookup(dispatcher).generation(stream);
         long least = Math.max(generation.startVersion(), generation.firstRetained() - 1);
-        VersionedState<S> own = covering(stream, least, format::decode);
+        VersionedState<S> own = search(stream, least, format::decode);
         if (own == null) {
             return -1;
         }
-        VersionedState<S> replayed = replay.apply(own.version());
+        VersionedState<S> replayed =
+                replay.advance(new VersionedState<>(initial, -1), own.version());
         if (replayed.version() > own.version()) {
             return -1; // the stream has a newer snapshot or generation by now
         }
-        String changed = ValueComparator.difference(replayed.state(), own.state());
+        String changed = format.difference(replayed.state(), own.state(), Strictness.BEHAVIOR);
         if (changed != null) {
             throw new IllegalStateException(
                     "stream %s was not trimmed, because its snapshot at version %d differs from its events in %s: increase the snapshot version"
@@ -147,8 +187,9 @@ public final class SnapshotStore<S> {
         for (StoredSnapshot other : snapshotsOf(stream).newestOfEachKind()) {
             if (other.streamVersion() >= least
                     && other.streamVersion() < version
-                    && read(other, format::decode) == null
-                    && read(other, format::upcast) == null) {
+                    && read(other, format::decodeAny) == null
+                    && (read(other, format::upcast) == null
+                            || upcast(stream, least, replay) == null)) {
                 version = other.streamVersion();
             }
         }
@@ -156,40 +197,66 @@ public final class SnapshotStore<S> {
     }
 
     /** Stores a snapshot if one became due between {@code before} and {@code version}. */
-    public void store(String stream, long before, long version, Supplier<VersionedState<S>> state) {
-        if ((version + 1) / everyEvents <= (before + 1) / everyEvents || !supports(stream)) {
+    public void store(
+            String stream,
+            long before,
+            long version,
+            boolean isMutable,
+            Supplier<VersionedState<S>> state) {
+        if ((version + 1) / everyEvents <= (before + 1) / everyEvents) {
+            return;
+        } else if (!supports(stream)) {
+            health.failed(
+                    format.stateName(),
+                    stream,
+                    new IllegalArgumentException("the stream id is too long for snapshots"));
             return;
         }
+        Strictness strictness = isMutable ? Strictness.SORTING : Strictness.BEHAVIOR;
         int chain = Math.floorMod(stream.hashCode(), WRITE_CHAINS);
         CompletableFuture<Void> end = new CompletableFuture<>();
         CompletableFuture<Void> earlier = pendingWrites.put(chain, end);
         var unused =
                 (earlier == null ? CompletableFuture.completedFuture(null) : earlier)
-                        .thenRunAsync(() -> append(stream, state.get()))
+                        .thenRunAsync(() -> append(stream, state, strictness))
                         .whenComplete((stored, failure) -> {
                             end.complete(null);
                             if (failure != null) {
                                 LOG.log(
                                         Level.DEBUG,
-                                        "failed to store or trim the snapshots of {0}: {1}",
+                                        "failed to trim the snapshots of {0}: {1}",
                                         stream,
                                         failure);
                             }
                         });
     }
 
-    private void append(String stream, VersionedState<S> known) {
-        byte[] payload;
+    private void append(String stream, Supplier<VersionedState<S>> state, Strictness strictness) {
+        SnapshotStream snapshots = snapshotsOf(stream);
+        long last;
         try {
-            payload = format.encode(known.state());
-        } catch (RuntimeException e) {
-            warnOnce("not storing a snapshot that does not read back: " + e.getMessage());
+            VersionedState<S> known = state.get();
+            SnapshotFormat.Encoded encoded = format.encode(known.state(), strictness);
+            if (encoded.altered() != null) {
+                warnOnce(
+                        "snapshots are used only for expired events, because serialization changes "
+                                + encoded.altered());
+                long due = (known.version() + 1) / everyEvents * everyEvents - 1;
+                if (search(stream, due, format::decodeAny) != null) {
+                    health.stored(format.stateName(), stream);
+                    return; // every load replays the events, so the same snapshot is due again
+                }
+            }
+            last =
+                    snapshots.append(
+                            ExpectedVersion.any(),
+                            encoded.payload(),
+                            format.metadataAt(known.version(), encoded));
+        } catch (RuntimeException | StackOverflowError | LinkageError e) {
+            health.failed(format.stateName(), stream, e);
             return;
         }
-        SnapshotStream snapshots = snapshotsOf(stream);
-        long last =
-                snapshots.append(
-                        ExpectedVersion.any(), payload, format.metadataAt(known.version()));
+        health.stored(format.stateName(), stream);
         try {
             if (!problems.contains(CANNOT_TRIM)) {
                 snapshots.trimSuperseded(last);

@@ -24,7 +24,7 @@ public record VersionedState<S>(
 
     /** Returns false if the state object has been modified in place. */
     public boolean isIntact() {
-        return image.isIntact();
+        return image.isIntact(slot -> false);
     }
 
     /** Returns the same state at the end of a stream that has events. */

@@ -11,6 +11,9 @@ public final class MetadataJsonCodec {
     /** The key whose value tells a retry from another command with the same id. */
     public static final String COMMAND_DIGEST = "command_digest";
 
+    /** The digest of a command with opaque parts, which 0.4.0 would compute differently. */
+    public static final String PARTIAL_DIGEST = "command_partial_digest";
+
     private static final int HEX_DIGITS = 4;
 
     private final String text;

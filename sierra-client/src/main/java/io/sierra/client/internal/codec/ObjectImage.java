@@ -1,7 +1,5 @@
 package io.sierra.client.internal.codec;
 
-import io.sierra.client.internal.codec.ImmutableTypes.Depth;
-import java.lang.reflect.Array;
 import java.lang.reflect.Field;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -10,163 +8,143 @@ import java.util.Collections;
 import java.util.IdentityHashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
 import java.util.Set;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.Predicate;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/**
- * Notices whether an object, or anything that it contains, has been modified in place. An image
- * holds a shallow copy of each mutable part, so immutable parts cost nothing to check. Immutable.
- */
+/** Notices modifications of an object by keeping a shallow copy of each mutable part. */
 public final class ObjectImage {
-    public static final ObjectImage EMPTY = new ObjectImage(List.of(), List.of());
-
     private static final int MAX_REMEMBERED = 64;
+    private static final Set<String> SIZE_FIELDS = Set.of("size", "totalSize", "modCount");
 
-    private final List<Part> parts;
+    private final List<Slot> slots = new ArrayList<>();
+    private final List<Part> parts = new ArrayList<>();
+    private final AtomicBoolean isSpent = new AtomicBoolean();
+    private boolean hasSkippedFields;
 
     /** Objects near the root that contain nothing mutable, which the next image need not visit. */
     private final List<Object> immutable;
 
     private record Part(Object owner, @Nullable Object[] contents) {}
 
-    private ObjectImage(List<Part> parts, List<Object> immutable) {
-        this.parts = parts;
-        this.immutable = immutable;
+    /** An assignable field of an object, and the value that the field had. */
+    public record Slot(Object owner, Field field, @Nullable Object value) {
+        public Slot reread() {
+            return new Slot(owner, field, ObjectParts.read(field, owner));
+        }
+
+        public boolean isIntact() {
+            return isSame(value, ObjectParts.read(field, owner));
+        }
+    }
+
+    private ObjectImage(@Nullable Object root, List<Object> knownImmutable) {
+        Set<Object> visited = Collections.newSetFromMap(new IdentityHashMap<>());
+        visited.addAll(knownImmutable);
+        List<Object> found = new ArrayList<>(); // breadth first
+        addChangeable(root, found);
+        for (int i = 0; i < found.size(); i++) {
+            if (visited.add(found.get(i))) {
+                visit(found.get(i), found);
+            }
+        }
+        boolean isImmutable = slots.isEmpty() && parts.isEmpty() && !hasSkippedFields && !isSpent();
+        immutable = found.stream().limit(isImmutable ? MAX_REMEMBERED : 0).toList();
     }
 
     public static ObjectImage of(@Nullable Object value) {
-        return EMPTY.next(value);
+        return new ObjectImage(value, List.of());
     }
 
     /** Returns the image of a value that may share parts with the object of this image. */
     public ObjectImage next(@Nullable Object value) {
-        if (value == null || ImmutableTypes.of(value.getClass()) == Depth.DEEP) {
-            return EMPTY;
-        }
-        Set<Object> visited = Collections.newSetFromMap(new IdentityHashMap<>());
-        visited.addAll(immutable);
-        List<Object> found = new ArrayList<>(List.of(value)); // breadth first
-        List<Part> mutable = new ArrayList<>();
-        for (int i = 0; i < found.size(); i++) {
-            Object owner = found.get(i);
-            Depth depth = ImmutableTypes.of(owner.getClass());
-            if (depth == Depth.FLAT) { // cheaper to copy twice than to look up
-                mutable.add(new Part(owner, contentsOf(owner)));
-            } else if (visited.add(owner)) {
-                @Nullable Object[] contents = contentsOf(owner);
-                if (depth == Depth.MUTABLE) {
-                    mutable.add(new Part(owner, contents));
-                }
-                if (!isPrimitiveArray(owner)) {
-                    addChangeable(contents, found);
-                }
-            }
-        }
-        return new ObjectImage(
-                mutable,
-                mutable.isEmpty()
-                        ? List.copyOf(found.subList(0, Math.min(found.size(), MAX_REMEMBERED)))
-                        : List.of());
+        return new ObjectImage(value, immutable);
     }
 
-    private static void addChangeable(@Nullable Object[] contents, List<Object> found) {
-        Class<?> immutableClass = String.class; // saves a lookup for most elements
-        for (Object content : contents) {
-            if (content == null
-                    || content instanceof String
-                    || content.getClass() == immutableClass) {
-                continue;
+    private void visit(Object owner, List<Object> found) {
+        ClassLayout layout = ClassLayout.of(owner);
+        @Nullable Object[] contents =
+                layout.isPlain || ObjectParts.mayBeLazy(owner) ? null : contentsOf(owner);
+        List<Field> fields = layout.fields;
+        if (contents != null) {
+            Arrays.asList(contents).forEach(content -> addChangeable(content, found));
+            if (!layout.isFixed) {
+                parts.add(new Part(owner, contents));
             }
-            if (ImmutableTypes.of(content.getClass()) == Depth.DEEP) {
-                immutableClass = content.getClass();
-            } else {
-                found.add(content);
+        } else if (layout.isPlain) {
+            hasSkippedFields |= layout.hasSkippedFields();
+        } else { // opaque, but a size or a backing collection can still prove a modification
+            isSpent.set(true);
+            fields =
+                    Stream.concat(fields.stream(), layout.transients.stream())
+                            .filter(field ->
+                                    SIZE_FIELDS.contains(field.getName())
+                                            || (ClassLayout.isFinal(field)
+                                                    && field.getType()
+                                                            .getPackageName()
+                                                            .equals("java.util")))
+                            .toList();
+        }
+        for (Field field : fields) {
+            Object value = ObjectParts.read(field, owner);
+            addChangeable(value, found);
+            if (!ClassLayout.isFinal(field)) {
+                slots.add(new Slot(owner, field, value));
             }
         }
     }
 
-    /** Returns false if the object has been modified since this image was taken. */
-    public boolean isIntact() {
+    private static void addChangeable(@Nullable Object value, List<Object> found) {
+        if (value != null && !(value instanceof String) && !ClassLayout.of(value).isImmutable) {
+            found.add(value);
+        }
+    }
+
+    public List<Slot> slots() {
+        return slots;
+    }
+
+    /** Returns true if the object is opaque, or was claimed and may have changed unnoticed. */
+    public boolean isSpent() {
+        return isSpent.get();
+    }
+
+    /** Reserves the object for {@code evolve}. Returns false if the object is spent. */
+    public boolean claim() {
+        return isSpent.compareAndSet(false, hasSkippedFields);
+    }
+
+    /** Returns false if the object has been modified, other than in an ignored slot. */
+    public boolean isIntact(Predicate<Slot> isIgnored) {
         try {
-            for (Part part : parts) {
-                if (!areSame(part.contents(), contentsOf(part.owner()))) {
-                    return false;
-                }
-            }
-            return true;
+            return slots.stream().allMatch(slot -> slot.isIntact() || isIgnored.test(slot))
+                    && parts.stream()
+                            .allMatch(part ->
+                                    Arrays.equals(
+                                            part.contents(),
+                                            contentsOf(part.owner()),
+                                            (a, b) -> isSame(a, b) ? 0 : 1));
         } catch (RuntimeException e) {
             return false; // another thread is modifying a collection
         }
     }
 
     @SuppressWarnings("ReferenceEquality") // an application's equals may compare only an id
-    private static boolean areSame(@Nullable Object[] before, @Nullable Object[] now) {
-        if (before.length != now.length) {
-            return false;
-        }
-        for (int i = 0; i < before.length; i++) {
-            if (before[i] != now[i] && !isCopy(before[i], now[i])) {
-                return false;
-            }
-        }
-        return true;
+    private static boolean isSame(@Nullable Object before, @Nullable Object now) {
+        return before == now
+                || (before != null && ClassLayout.of(before).isValue && before.equals(now));
     }
 
-    /** Reflection boxes a number again for each read, and a view may create its elements again. */
-    private static boolean isCopy(@Nullable Object before, @Nullable Object now) {
-        if (before == null || now == null || before.getClass() != now.getClass()) {
-            return false;
-        }
-        return (ImmutableTypes.isValue(before.getClass()) || isPrimitiveArray(before))
-                ? Objects.deepEquals(before, now)
-                : ValueDigest.of(before) == ValueDigest.of(now);
-    }
-
-    private static boolean isPrimitiveArray(Object value) {
-        return value.getClass().isArray() && !(value instanceof Object[]);
-    }
-
-    /** Returns a copy of what an object refers to directly. */
-    private static @Nullable Object[] contentsOf(Object owner) {
-        if (isPrimitiveArray(owner)) {
-            int length = Array.getLength(owner);
-            Object copy = Array.newInstance(owner.getClass().getComponentType(), length);
-            System.arraycopy(owner, 0, copy, 0, length);
-            return new Object[] {copy};
-        }
-        ObjectParts.Layout layout = ObjectParts.layoutOf(owner.getClass());
-        @Nullable Object[] elements =
-                ImmutableTypes.of(owner.getClass()) == Depth.FLAT ? null : elementsOf(owner);
-        if (layout.isOpaque()) {
-            return elements == null ? new @Nullable Object[] {ObjectParts.textOf(owner)} : elements;
-        }
-        layout.fillCaches(owner);
-        List<Field> fields = layout.lastingFields();
-        int next = elements == null ? 0 : elements.length;
-        @Nullable Object[] contents =
-                elements == null
-                        ? new Object[fields.size()]
-                        : Arrays.copyOf(elements, next + fields.size());
-        for (Field field : fields) {
-            // A collection's other fields hold its elements, or views that it creates on demand.
-            if (elements == null || ImmutableTypes.isValue(field.getType())) {
-                contents[next++] = ObjectParts.read(field, owner);
-            }
-        }
-        return contents;
-    }
-
-    private static @Nullable Object @Nullable [] elementsOf(Object owner) {
+    private static @Nullable Object @Nullable [] contentsOf(Object owner) {
         if (owner instanceof Map<?, ?> map) {
-            List<@Nullable Object> keysAndValues = new ArrayList<>(2 * map.size());
-            map.forEach((key, value) -> {
-                keysAndValues.add(key);
-                keysAndValues.add(value);
-            });
+            List<@Nullable Object> keysAndValues = new ArrayList<>(map.keySet());
+            keysAndValues.addAll(map.values());
             return keysAndValues.toArray();
         }
         Collection<?> elements = ObjectParts.elementsOf(owner);
-        return elements == null ? null : elements.toArray();
+        String text = ObjectParts.textOf(owner);
+        return elements != null ? elements.toArray() : text == null ? null : new Object[] {text};
     }
 }

@@ -1,100 +1,86 @@
 package io.sierra.client.internal.codec;
 
+import java.io.IOException;
+import java.io.ObjectOutputStream;
+import java.io.OutputStream;
 import java.lang.reflect.Array;
 import java.lang.reflect.Field;
 import java.lang.reflect.Modifier;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
+import java.util.AbstractMap.SimpleEntry;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Calendar;
 import java.util.Collection;
 import java.util.Collections;
-import java.util.Comparator;
 import java.util.Date;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
-/** Takes objects apart by reflection, independent of their getters, equals methods and codec. */
+/** Reads the contents of the objects that the client understands. All other objects are opaque. */
 final class ObjectParts {
-    /**
-     * How to read the instances of a class.
-     *
-     * @param name the same in every JVM
-     * @param lastingFields the fields that are not transient
-     * @param isOpaque true for enums, classes of the JDK, and classes that deny reflection
-     * @param hasText true if the class is opaque and overrides {@code toString}
-     */
-    record Layout(
-            String name,
-            List<Field> fields,
-            List<Field> lastingFields,
-            List<LazyField> lazyFields,
-            boolean isOpaque,
-            boolean hasText) {
-        /** Makes the fields of an instance independent of which accessors have been called. */
-        void fillCaches(Object owner) {
-            for (LazyField lazy : lazyFields) {
-                lazy.fill(owner);
-            }
-        }
-    }
+    /** Containers that hold their elements in memory. */
+    private static final ClassValue<Boolean> LOADED =
+            named(
+                    "java\\.util\\.(?!Abstract(List|Map\\$[^S])).*|kotlin\\.collections\\..*|com\\.google\\.common\\.collect\\.\\w*Immutable.*");
 
-    private static final ClassValue<Layout> LAYOUTS =
-            new ClassValue<>() {
-                @Override
-                protected Layout computeValue(Class<?> type) {
-                    return inspect(type);
-                }
-            };
+    private static final ClassValue<Boolean> WRAPPERS =
+            named("java\\.util\\.Collections\\$(Unmodifiable|Synchronized|Checked|SetFromMap).*");
+
+    /** Classes whose {@code toString} shows their value and calls no application code. */
+    private static final ClassValue<Boolean> PRINTABLE =
+            named(
+                    "java\\.(sql\\..*|net\\..*|.*\\.(StringBu.*|BitSet|File|Pattern|Atomic[BIL].*|.*Adder))|sun\\.nio\\.(fs\\..*Path|cs\\..*)");
 
     private ObjectParts() {}
 
-    static Layout layoutOf(Class<?> type) {
-        return LAYOUTS.get(type);
-    }
-
-    private static Layout inspect(Class<?> type) {
-        List<Field> fields = new ArrayList<>();
-        boolean isOpaque = isOfJdk(type) || Enum.class.isAssignableFrom(type);
-        for (Class<?> c = type; !isOpaque && c != null && !isOfJdk(c); c = c.getSuperclass()) {
-            for (Field field : c.getDeclaredFields()) {
-                if (!Modifier.isStatic(field.getModifiers()) && !field.isSynthetic()) {
-                    isOpaque |= !field.trySetAccessible();
-                    fields.add(field);
-                }
+    private static ClassValue<Boolean> named(String pattern) {
+        return new ClassValue<>() {
+            @Override
+            protected Boolean computeValue(Class<?> type) {
+                return type.getName().matches(pattern)
+                        || (inheritsContents(type) && get(type.getSuperclass()));
             }
-        }
-        if (isOpaque) {
-            fields.clear();
-        }
-        fields.sort(Comparator.comparing(Field::getName));
-        return new Layout(
-                type.isHidden() ? "" : type.getSimpleName(),
-                fields,
-                fields.stream()
-                        .filter(field -> !Modifier.isTransient(field.getModifiers()))
-                        .toList(),
-                fields.stream().map(LazyField::of).filter(Objects::nonNull).toList(),
-                isOpaque,
-                isOpaque && hasText(type));
+        };
     }
 
-    private static boolean hasText(Class<?> type) {
-        try {
-            return type.getMethod("toString").getDeclaringClass() != Object.class;
-        } catch (NoSuchMethodException e) {
-            return false; // an interface
-        }
+    /** Returns true for a subclass of a class such as ArrayList that inherits its contents. */
+    private static boolean inheritsContents(Class<?> type) {
+        return !ClassLayout.isOfJdk(type)
+                && !Modifier.isAbstract(type.getSuperclass().getModifiers())
+                && !ClassLayout.declares(type, "iterator|entrySet|toArray|toString");
     }
 
-    private static boolean isOfJdk(Class<?> type) {
-        return type.getClassLoader() == null || type.getName().startsWith("java.");
+    /** Returns true for a container that may load or compute its elements when they are read. */
+    static boolean mayBeLazy(Object value) {
+        if (!WRAPPERS.get(value.getClass())) {
+            return (value instanceof Collection
+                            || value instanceof Map
+                            || value instanceof Map.Entry)
+                    && !LOADED.get(value.getClass());
+        }
+        List<Object> wrapped = new ArrayList<>(); // only serialization reveals what the JDK wraps
+        try (var out =
+                new ObjectOutputStream(OutputStream.nullOutputStream()) {
+                    {
+                        enableReplaceObject(true);
+                    }
+
+                    @Override
+                    protected @Nullable Object replaceObject(Object part) {
+                        return WRAPPERS.get(part.getClass()) || !wrapped.add(part) ? part : null;
+                    }
+                }) {
+            out.writeObject(value);
+        } catch (IOException e) {
+            return true;
+        }
+        return wrapped.stream().anyMatch(ObjectParts::mayBeLazy);
     }
 
     static @Nullable Object read(Field field, Object owner) {
@@ -110,7 +96,9 @@ final class ObjectParts {
         if (value instanceof Collection<?> collection) {
             return collection;
         } else if (value instanceof Map<?, ?> map) {
-            return map.entrySet();
+            return map.entrySet().stream()
+                    .map(e -> new SimpleEntry<>(e.getKey(), e.getValue()))
+                    .toList();
         } else if (value instanceof Map.Entry<?, ?> entry) {
             return Arrays.asList(entry.getKey(), entry.getValue());
         } else if (value instanceof Optional<?> optional) {
@@ -125,7 +113,7 @@ final class ObjectParts {
         return null;
     }
 
-    /** Returns the value of an opaque object as text, or null if the object does not reveal it. */
+    /** Returns the value of an enum or a simple JDK object as text; null for any other object. */
     @SuppressWarnings("JavaUtilDate") // applications may use Date
     static @Nullable String textOf(Object value) {
         if (value instanceof Enum<?> constant) {
@@ -139,6 +127,8 @@ final class ObjectParts {
         } else if (value instanceof Date date && date.getClass() == Date.class) {
             return date.toInstant().toString();
         }
-        return layoutOf(value.getClass()).hasText() ? value.toString() : null;
+        return ClassLayout.of(value).isValue || PRINTABLE.get(value.getClass())
+                ? value.toString()
+                : null;
     }
 }

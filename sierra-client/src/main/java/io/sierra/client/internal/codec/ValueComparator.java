@@ -1,7 +1,9 @@
 package io.sierra.client.internal.codec;
 
 import java.lang.reflect.Field;
-import java.lang.reflect.Modifier;
+import java.math.BigDecimal;
+import java.time.OffsetDateTime;
+import java.time.ZonedDateTime;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Comparator;
@@ -16,69 +18,110 @@ import java.util.Set;
 import java.util.SortedMap;
 import java.util.SortedSet;
 import java.util.concurrent.PriorityBlockingQueue;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Compares an object with its deserialized copy, field by field. The equals methods of application
- * classes are not used, because they may be missing or compare only an id.
+ * Compares an object with its deserialized copy, field by field. Only opaque objects are compared
+ * with {@code equals}, which may be missing or compare only an id. Iterates every collection, as
+ * the codec does.
  */
 public final class ValueComparator {
+    /** What a copy must have in common with the original. Each level includes the previous one. */
+    public enum Strictness {
+        VALUES,
+        /**
+         * Also comparators, eviction, classes of numbers, time zones and references to services.
+         */
+        BEHAVIOR,
+        /** Also that a sorted collection stays sorted when it is modified in place. */
+        SORTING
+    }
+
     /** The path of a difference in the compared value itself. */
     private static final String HERE = "";
 
     private final IdentityHashMap<Object, Object> compared = new IdentityHashMap<>();
+    private final Strictness strictness;
 
-    private ValueComparator() {}
+    private ValueComparator(Strictness strictness) {
+        this.strictness = strictness;
+    }
 
     /** Returns the path of a field that differs, such as {@code Room.taken}, or null. */
-    public static @Nullable String difference(Object original, @Nullable Object copy) {
-        String path = new ValueComparator().compare(original, copy);
+    public static @Nullable String difference(
+            Object original, @Nullable Object copy, Strictness strictness) {
+        String path = new ValueComparator(strictness).compare(original, copy);
         return path == null ? null : original.getClass().getSimpleName() + path;
     }
 
-    /** Returns the path within a value: empty if the value itself differs, null if nothing does. */
     @SuppressWarnings("ReferenceEquality") // detects cycles
     private @Nullable String compare(@Nullable Object value, @Nullable Object copy) {
-        if (value == null || copy == null) {
-            return value == null && copy == null ? null : HERE;
+        if (value == null || copy == null || value == copy) {
+            return value == copy ? null : HERE;
         }
+        ClassLayout layout = ClassLayout.of(value);
         boolean isSameClass = value.getClass() == copy.getClass();
-        Collection<?> elements = ObjectParts.elementsOf(value);
-        if (elements == null && ObjectParts.layoutOf(value.getClass()).isOpaque()) {
-            return value.equals(copy) || (isSameClass && hasSameText(value, copy)) ? null : HERE;
+        String text = ObjectParts.textOf(value);
+        if (text != null) {
+            return (isSameClass && text.equals(ObjectParts.textOf(copy)))
+                            || (strictness == Strictness.VALUES
+                                    && valueOf(value).equals(valueOf(copy)))
+                    ? null
+                    : HERE;
         }
-        Object earlierCopy = value instanceof Map.Entry ? null : compared.put(value, copy);
+        Collection<?> elements = ObjectParts.elementsOf(value);
+        Object earlierCopy = compared.put(value, copy);
         if (earlierCopy == copy) {
             return null;
-        } else if (earlierCopy != null && elements == null && isAssignable(value)) {
-            return HERE; // a change would no longer show through both references
-        } else if (elements == null) {
-            return isSameClass ? compareFields(value, copy, /* withTransient= */ true) : HERE;
+        } else if (elements != null) {
+            String path = compareElements(value, elements, copy);
+            return path == null && isSameClass ? compareFields(layout.fields, value, copy) : path;
+        } else if (!isSameClass
+                || (earlierCopy != null
+                        && !layout.fields.stream().allMatch(ClassLayout::isFinal))) {
+            return HERE; // a change of a shared object would no longer show through both references
+        } else if (!layout.isPlain && layout.fields.isEmpty() && layout.transients.isEmpty()) {
+            return value.equals(copy) ? null : HERE;
         }
-        String path = compareElements(value, elements, copy);
-        return path == null && isSameClass
-                ? compareFields(value, copy, /* withTransient= */ false)
-                : path;
+        List<Field> fields = new ArrayList<>(layout.fields);
+        for (Field field : layout.transients) {
+            Object part = ObjectParts.read(field, value);
+            boolean isLostReference =
+                    part != null
+                            && !ClassLayout.of(part).isValue
+                            && ObjectParts.read(field, copy) == null;
+            if (layout.isPlain
+                    ? isLostReference && strictness != Strictness.VALUES
+                    : !value.equals(copy)) {
+                fields.add(field);
+            }
+        }
+        for (Field field : layout.caches) { // a name alone does not prove that a value is derived
+            Object part = ObjectParts.read(field, value);
+            if (strictness != Strictness.VALUES
+                    && !ClassLayout.isFinal(field)
+                    && part != null
+                    && !part.equals(0)) {
+                fields.add(field);
+            }
+        }
+        return compareFields(fields, value, copy);
     }
 
-    private static boolean isAssignable(Object value) {
-        return ObjectParts.layoutOf(value.getClass()).fields().stream()
-                .anyMatch(field -> !Modifier.isFinal(field.getModifiers()));
+    private static Object valueOf(Object value) {
+        if (value instanceof Number number
+                && ClassLayout.of(value).isValue
+                && Double.isFinite(number.doubleValue())) {
+            return new BigDecimal(number.toString()).stripTrailingZeros();
+        }
+        return value instanceof ZonedDateTime time
+                ? time.toInstant()
+                : value instanceof OffsetDateTime other ? other.toInstant() : value;
     }
 
-    /** Compares objects whose equals method may compare only identities. */
-    private static boolean hasSameText(Object value, Object copy) {
-        String text = ObjectParts.textOf(value);
-        return !ImmutableTypes.isValue(value.getClass())
-                && text != null
-                && text.equals(ObjectParts.textOf(copy));
-    }
-
-    private @Nullable String compareFields(Object value, Object copy, boolean withTransient) {
-        ObjectParts.Layout layout = ObjectParts.layoutOf(value.getClass());
-        layout.fillCaches(value);
-        layout.fillCaches(copy);
-        for (Field field : withTransient ? layout.fields() : layout.lastingFields()) {
+    private @Nullable String compareFields(List<Field> fields, Object value, Object copy) {
+        for (Field field : fields) {
             String path = compare(ObjectParts.read(field, value), ObjectParts.read(field, copy));
             if (path != null) {
                 return "." + field.getName() + path;
@@ -89,42 +132,55 @@ public final class ValueComparator {
 
     private @Nullable String compareElements(Object value, Collection<?> elements, Object copy) {
         Collection<?> copies = ObjectParts.elementsOf(copy);
+        boolean isStrict = strictness != Strictness.VALUES;
         if (copies == null
                 || copies.size() != elements.size()
-                || !behaviorOf(value).equals(behaviorOf(copy))) {
+                || (isStrict && !behaviorOf(value).equals(behaviorOf(copy)))) {
             return HERE;
         }
-        if (value instanceof Set || value instanceof Map) {
-            List<?> sorted = byDigest(elements);
-            String path = comparePairs(sorted, byDigest(copies));
-            boolean keepsOrder =
-                    orderOf(value) == null
-                            || (orderOf(value) == orderOf(copy)
-                                    && digests(elements).equals(digests(copies)));
-            return path != null || keepsOrder ? path : HERE;
+        boolean hasOrder =
+                value instanceof LinkedHashSet || value instanceof LinkedHashMap || isSorted(value);
+        boolean ignoresOrder =
+                (value instanceof Set || value instanceof Map) && !(isStrict && hasOrder);
+        Iterator<?> next = (ignoresOrder ? byDigest(copies) : copies).iterator();
+        for (Object element : ignoresOrder ? byDigest(elements) : elements) {
+            String path = compare(element, next.next());
+            if (path != null) {
+                return path;
+            }
         }
-        return comparePairs(elements, copies);
+        return null;
+    }
+
+    private static boolean isSorted(Object container) {
+        return container instanceof SortedSet || container instanceof SortedMap;
     }
 
     /** Returns what, apart from its elements, a container must have in common with its copy. */
-    private static Object behaviorOf(Object container) {
+    private Object behaviorOf(Object container) {
         Class<?> type = container.getClass();
-        if (container instanceof PriorityQueue<?> queue) {
+        Comparator<?> order =
+                container instanceof SortedSet<?> set
+                        ? set.comparator()
+                        : container instanceof SortedMap<?, ?> map ? map.comparator() : null;
+        if (order != null || (isSorted(container) && strictness == Strictness.SORTING)) {
+            return classOf(order);
+        } else if (container instanceof PriorityQueue<?> queue) {
             return List.of(type, classOf(queue.comparator()));
         } else if (container instanceof PriorityBlockingQueue<?> queue) {
             return List.of(type, classOf(queue.comparator()));
-        } else if (container instanceof LinkedHashMap<?, ?> map && type == LinkedHashMap.class) {
-            return isInAccessOrder(map) ? type : Map.class;
-        } else if (container instanceof LinkedHashMap || container instanceof IdentityHashMap) {
-            return type; // a subclass may evict entries
-        } else if (container instanceof Map) {
-            return Map.class;
-        } else if (container instanceof Set) {
-            return Set.class;
+        } else if (container instanceof LinkedHashMap<?, ?> map) { // a subclass may evict entries
+            return type != LinkedHashMap.class || isInAccessOrder(map) ? type : Map.class;
         }
-        return container instanceof Collection
-                ? Collection.class
-                : container instanceof Map.Entry ? Map.Entry.class : type;
+        return Stream.<Class<?>>of(
+                        IdentityHashMap.class,
+                        Map.class,
+                        Set.class,
+                        Collection.class,
+                        Map.Entry.class)
+                .filter(kind -> kind.isInstance(container))
+                .findFirst()
+                .orElse(type);
     }
 
     @SuppressWarnings({"unchecked", "NonApiType"}) // the clone is emptied first
@@ -141,40 +197,13 @@ public final class ValueComparator {
         return comparator == null ? Comparable.class : comparator.getClass();
     }
 
-    private @Nullable String comparePairs(Collection<?> elements, Collection<?> copies) {
-        Iterator<?> copy = copies.iterator();
-        for (Object element : elements) {
-            String path = compare(element, copy.next());
-            if (path != null) {
-                return path;
-            }
-        }
-        return null;
-    }
-
-    /** Returns a class that stands for the order of a set or map, or null if it has no order. */
-    private static @Nullable Class<?> orderOf(Object container) {
-        if (container instanceof SortedSet<?> set) {
-            return classOf(set.comparator());
-        } else if (container instanceof SortedMap<?, ?> map) {
-            return classOf(map.comparator());
-        }
-        return container instanceof LinkedHashSet || container instanceof LinkedHashMap
-                ? List.class
-                : null;
-    }
-
-    private static List<Long> digests(Collection<?> elements) {
-        return elements.stream().map(ValueDigest::of).toList();
-    }
-
     /** Orders the elements of a set or map so that equal elements have the same index. */
     private static List<?> byDigest(Collection<?> elements) {
         record Keyed(long digest, @Nullable Object element) {}
         List<Keyed> keyed = new ArrayList<>();
         for (Object element : elements) {
             Object key = element instanceof Map.Entry<?, ?> entry ? entry.getKey() : element;
-            keyed.add(new Keyed(ValueDigest.of(key), element));
+            keyed.add(new Keyed(ValueDigest.of(key).hash(), element));
         }
         keyed.sort(Comparator.comparingLong(Keyed::digest));
         return keyed.stream().map(Keyed::element).toList();

@@ -10,9 +10,9 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Computes a 64-bit hash of everything that an object contains, except its transient fields and the
- * order of sets and maps. Digests of commands are stored, so the result must be the same in every
- * JVM and release.
+ * Computes a 64-bit hash of everything that an object contains, except opaque parts, transient
+ * fields and the order of sets and maps. Digests of commands are stored, so the result must be the
+ * same in every JVM and release.
  */
 public final class ValueDigest {
     /** Objects below this depth are hashed later, so that a long chain fits on the stack. */
@@ -21,33 +21,40 @@ public final class ValueDigest {
     private final IdentityHashMap<Object, Long> visited = new IdentityHashMap<>();
     private final Queue<Object> deferred = new ArrayDeque<>();
 
+    private boolean isPartial;
+
+    /** A digest, which is partial if it omits an opaque part or a cache that 0.4.0 included. */
+    public record Result(long hash, boolean isPartial) {}
+
     private ValueDigest() {}
 
-    public static long of(@Nullable Object value) {
+    public static Result of(@Nullable Object value) {
         ValueDigest digest = new ValueDigest();
-        long hash = digest.hash(value, 0);
-        while (!digest.deferred.isEmpty()) {
-            hash = mix(hash, digest.hash(digest.deferred.remove(), 0));
+        try {
+            long hash = digest.hash(value, 0);
+            while (!digest.deferred.isEmpty()) {
+                hash = mix(hash, digest.hash(digest.deferred.remove(), 0));
+            }
+            return new Result(hash, digest.isPartial);
+        } catch (RuntimeException | LinkageError e) {
+            return new Result(0, /* isPartial= */ true); // for example, a concurrent modification
         }
-        return hash;
     }
 
     private long hash(@Nullable Object value, int depth) {
         if (value == null) {
             return 0;
-        } else if (value instanceof String text) {
-            return hashText(text);
         } else if (value instanceof Integer || value instanceof Long) {
             return mix(1, ((Number) value).longValue());
         }
-        Collection<?> elements = ObjectParts.elementsOf(value);
-        if (elements == null && ObjectParts.layoutOf(value.getClass()).isOpaque()) {
-            return hashText(String.valueOf(ObjectParts.textOf(value)));
+        Collection<?> elements =
+                ObjectParts.mayBeLazy(value) ? null : ObjectParts.elementsOf(value);
+        String text = ObjectParts.textOf(value);
+        if (text != null) {
+            return hashText(text);
         } else if (depth == MAX_DEPTH) {
             deferred.add(value);
             return 0;
-        } else if (elements != null && value instanceof Map.Entry) {
-            return hashElements(value, elements, depth); // some maps reuse one entry object
         }
         Long known = visited.putIfAbsent(value, 0L); // 0 stands for a reference in a cycle
         if (known != null) {
@@ -71,12 +78,13 @@ public final class ValueDigest {
 
     /** Omits null fields, so that adding an optional field to a command keeps its digest. */
     private long hashFields(Object value, int depth) {
-        ObjectParts.Layout layout = ObjectParts.layoutOf(value.getClass());
-        long hash = hashText(layout.name());
-        layout.fillCaches(value);
-        for (Field field : layout.lastingFields()) {
+        ClassLayout layout = ClassLayout.of(value);
+        Class<?> type = value.getClass();
+        long hash = hashText(type.isHidden() || !layout.isPlain ? "" : type.getSimpleName());
+        isPartial |= !layout.isPlain || !layout.caches.isEmpty();
+        for (Field field : layout.fields) {
             Object part = ObjectParts.read(field, value);
-            if (part != null) {
+            if (part != null && (layout.isPlain || ClassLayout.isFinal(field))) {
                 hash = mix(mix(hash, field.getName().hashCode()), hash(part, depth + 1));
             }
         }

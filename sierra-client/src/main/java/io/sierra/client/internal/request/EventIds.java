@@ -21,6 +21,11 @@ public final class EventIds {
         return EventId.derive(sha256(source.array()), keyHash).toUuid();
     }
 
+    /** Returns true if an id has the UUID version of derived ids. Random ids have another one. */
+    public static boolean isDerived(UUID eventId) {
+        return eventId.version() == 8;
+    }
+
     public static byte[] sha256(byte[] text) {
         try {
             return MessageDigest.getInstance("SHA-256").digest(text);

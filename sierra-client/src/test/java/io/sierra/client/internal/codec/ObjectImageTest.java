@@ -47,7 +47,7 @@ class ObjectImageTest {
 
     /** Computes two results on first use. */
     static final class Lazy {
-        private final AtomicReference<@Nullable String> total = new AtomicReference<>();
+        private final AtomicReference<@Nullable Object> total = new AtomicReference<>();
         private int hash;
 
         String total() {
@@ -71,9 +71,9 @@ class ObjectImageTest {
         ObjectImage image =
                 ObjectImage.of(new Box(List.of("a")))
                         .next(new Box(Map.of("key", List.of(1, Optional.of(part)))));
-        assertThat(image.isIntact()).as("%s before", part).isTrue();
+        assertThat(image.isIntact(slot -> false)).as("%s before", part).isTrue();
         change.accept(part);
-        assertThat(image.isIntact()).as("%s after", part).isFalse();
+        assertThat(image.isIntact(slot -> false)).as("%s after", part).isFalse();
     }
 
     @Test
@@ -96,42 +96,53 @@ class ObjectImageTest {
 
         Line line = new Line();
         line.next = line;
-        assertNoticed(new Drawing(line), unused -> line.length += line.length);
+        assertNoticed(new Drawing(line), drawing -> ((Line) drawing.shape()).length++);
         List<Integer> viewed = new ArrayList<>();
-        assertNoticed(Collections.unmodifiableList(viewed), unused -> viewed.add(1));
+        assertNoticed(Collections.unmodifiableList(viewed), view -> viewed.add(view.size()));
     }
 
     @Test
-    void filledCachesAndRecreatedElements_areNoModification() {
+    void filledCaches_areNoModification_butEvolveSeesTheObjectOnlyOnce() {
         Lazy lazy = new Lazy();
-        List<Box> view =
+        ObjectImage image = ObjectImage.of(List.of(lazy));
+
+        assertThat(lazy.hash).as("no method was called").isZero();
+        assertThat(lazy.total() + lazy.hashCode()).isEqualTo("computed7");
+        assertThat(image.isIntact(slot -> false)).isTrue();
+        assertThat(List.of(image.claim(), image.claim())).containsExactly(true, false);
+    }
+
+    @Test
+    void unknownCollection_isOpaqueAndNeverRead_evenInAWrapper() {
+        List<Box> lazy =
                 new AbstractList<>() {
                     @Override
                     public Box get(int index) {
-                        return new Box(List.of(index));
+                        throw new AssertionError("loaded");
                     }
 
                     @Override
                     public int size() {
-                        return 2;
+                        throw new AssertionError("loaded");
                     }
                 };
-        ObjectImage image = ObjectImage.of(List.of(lazy, view));
-
-        assertThat(lazy.total() + lazy.hashCode()).isEqualTo("computed7");
-        assertThat(image.isIntact()).isTrue();
-        assertThat(ValueComparator.difference(lazy, new Lazy())).isNull();
+        for (Box box : List.of(new Box(lazy), new Box(Collections.unmodifiableList(lazy)))) {
+            assertThat(ObjectImage.of(box).claim()).isFalse();
+            assertThat(ValueDigest.of(box).isPartial()).isTrue();
+        }
+        assertThat(ValueDigest.of(Collections.unmodifiableMap(new HashMap<>(Map.of(1, 2)))))
+                .isEqualTo(ValueDigest.of(Map.of(1, 2)));
     }
 
     @Test
     void immutableHistory_isVisitedOnce() {
         Object state = "start";
-        ObjectImage image = ObjectImage.EMPTY;
+        ObjectImage image = ObjectImage.of(state);
         for (int i = 0; i < 200_000; i++) { // would take an hour if each image visited all boxes
             state = new Box(state);
             image = image.next(state);
         }
 
-        assertThat(image.isIntact()).isTrue();
+        assertThat(image.isIntact(slot -> false)).isTrue();
     }
 }

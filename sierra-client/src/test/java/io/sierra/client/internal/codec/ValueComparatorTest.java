@@ -2,6 +2,7 @@ package io.sierra.client.internal.codec;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.sierra.client.internal.codec.ValueComparator.Strictness;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -28,7 +29,7 @@ class ValueComparatorTest {
     }
 
     private static @Nullable String difference(Object value, Object copy) {
-        return ValueComparator.difference(new Box(value), new Box(copy));
+        return ValueComparator.difference(new Box(value), new Box(copy), Strictness.SORTING);
     }
 
     @Test
@@ -87,7 +88,7 @@ class ValueComparatorTest {
             tail.next = next;
             tail = next;
         }
-        long open = ValueDigest.of(head);
+        var open = ValueDigest.of(head);
         tail.next = head;
 
         assertThat(ValueDigest.of(head)).isNotEqualTo(open);
@@ -96,6 +97,6 @@ class ValueComparatorTest {
     @Test
     void digest_staysTheSameAcrossReleases() {
         assertThat(ValueDigest.of(new Box(List.of("a", 1, TimeUnit.DAYS, Map.of("b", 0.5)))))
-                .isEqualTo(7783058550211815124L);
+                .isEqualTo(new ValueDigest.Result(7783058550211815124L, /* isPartial= */ false));
     }
 }
