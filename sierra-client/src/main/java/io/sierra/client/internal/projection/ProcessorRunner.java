@@ -35,7 +35,6 @@ import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.concurrent.atomic.AtomicInteger;
-import java.util.concurrent.atomic.AtomicLong;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -65,7 +64,6 @@ public final class ProcessorRunner extends SubscriptionTask {
     private final PositionVerifier verifier;
     private final Thread thread;
     private final ProgressMonitor progress;
-    private final AtomicLong ticks = new AtomicLong();
     private final MemoryBudget memory = new MemoryBudget();
     private final CountDownLatch firstAttempt = new CountDownLatch(1);
     private final CountDownLatch closing = new CountDownLatch(1);
@@ -78,7 +76,7 @@ public final class ProcessorRunner extends SubscriptionTask {
 
     @Published
     private volatile PublishedState view =
-            new PublishedState(SelectionRegistry.NONE, null, "", 0, 0, false);
+            new PublishedState(SelectionRegistry.NONE, null, "", 0, 0, false, 0);
 
     /** The number of resets through this client, which outdate the published state at once. */
     private final AtomicInteger resets = new AtomicInteger();
@@ -112,33 +110,41 @@ public final class ProcessorRunner extends SubscriptionTask {
             String blockedReason,
             int parked,
             int resets,
-            boolean hasCaughtUp) {
+            boolean hasCaughtUp,
+            long ticks) {
+        PublishedState afterTick() {
+            return new PublishedState(
+                    selections, runner, blockedReason, parked, resets, hasCaughtUp, ticks + 1);
+        }
+
         PublishedState withSelections(SelectionRegistry present) {
-            return new PublishedState(present, runner, blockedReason, parked, resets, hasCaughtUp);
+            return new PublishedState(
+                    present, runner, blockedReason, parked, resets, hasCaughtUp, ticks);
         }
 
         PublishedState withRunner(@Nullable SubscriptionRunner current) {
             return new PublishedState(
-                    selections, current, blockedReason, parked, resets, hasCaughtUp);
+                    selections, current, blockedReason, parked, resets, hasCaughtUp, ticks);
         }
 
         PublishedState withBlockedReason(String reason) {
-            return new PublishedState(selections, runner, reason, parked, resets, hasCaughtUp);
+            return new PublishedState(
+                    selections, runner, reason, parked, resets, hasCaughtUp, ticks);
         }
 
         PublishedState withParked(int events) {
             return new PublishedState(
-                    selections, runner, blockedReason, events, resets, hasCaughtUp);
+                    selections, runner, blockedReason, events, resets, hasCaughtUp, ticks);
         }
 
         PublishedState withResets(int count) {
             return new PublishedState(
-                    selections, runner, blockedReason, parked, count, hasCaughtUp);
+                    selections, runner, blockedReason, parked, count, hasCaughtUp, ticks);
         }
 
         PublishedState withCaughtUp(boolean isCaughtUp) {
             return new PublishedState(
-                    selections, runner, blockedReason, parked, resets, isCaughtUp);
+                    selections, runner, blockedReason, parked, resets, isCaughtUp, ticks);
         }
     }
 
@@ -155,7 +161,8 @@ public final class ProcessorRunner extends SubscriptionTask {
         this.worker = worker;
         this.verifier = new PositionVerifier(registration.history);
         this.progress =
-                new ProgressMonitor(partitions, worker::successes, ticks::get, this::latestEnds);
+                new ProgressMonitor(
+                        partitions, worker::successes, () -> view.ticks(), this::latestEnds);
         this.thread = new Thread(this::run, "sierra-" + worker.executor.name);
         thread.setDaemon(true);
     }
@@ -186,7 +193,7 @@ public final class ProcessorRunner extends SubscriptionTask {
         try {
             do {
                 tick();
-                ticks.incrementAndGet();
+                view = view.afterTick();
             } while (!closing.await(nanosToNextTick(), TimeUnit.NANOSECONDS));
         } catch (RuntimeException | Error e) {
             LOG.log(Level.ERROR, name() + " has stopped because of an error", e);

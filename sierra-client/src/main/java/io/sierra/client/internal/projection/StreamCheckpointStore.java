@@ -14,9 +14,11 @@ import java.io.StringWriter;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Properties;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Keeps a processor's state in the last event of the stream {@code $processor-<name>}. Checkpoints
@@ -80,9 +82,26 @@ public final class StreamCheckpointStore implements CheckpointStore {
         this.readNanos = System.nanoTime() - CACHE_NANOS;
     }
 
-    /** Runs one transaction at a time, on the caller's thread. */
     @Override
-    public synchronized <T> T transact(Transaction<T> transaction) throws Exception {
+    public <T> T transact(Transaction<T> transaction) throws Exception {
+        return Objects.requireNonNull(transactOrFlush(transaction));
+    }
+
+    /** Runs one transaction at a time, on the caller's thread. Flushes if there is none. */
+    private synchronized <T> @Nullable T transactOrFlush(@Nullable Transaction<T> transaction)
+            throws Exception {
+        if (transaction != null) {
+            return run(transaction);
+        }
+        if (!unsaved.isEmpty()) {
+            isUrgent = true;
+            var unused = run(Operations::positions);
+        }
+        readNanos = System.nanoTime() - CACHE_NANOS;
+        return null;
+    }
+
+    private <T> T run(Transaction<T> transaction) throws Exception {
         for (int attempt = 1; ; attempt++) {
             if (System.nanoTime() - readNanos >= CACHE_NANOS) {
                 read();
@@ -201,12 +220,8 @@ public final class StreamCheckpointStore implements CheckpointStore {
     }
 
     @Override
-    public synchronized void flush() throws Exception {
-        if (!unsaved.isEmpty()) {
-            isUrgent = true;
-            var unused = transact(Operations::positions);
-        }
-        readNanos = System.nanoTime() - CACHE_NANOS;
+    public void flush() throws Exception {
+        var unused = transactOrFlush(/* transaction= */ null);
     }
 
     /**

@@ -2,7 +2,6 @@ package io.sierra.client.internal.sql;
 
 import io.sierra.client.Transactions;
 import io.sierra.client.internal.CauseChain;
-import io.sierra.client.internal.Published;
 import java.lang.System.Logger.Level;
 import java.sql.Connection;
 import java.sql.PreparedStatement;
@@ -18,6 +17,7 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.Locale;
 import java.util.concurrent.Executor;
+import java.util.concurrent.atomic.AtomicReference;
 import java.util.stream.Collectors;
 import javax.sql.DataSource;
 import org.jspecify.annotations.Nullable;
@@ -64,12 +64,17 @@ public final class SqlDatabase {
     /** True if a framework aborts transactions on timeout, with its own exception type. */
     private final boolean abortsOnTimeout;
 
-    // Any thread may write these fields, because all would write the same values.
-    @Published private volatile boolean isPrepared;
-    @Published private volatile @Nullable SqlDialect dialect;
+    private final AtomicReference<Findings> findings = new AtomicReference<>(Findings.NONE);
 
-    /** True if the pool or the framework runs a query at the start of transactions. */
-    @Published private volatile boolean hasEarlyQuery;
+    /**
+     * What transactions have found out about the database.
+     *
+     * @param hasEarlyQuery true if the pool or the framework starts transactions with a query
+     */
+    private record Findings(
+            @Nullable SqlDialect dialect, boolean hasTables, boolean hasEarlyQuery) {
+        static final Findings NONE = new Findings(null, false, false);
+    }
 
     /** Creates an instance that runs plain JDBC transactions. */
     public SqlDatabase(DataSource source, Duration timeLimit, Table... tables) {
@@ -176,8 +181,10 @@ public final class SqlDatabase {
         long start = System.nanoTime();
         Duration allowed = Duration.ofMillis(limit.millis());
         // A driver sets the level for the session, which a pooler such as PgBouncer does not keep.
-        boolean isSetInside = dialect == SqlDialect.POSTGRESQL;
-        int outer = isSetInside && !hasEarlyQuery ? Transactions.DEFAULT_ISOLATION : isolation;
+        Findings found = findings.get();
+        boolean isSetInside = found.dialect() == SqlDialect.POSTGRESQL;
+        int outer =
+                isSetInside && !found.hasEarlyQuery() ? Transactions.DEFAULT_ISOLATION : isolation;
         int inner = isSetInside ? isolation : Transactions.DEFAULT_ISOLATION;
         TransactionAttempt<T> attempt =
                 new TransactionAttempt<>(transaction, inner, limit.millis());
@@ -282,7 +289,7 @@ public final class SqlDatabase {
             if (!hasState(e, ALREADY_ACTIVE)) {
                 throw e;
             }
-            hasEarlyQuery = true;
+            findings.updateAndGet(old -> new Findings(old.dialect(), old.hasTables(), true));
             throw new SQLTransientException(
                     "the transaction ran a query before its isolation level was set; behind a"
                             + " pooler, set default_transaction_isolation for the database user",
@@ -292,7 +299,7 @@ public final class SqlDatabase {
 
     private void resetTimeouts(Connection connection, int timeout) {
         try {
-            SqlDialect known = dialect;
+            SqlDialect known = findings.get().dialect();
             if (known != null) {
                 known.resetIdleTimeout(connection);
             }
@@ -307,10 +314,12 @@ public final class SqlDatabase {
     }
 
     public SqlDialect dialect(Connection connection) throws SQLException {
-        SqlDialect known = dialect;
+        SqlDialect known = findings.get().dialect();
         if (known == null) {
-            known = SqlDialect.of(connection);
-            dialect = known;
+            SqlDialect detected = SqlDialect.of(connection);
+            findings.updateAndGet(
+                    old -> new Findings(detected, old.hasTables(), old.hasEarlyQuery()));
+            return detected;
         }
         return known;
     }
@@ -346,14 +355,14 @@ public final class SqlDatabase {
     }
 
     private void createTables() throws Exception {
-        if (!isPrepared) {
+        if (!findings.get().hasTables()) {
             for (Table table : tables) {
                 SQLException missing = tryToRead(table);
                 if (missing != null) {
                     create(table, missing);
                 }
             }
-            isPrepared = true;
+            findings.updateAndGet(old -> new Findings(old.dialect(), true, old.hasEarlyQuery()));
         }
     }
 
@@ -376,7 +385,10 @@ public final class SqlDatabase {
 
     private void create(Table table, SQLException missing) throws Exception {
         try {
-            run(connection -> update(connection, "CREATE TABLE " + table.definition(dialect)));
+            run(connection ->
+                    update(
+                            connection,
+                            "CREATE TABLE " + table.definition(findings.get().dialect())));
         } catch (SQLException e) {
             if (hasState(e, TRANSIENT)) {
                 throw e;
@@ -399,7 +411,7 @@ public final class SqlDatabase {
         return Arrays.stream(Table.values())
                 .map(table ->
                         "CREATE TABLE IF NOT EXISTS %s; GRANT SELECT, INSERT, UPDATE, DELETE ON %s TO …;"
-                                .formatted(table.definition(dialect), table))
+                                .formatted(table.definition(findings.get().dialect()), table))
                 .collect(Collectors.joining(" "));
     }
 
