@@ -115,7 +115,12 @@ public record BucketFiles(
                 device.syncDirectory(SegmentId.bucketDirectory(segment.bucketId()));
             }
             device.syncDirectory(segment.directory());
-            return new SegmentWriter(segment, file, allocator, end, segmentSizeBytes, batch);
+            SegmentWriter writer =
+                    new SegmentWriter(segment, file, allocator, end, segmentSizeBytes, batch);
+            if (allocatedEnd > 0) {
+                writer.setZeroedEnd(spare.zeroedEnd());
+            }
+            return writer;
         } catch (IOException e) {
             if (allocator != null) {
                 allocator.close();

@@ -219,6 +219,7 @@ final class BucketWriter implements AutoCloseable {
             }
         }
         if (isSpareWanted()) {
+            spare.setSkipsZeros(segmentWriter.writesLargeBatches());
             spare.prepare(expectedLengthBytes(), segmentWriter.addedBytes());
         }
         boolean hasSpace =

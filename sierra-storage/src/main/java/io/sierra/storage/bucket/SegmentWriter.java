@@ -25,7 +25,15 @@ final class SegmentWriter implements AutoCloseable {
      */
     private static final int PAGE_BYTES = 4_096;
 
-    private static final ByteBuffer ZEROS = ByteBuffer.allocateDirect(PAGE_BYTES);
+    /** Small batches pad to this unit in space that is only reserved, so later syncs overwrite. */
+    private static final int ZEROING_BYTES = 256 << 10;
+
+    /** From this size on, writing a batch takes longer than updating the file's extents. */
+    private static final int LARGE_BATCH_BYTES = 32 << 10;
+
+    private static final int AVERAGED_BATCHES = 16;
+
+    private static final ByteBuffer ZEROS = ByteBuffer.allocateDirect(ZEROING_BYTES);
 
     private static final Logger LOG = LoggerFactory.getLogger(SegmentWriter.class);
 
@@ -47,6 +55,11 @@ final class SegmentWriter implements AutoCloseable {
 
     private final long resumedAt;
     private long durableEnd;
+    private int averageBatchBytes;
+
+    /** The offset from which the file's space may be reserved, but not yet written. */
+    private long zeroedEnd = Long.MAX_VALUE;
+
     @Published private volatile long writtenEnd;
 
     @Published private volatile boolean waitsForRoom;
@@ -78,6 +91,14 @@ final class SegmentWriter implements AutoCloseable {
     /** Sets the log's last bytes, which {@link #write} must make durable before anything else. */
     void rewriteFirst(@Nullable ByteBuffer tail) {
         unsyncedTail = tail;
+    }
+
+    void setZeroedEnd(long fileOffset) {
+        zeroedEnd = fileOffset;
+    }
+
+    boolean writesLargeBatches() {
+        return averageBatchBytes >= LARGE_BATCH_BYTES;
     }
 
     SegmentId segment() {
@@ -204,7 +225,8 @@ final class SegmentWriter implements AutoCloseable {
         if (waitsForRoom && !allocator.hasSpaceToOverwrite(end, length)) {
             return false;
         }
-        fillPage(end);
+        averageBatchBytes += (Math.min(length, BATCH_BYTES) - averageBatchBytes) / AVERAGED_BATCHES;
+        pad(end);
         try {
             file.write(batch.flip(), writtenEnd);
         } catch (IOException e) {
@@ -237,11 +259,12 @@ final class SegmentWriter implements AutoCloseable {
         return true;
     }
 
-    private void fillPage(long end) {
-        long pageEnd = Math.ceilDiv(end, PAGE_BYTES) * (long) PAGE_BYTES;
-        long padding = Math.min(pageEnd, allocator.allocatedEnd()) - end;
+    private void pad(long end) {
+        long unit = end > zeroedEnd && !writesLargeBatches() ? ZEROING_BYTES : PAGE_BYTES;
+        long padding = Math.min(Math.ceilDiv(end, unit) * unit, allocator.allocatedEnd()) - end;
         if (padding > 0 && padding <= batch.remaining()) {
             batch.put(ZEROS.slice(0, (int) padding));
+            zeroedEnd = Math.max(zeroedEnd, end + padding);
         }
     }
 

@@ -21,6 +21,9 @@ import org.slf4j.LoggerFactory;
  * throughput). Writing the file in one go would block the disk for a second, so it is filled in
  * step with the open segment, only faster.
  *
+ * <p>Written zeros make small syncs faster, but double the bytes written. While the writer syncs
+ * large batches, which gain little, the file's space is only reserved.
+ *
  * <p>Call {@link #prepare}, {@link #retry}, {@link #giveTo} and {@link #close} on the bucket
  * thread. Startup deletes the file, because it may be incomplete.
  */
@@ -62,6 +65,12 @@ final class SpareSegment implements AutoCloseable {
 
     private long filledEnd;
 
+    /** The offset of the first space that is only reserved. */
+    private long zeroedEnd;
+
+    /** A hint for the background task, which may see an outdated value. */
+    private boolean skipsZeros;
+
     private long sizeBytes;
 
     /** Bytes that had been appended to the open segment when the preparation started. */
@@ -100,6 +109,7 @@ final class SpareSegment implements AutoCloseable {
             long blocks = Math.ceilDiv(lengthBytes, ALIGNMENT_BYTES);
             sizeBytes = Math.min(blocks * ALIGNMENT_BYTES, maxSizeBytes);
             addedBefore = addedBytes;
+            zeroedEnd = Long.MAX_VALUE;
             wantedEnd = 0;
             state = State.PREPARING;
         }
@@ -110,6 +120,15 @@ final class SpareSegment implements AutoCloseable {
                 fillInBackground();
             }
         }
+    }
+
+    void setSkipsZeros(boolean skips) {
+        skipsZeros = skips;
+    }
+
+    /** Returns the end of the written zeros in the file of the last {@link #giveTo}. */
+    long zeroedEnd() {
+        return zeroedEnd;
     }
 
     private void fillInBackground() {
@@ -179,7 +198,11 @@ final class SpareSegment implements AutoCloseable {
             file = target;
         }
         int length = (int) Math.min(CHUNK_BYTES, sizeBytes - filledEnd);
-        target.write(ZEROS.slice(0, length), filledEnd);
+        if (skipsZeros && target.reserve(filledEnd, length)) {
+            zeroedEnd = Math.min(zeroedEnd, filledEnd);
+        } else {
+            target.write(ZEROS.slice(0, length), filledEnd);
+        }
         filledEnd += length;
         if (filledEnd < sizeBytes) {
             return false;

@@ -29,6 +29,7 @@ import org.jspecify.annotations.Nullable;
  */
 final class ChannelFile implements DeviceFile {
     private static final long TRANSIENT_ERROR_WAIT_MILLIS = 2_000;
+    private static final int O_WRONLY = 1;
 
     private final Path path;
     private final String name;
@@ -117,6 +118,21 @@ final class ChannelFile implements DeviceFile {
             }
         } catch (IOException e) {
             throw failed("set size to", sizeBytes, e);
+        }
+    }
+
+    @Override
+    public boolean reserve(long fileOffset, long lengthBytes) throws IOException {
+        try (Arena arena = Arena.ofConfined()) {
+            // The channel does not expose its descriptor.
+            int descriptor =
+                    SystemCall.OPEN.call(arena.allocateFrom(name).address(), O_WRONLY, 0, 0);
+            if (descriptor < 0) {
+                return false;
+            }
+            int result = SystemCall.FALLOCATE.call(descriptor, 0, fileOffset, lengthBytes);
+            SystemCall.CLOSE.call(descriptor, 0, 0, 0);
+            return result == 0 && size() >= fileOffset + lengthBytes;
         }
     }
 

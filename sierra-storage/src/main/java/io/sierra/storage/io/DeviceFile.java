@@ -1,5 +1,6 @@
 package io.sierra.storage.io;
 
+import io.sierra.protocol.internal.Internal;
 import java.io.IOException;
 import java.lang.foreign.Arena;
 import java.lang.foreign.MemorySegment;
@@ -24,6 +25,15 @@ public interface DeviceFile extends AutoCloseable {
 
     /** Truncates the file, or extends it with zeros, which may be sparse. */
     void setSize(long sizeBytes) throws IOException;
+
+    /**
+     * Extends the file with zeros that have disk space, but are not written. Returns false if the
+     * disk is full, or the platform does not support the operation.
+     */
+    @Internal
+    default boolean reserve(long fileOffset, long lengthBytes) throws IOException {
+        return false;
+    }
 
     /**
      * Writes all remaining bytes of {@code source}, advancing its position to its limit.

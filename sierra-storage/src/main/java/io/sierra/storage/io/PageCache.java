@@ -1,16 +1,9 @@
 package io.sierra.storage.io;
 
 import static java.lang.foreign.ValueLayout.JAVA_BYTE;
-import static java.lang.foreign.ValueLayout.JAVA_INT;
-import static java.lang.foreign.ValueLayout.JAVA_LONG;
 
 import java.lang.foreign.Arena;
-import java.lang.foreign.FunctionDescriptor;
-import java.lang.foreign.Linker;
 import java.lang.foreign.MemorySegment;
-import java.lang.invoke.MethodHandle;
-import org.jspecify.annotations.Nullable;
-import org.slf4j.LoggerFactory;
 
 /**
  * The system calls that query and control the page cache. Each method takes a <i>chunk</i>, a
@@ -24,65 +17,21 @@ final class PageCache {
     private static final int MADV_COLD = 20;
     private static final int MADV_POPULATE_READ = 22;
 
-    private static final @Nullable NativeCalls CALLS = NativeCalls.find();
-
-    static final boolean IS_NATIVE = CALLS != null;
-
     static final int PAGE_SHIFT =
-            Integer.numberOfTrailingZeros(CALLS == null ? MappedPages.PAGE_BYTES : CALLS.pageBytes);
+            Integer.numberOfTrailingZeros(
+                    Math.max(MappedPages.PAGE_BYTES, SystemCall.GETPAGESIZE.call(0, 0, 0, 0)));
 
     private PageCache() {}
-
-    /** All functions share one method handle, because linking another slows down startup. */
-    private record NativeCalls(
-            MethodHandle invoker, MemorySegment madvise, MemorySegment mincore, int pageBytes) {
-        @SuppressWarnings("restricted")
-        static @Nullable NativeCalls find() {
-            if (!System.getProperty("os.name", "").equals("Linux")
-                    || !PageCache.class.getModule().isNativeAccessEnabled()) {
-                return null;
-            }
-            try {
-                Linker linker = Linker.nativeLinker();
-                MethodHandle invoker =
-                        linker.downcallHandle(
-                                FunctionDescriptor.of(JAVA_INT, JAVA_LONG, JAVA_LONG, JAVA_LONG));
-                return new NativeCalls(
-                        invoker,
-                        linker.defaultLookup().findOrThrow("madvise"),
-                        linker.defaultLookup().findOrThrow("mincore"),
-                        call(
-                                invoker,
-                                linker.defaultLookup().findOrThrow("getpagesize"),
-                                MemorySegment.NULL,
-                                0));
-            } catch (RuntimeException | LinkageError e) {
-                LoggerFactory.getLogger(PageCache.class).debug("madvise is unavailable", e);
-                return null;
-            }
-        }
-    }
-
-    private static int call(
-            MethodHandle invoker, MemorySegment function, MemorySegment range, long argument) {
-        try {
-            return (int) invoker.invokeExact(function, range.address(), range.byteSize(), argument);
-        } catch (RuntimeException | Error e) {
-            throw e;
-        } catch (Throwable e) {
-            throw new IllegalStateException("a system call threw a checked exception", e);
-        }
-    }
 
     /** Returns the subset of consecutive pages that is not in memory. Never reads from the disk. */
     static int missing(MemorySegment chunk, int pages) {
         MemorySegment range = slice(chunk, pages);
-        if (CALLS == null) {
+        if (!SystemCall.IS_AVAILABLE) {
             return range.isLoaded() ? 0 : pages;
         }
         try (Arena arena = Arena.ofConfined()) {
             MemorySegment resident = arena.allocate(Integer.SIZE); // stays zero if the call fails
-            call(CALLS.invoker, CALLS.mincore, range, resident.address());
+            SystemCall.MINCORE.call(range.address(), range.byteSize(), resident.address(), 0);
             int missing = 0;
             for (int i = 0; (long) i << PAGE_SHIFT < range.byteSize(); i++) {
                 missing |= (~resident.get(JAVA_BYTE, i) & 1) << i;
@@ -98,7 +47,7 @@ final class PageCache {
 
     /** Waits for requested pages. Before Linux 5.14 the call fails, and the next access waits. */
     static void await(MemorySegment chunk, int pages) {
-        if (IS_NATIVE) {
+        if (SystemCall.IS_AVAILABLE) {
             advise(slice(chunk, pages), MADV_POPULATE_READ);
         } else {
             slice(chunk, pages).load();
@@ -115,9 +64,7 @@ final class PageCache {
     }
 
     private static void advise(MemorySegment range, int advice) {
-        if (CALLS != null) {
-            call(CALLS.invoker, CALLS.madvise, range, advice);
-        }
+        SystemCall.MADVISE.call(range.address(), range.byteSize(), advice, 0);
     }
 
     /** Returns the range from the first to the last page of a mask that is not empty. */

@@ -50,7 +50,7 @@ public final class SlowPages {
     private SlowPages(MemorySegment mapped, long firstKey, int direction) {
         this.mapped = mapped;
         // Without asynchronous requests, the kernel's read-ahead serves a scan better.
-        this.isEnabled = mapped.isMapped() && (PageCache.IS_NATIVE || direction == 0);
+        this.isEnabled = mapped.isMapped() && (SystemCall.IS_AVAILABLE || direction == 0);
         this.firstKey = firstKey;
         this.direction = direction;
     }

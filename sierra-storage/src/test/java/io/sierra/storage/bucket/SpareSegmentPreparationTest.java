@@ -6,15 +6,25 @@ import io.sierra.storage.io.DeviceFile;
 import io.sierra.storage.io.DiskFaultInjector.Operation;
 import io.sierra.storage.io.DiskOperationPause;
 import io.sierra.storage.io.FaultyDevice;
+import io.sierra.storage.io.FileDevice;
+import io.sierra.storage.io.MappingCache;
 import io.sierra.storage.io.MemoryDevice;
 import io.sierra.storage.segment.SegmentId;
 import io.sierra.testing.PollingSupport;
+import java.io.ByteArrayOutputStream;
 import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.Arrays;
+import java.util.Random;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.Timeout.ThreadMode;
+import org.junit.jupiter.api.condition.EnabledOnOs;
+import org.junit.jupiter.api.condition.OS;
+import org.junit.jupiter.api.io.TempDir;
 
 /** Tests the bucket thread's calls while the spare file is being prepared. */
 @Timeout(value = 60, threadMode = ThreadMode.SEPARATE_THREAD)
@@ -54,6 +64,53 @@ final class SpareSegmentPreparationTest {
             spare.retry();
             prepareAll(spare);
             assertThat(spare.isReady()).isTrue();
+        }
+    }
+
+    @Test
+    @EnabledOnOs(OS.LINUX)
+    void reservedFile_takesLargeAndSmallBatches_andIsZeroAfterThem(@TempDir Path directory)
+            throws Exception {
+        ByteArrayOutputStream written = new ByteArrayOutputStream();
+        try (FileDevice device = FileDevice.open(directory);
+                MappingCache mappings = new MappingCache(device, 1);
+                SpareSegment spare = new SpareSegment(device, 0, SIZE_BYTES, Runnable::run)) {
+            device.createDirectories(SegmentId.bucketDirectory(0));
+            spare.setSkipsZeros(true);
+            prepareAll(spare);
+            assertThat(spare.giveTo(TARGET)).isEqualTo(SIZE_BYTES);
+            var allocator =
+                    new SegmentAllocator(
+                            device, mappings, TARGET, SIZE_BYTES, SIZE_BYTES, Runnable::run);
+            try (SegmentWriter writer =
+                    new SegmentWriter(
+                            new SegmentId(0, 0, 0),
+                            device.open(TARGET),
+                            allocator,
+                            0,
+                            SIZE_BYTES,
+                            SegmentWriter.newBatch(SIZE_BYTES))) {
+                writer.setZeroedEnd(spare.zeroedEnd());
+                writeBatches(writer, 20, 100_000, written);
+                assertThat(writer.writesLargeBatches()).isTrue();
+                writeBatches(writer, 1_000, 1_000, written);
+                assertThat(writer.writesLargeBatches()).isFalse();
+            }
+        }
+
+        assertThat(Files.readAllBytes(directory.resolve(TARGET)))
+                .isEqualTo(Arrays.copyOf(written.toByteArray(), SIZE_BYTES));
+    }
+
+    private static void writeBatches(
+            SegmentWriter writer, int count, int lengthBytes, ByteArrayOutputStream written)
+            throws IOException {
+        byte[] batch = new byte[lengthBytes];
+        for (int i = 0; i < count; i++) {
+            new Random(i).nextBytes(batch);
+            writer.reserve(lengthBytes).put(batch);
+            assertThat(writer.write()).isTrue();
+            written.write(batch);
         }
     }
 
