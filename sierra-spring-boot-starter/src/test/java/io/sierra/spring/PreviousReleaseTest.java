@@ -13,16 +13,11 @@ import org.springframework.util.FileSystemUtils;
 /** Runs the previous release's Spring tests against this build. */
 @SystemTest
 class PreviousReleaseTest {
-    private static final String FIXTURES =
-            "../sierra-client-test/src/test/java/io/sierra/client/test/";
     private static final List<String> SOURCES =
             List.of(
                     "src/test/java",
                     "../examples/spring/src",
-                    FIXTURES + "FaultyDatabase.java",
-                    FIXTURES + "FaultyProxy.java",
-                    FIXTURES + "OrderFixture.java",
-                    FIXTURES + "TestDatabases.java");
+                    "../sierra-client-test/src/test/java/io/sierra/client/test/TestDatabases.java");
     private static final Set<String> EXCLUDED =
             Set.of(
                     "JpaFaultsTest", // slow; the client's JdbcFaultsTest injects the same faults
