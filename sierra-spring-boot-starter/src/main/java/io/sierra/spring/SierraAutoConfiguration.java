@@ -8,6 +8,7 @@ import io.sierra.client.Jackson3Codec;
 import io.sierra.client.ProcessorMetrics;
 import io.sierra.client.SierraClient;
 import io.sierra.client.SierraException;
+import io.sierra.client.SnapshotMetrics;
 import io.sierra.client.TypedEvents;
 import java.net.URLEncoder;
 import java.nio.charset.StandardCharsets;
@@ -15,6 +16,7 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 import org.springframework.beans.factory.InjectionPoint;
 import org.springframework.beans.factory.ObjectProvider;
+import org.springframework.beans.factory.SmartInitializingSingleton;
 import org.springframework.beans.factory.config.BeanDefinition;
 import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
 import org.springframework.beans.factory.config.DependencyDescriptor;
@@ -165,6 +167,14 @@ public final class SierraAutoConfiguration {
         @Bean
         ProcessorFactory.Listener sierraMetrics(ObjectProvider<MeterRegistry> registry) {
             return processor -> registry.ifUnique(new ProcessorMetrics(processor)::bindTo);
+        }
+
+        @Bean
+        SmartInitializingSingleton sierraSnapshotMetrics(
+                ObjectProvider<SierraClient> clients, ObjectProvider<MeterRegistry> registry) {
+            return () ->
+                    clients.ifUnique(
+                            client -> registry.ifUnique(new SnapshotMetrics(client)::bindTo));
         }
     }
 

@@ -31,6 +31,10 @@ record SierraHealthIndicator(SierraClient client, Processors processors)
         if (states.values().stream().anyMatch(state -> state.status() == Status.ENDED)) {
             health.down();
         }
+        Map<String, String> snapshotFailures = client.snapshotFailures();
+        if (!snapshotFailures.isEmpty()) {
+            health.withDetail("snapshotFailures", snapshotFailures); // commands still succeed
+        }
         client.divergence()
                 .ifPresent(failure ->
                         health.down().withDetail("diverged", String.valueOf(failure.getMessage())));

@@ -6,6 +6,7 @@ import static org.awaitility.Awaitility.await;
 import com.example.accounts.AccountsApplication;
 import io.opentelemetry.sdk.testing.exporter.InMemorySpanExporter;
 import io.opentelemetry.sdk.trace.data.SpanData;
+import io.sierra.client.Decider;
 import io.sierra.client.EventTypes;
 import io.sierra.client.Recorded;
 import io.sierra.client.SierraClient;
@@ -138,6 +139,17 @@ class ActuatorTest {
         send("POST", "/actuator/sierra/picky", "{\"stream\":\"order-客户\"}");
         await().atMost(TIMEOUT).until(() -> processors.parked("picky").list().isEmpty());
         assertThat(picky.handled).containsExactly(2);
+    }
+
+    @Test
+    void handlerThatCannotStoreSnapshots_showsInHealthAndMetrics() throws Exception {
+        Decider<String, Object, ShopEvent> rules =
+                Decider.of("", (_, _) -> List.of(new Placed("c", 10)), (_, event) -> event);
+        shop.handler(rules).snapshots(1, Object.class, 1).handle("cart-1", "place");
+
+        await().atMost(TIMEOUT).until(() -> !client.snapshotFailures().isEmpty());
+        assertThat(get("/actuator/health/sierra")).contains("snapshotFailures", "cart-1");
+        assertThat(get("/actuator/prometheus")).containsPattern("sierra_snapshots_failing\\S* 1");
     }
 
     @Test
