@@ -54,6 +54,10 @@ spec:
             - name: SIERRA_NODE_INDEX
               valueFrom:
                 fieldRef: {fieldPath: "metadata.labels['apps.kubernetes.io/pod-index']"}
+            # Empty unless the pod has this label. See "Availability zones" in README.md.
+            - name: SIERRA_NODE_ZONE
+              valueFrom:
+                fieldRef: {fieldPath: "metadata.labels['topology.kubernetes.io/zone']"}
             - name: POD_IP
               valueFrom:
                 fieldRef: {fieldPath: status.podIP}

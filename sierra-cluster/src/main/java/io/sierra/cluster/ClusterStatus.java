@@ -11,7 +11,8 @@ import org.jspecify.annotations.Nullable;
  * @param nodeCount agreed number of nodes on which partitions are placed
  * @param replicationFactor target number of replicas per partition
  * @param waitsFor indexes of the nodes still needed to form the cluster; empty once formed
- * @param nodes by index; exceeds {@code nodeCount} if extra nodes are up or still needed
+ * @param nodes sorted by index, without removed nodes that are down and hold no replica; exceeds
+ *     {@code nodeCount} if extra nodes are up or still needed
  * @param partitions by id
  * @param conflicts partitions in which the reporting node has events that other nodes lack
  */
@@ -44,7 +45,8 @@ public record ClusterStatus(
      * @param tlsAddress TLS address for clients; empty if none was announced
      * @param usableBytes free disk space
      * @param totalBytes disk capacity; 0 if unknown
-     * @param wantedNodes the node's target cluster size; 0 if never seen
+     * @param wantedNodes the node's target cluster size; 0 if never seen, or if the node is outside
+     *     a cluster that has zones or removals
      * @param wantedCopies the node's target replication factor
      * @param protocol newest node protocol version that the node supports; 0 if unknown
      * @param clockAheadMillis minimum clock offset from the reporting node; null if unknown

@@ -2,8 +2,9 @@ package io.sierra.cluster;
 
 import io.sierra.cluster.membership.Hello;
 import io.sierra.cluster.membership.Identity;
+import io.sierra.cluster.membership.internal.Topology;
+import io.sierra.cluster.membership.internal.TopologyAdmin;
 import io.sierra.cluster.partition.Member;
-import io.sierra.cluster.partition.Terms;
 import io.sierra.cluster.remote.KnownPartitions;
 import io.sierra.cluster.remote.RemotePartitions;
 import io.sierra.cluster.replica.PartitionTable;
@@ -90,6 +91,7 @@ public final class LocalNode implements Node {
             Device device,
             InstantSource clock,
             DeadlineOptions deadlines,
+            String zone,
             long recoveryMillis)
             throws IOException {
         this.options = options;
@@ -115,7 +117,8 @@ public final class LocalNode implements Node {
                         options.subscriptionThreads());
         store.onDamage(new CorruptionHandler());
         this.writers =
-                Writers.start(options, store, device, context, subscriptions::onBatch, deadlines);
+                Writers.start(
+                        options, store, device, context, subscriptions::onBatch, deadlines, zone);
         for (Bucket bucket : buckets) {
             bucket.onChange(() -> subscriptions.onLoaded(bucket.bucketId()));
         }
@@ -165,11 +168,22 @@ public final class LocalNode implements Node {
     public static LocalNode open(
             NodeOptions options, Device device, InstantSource clock, DeadlineOptions deadlines)
             throws IOException {
+        return open(options, device, clock, deadlines, /* zone= */ "");
+    }
+
+    /** Opens the store of a node in an availability zone, which may be empty. Not public API. */
+    public static LocalNode open(
+            NodeOptions options,
+            Device device,
+            InstantSource clock,
+            DeadlineOptions deadlines,
+            String zone)
+            throws IOException {
         long start = System.nanoTime();
         EventStore store = openStore(options, device, clock);
         long millis = TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - start);
         try {
-            return new LocalNode(options, store, device, clock, deadlines, millis);
+            return new LocalNode(options, store, device, clock, deadlines, zone, millis);
         } catch (IOException | RuntimeException e) {
             store.close();
             throw e;
@@ -291,12 +305,13 @@ public final class LocalNode implements Node {
     }
 
     @Override
+    public @Nullable TopologyAdmin topology() {
+        return writers.topology();
+    }
+
+    @Override
     public void resize(int nodeCount) throws IOException {
-        if (nodeCount < 2 || nodeCount > Terms.MAX_NODES) {
-            throw new IllegalArgumentException(
-                    "the node count N must be between 2 and %d, but got %d"
-                            .formatted(Terms.MAX_NODES, nodeCount));
-        }
+        Topology.checkNodeCount(nodeCount);
         writers.resize(nodeCount);
     }
 

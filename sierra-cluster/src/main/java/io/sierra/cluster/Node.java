@@ -1,6 +1,7 @@
 package io.sierra.cluster;
 
 import io.sierra.cluster.internal.LegacyAppendAdapter;
+import io.sierra.cluster.membership.internal.TopologyAdmin;
 import io.sierra.cluster.subscription.Subscriptions;
 import io.sierra.protocol.id.KeyRule;
 import io.sierra.protocol.id.Partitioning;
@@ -183,6 +184,11 @@ public interface Node extends AutoCloseable {
      */
     default Map<Integer, Long> clockJumps() {
         return Map.of();
+    }
+
+    /** Returns the zones and node operations; null for a standalone node. Not public API. */
+    default @Nullable TopologyAdmin topology() {
+        return null;
     }
 
     /** Returns the service that fires deadlines; null if there is none. */

@@ -239,20 +239,26 @@ final class ClusterUnderTest implements AutoCloseable {
         return replyHistory.longestGapMillis();
     }
 
-    /** Waits until every node is a voter in every partition. */
+    /** Waits until every partition has a leader and all its voters. */
     void awaitMembers() throws InterruptedException {
         requireWithin(
                 WAIT_TIMEOUT_SECONDS,
                 () -> nodes.stream().map(this::status).allMatch(this::isComplete),
-                () -> "not all nodes are members of all partitions");
+                () -> "not all partitions have their voters");
     }
 
     private boolean isComplete(@Nullable ClusterStatus status) {
         return status != null
                 && status.partitions().stream()
                         .allMatch(partition ->
-                                partition.leader() >= 0
-                                        && partition.voters().size() == nodes.size());
+                                partition.leader() >= 0 && hasAllVoters(partition, status));
+    }
+
+    private boolean hasAllVoters(ClusterStatus.Partition partition, ClusterStatus status) {
+        return status.replicationFactor() >= nodes.size()
+                ? partition.voters().size() == nodes.size()
+                : status.nodeCount() == nodes.size()
+                        && Set.copyOf(partition.voters()).equals(Set.copyOf(partition.wanted()));
     }
 
     /** Waits until every node has committed all entries that any node has committed so far. */
@@ -305,7 +311,9 @@ final class ClusterUnderTest implements AutoCloseable {
                     status != null
                                     && isComplete(status)
                                     && status.partitions().stream()
-                                            .allMatch(p -> p.confirmedIndex() == p.lastIndex())
+                                            .allMatch(p ->
+                                                    p.confirmedIndex() == p.lastIndex()
+                                                            || !p.voters().contains(node.index()))
                             ? status.partitions().stream()
                                     .map(p -> p.id() + ":" + p.confirmedIndex())
                                     .collect(Collectors.joining(" "))
@@ -324,11 +332,11 @@ final class ClusterUnderTest implements AutoCloseable {
                 throw new InvariantViolation(node + ": " + e.getMessage());
             }
         }
-        List<List<StoredEvent>> first = checkers.getFirst().partitions();
+        List<List<StoredEvent>> first = checkers.get(nodes.getFirst().index()).partitions();
         for (ClusterNode node : nodes) {
             require(
                     checkers.get(node.index()).partitions().equals(first),
-                    "%s and node 0 do not have the same events in the same order",
+                    "%s and the first node do not have the same events in the same order",
                     node);
         }
         replyHistory.check(first);

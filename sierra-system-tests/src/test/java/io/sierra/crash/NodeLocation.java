@@ -32,9 +32,12 @@ record NodeLocation(Path data, InetSocketAddress clients, InetSocketAddress peer
     private static @Nullable ServerSocket claim;
 
     /** Allocates a loopback location for each node, on free ports unless {@code --port} is set. */
-    static synchronized List<NodeLocation> allocate(Path directory, ScenarioContext run)
+    static List<NodeLocation> allocate(Path directory, ScenarioContext run) throws IOException {
+        return allocate(directory, run, run.nodes());
+    }
+
+    static synchronized List<NodeLocation> allocate(Path directory, ScenarioContext run, int count)
             throws IOException {
-        int count = run.nodes();
         Integer named = run.clusters().firstPort();
         InetAddress address = InetAddress.getLoopbackAddress();
         while (true) {

@@ -92,6 +92,10 @@ final class ScenarioCatalog {
                             ClusterFaultScenarios::cutNetwork,
                             Requirement.NETWORK_NAMESPACES),
                     Scenario.of(
+                            "cluster-zones",
+                            "six nodes lose each zone in turn, remove a dead node and shrink",
+                            ZoneScenario::run),
+                    Scenario.of(
                             "trim",
                             "streams are trimmed under load, among kills, backups and restores",
                             StreamTrimScenario::standalone),

@@ -16,7 +16,6 @@ import java.util.TreeSet;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.LongSupplier;
 import java.util.function.Predicate;
-import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -187,7 +186,7 @@ public final class FeatureAgreement {
     /** Returns the indexes of the other nodes that are voters or may become voters. */
     private List<Integer> requiredPeers(Set<Integer> voters) {
         Set<Integer> nodes = new TreeSet<>(voters);
-        IntStream.range(0, membership.size().nodeCount()).forEach(nodes::add);
+        nodes.addAll(membership.topology().nodesAt(membership.size().nodeCount()));
         membership.known().stream()
                 .filter(node -> membership.isUp(node) && membership.isMember(node))
                 .forEach(nodes::add);

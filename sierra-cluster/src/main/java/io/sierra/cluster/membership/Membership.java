@@ -2,12 +2,14 @@ package io.sierra.cluster.membership;
 
 import io.sierra.cluster.membership.ClusterSize.Wanted;
 import io.sierra.cluster.membership.Hello.Layout;
+import io.sierra.cluster.membership.internal.Topology;
 import io.sierra.cluster.partition.Member;
 import io.sierra.protocol.id.StreamId;
 import io.sierra.protocol.reply.Failure;
 import io.sierra.storage.Features;
 import java.util.ArrayList;
 import java.util.Collections;
+import java.util.Comparator;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
@@ -35,6 +37,7 @@ public final class Membership {
     private ClusterSize size;
     private Resize resize;
     private Wanted wanted;
+    private Topology topology = Topology.NONE;
 
     /** The {@link Features} to announce; an empty node outside any cluster has none enabled. */
     private Hello.Knowledge knowledge = new Hello.Knowledge(Features.KNOWN, Set.of());
@@ -120,7 +123,20 @@ public final class Membership {
     /** Sets the cluster size and recomputes the placement. */
     public void onSize(ClusterSize changed) {
         size = changed;
-        placement = placementOf(changed);
+        if (!topology.exists()) {
+            placement = placementOf(changed);
+        }
+    }
+
+    /** Returns the agreed zones and removals. Not public API. */
+    public Topology topology() {
+        return topology;
+    }
+
+    /** Sets the topology, which from now on determines the size and placement. Not public API. */
+    public void onTopology(Topology changed) {
+        topology = changed;
+        placement = Placement.of(layout.partitionCount(), changed);
     }
 
     /**
@@ -130,6 +146,11 @@ public final class Membership {
     public ClusterSize latestSize() {
         if (identity.clusterId() == null) {
             return size;
+        }
+        if (topology.exists()) {
+            Topology.Step step = topology.steps().getLast();
+            return new ClusterSize(
+                    topology.number(), step.zones().size(), step.replicationFactor());
         }
         ClusterSize latest = size;
         for (Map.Entry<Integer, Peer> peer : peers.entrySet()) {
@@ -168,7 +189,12 @@ public final class Membership {
 
     /** Returns the newest resize request that any member has reported. */
     public Resize latestResize() {
-        Resize latest = resize;
+        // A removal also counts as a resize request.
+        Resize latest =
+                topology.resizeNumber() > resize.number()
+                        ? new Resize(
+                                topology.resizeNumber(), topology.steps().getLast().zones().size())
+                        : resize;
         for (Map.Entry<Integer, Peer> peer : peers.entrySet()) {
             Resize reported = peer.getValue().hello.resize();
             if (isMember(peer.getKey()) && reported.compareTo(latest) > 0) {
@@ -211,7 +237,10 @@ public final class Membership {
 
     /** Returns the protocol range that this node announces. */
     public Protocol protocol() {
-        return Protocol.ownWith(knowledge.agreed());
+        // An older release would move the replicas back to where the cluster size alone puts them.
+        return topology.exists()
+                ? new Protocol(Protocol.OWN.newest(), Topology.FIRST_PROTOCOL)
+                : Protocol.ownWith(knowledge.agreed());
     }
 
     /** Returns the newest protocol version that all live members support, the limit for sending. */
@@ -449,11 +478,41 @@ public final class Membership {
             }
         }
         List<Member> target = new ArrayList<>();
-        add(eligible, target, nodes.size());
-        add(voters.stream().filter(this::isCurrentIncarnation).toList(), target, nodes.size());
+        List<Member> current = voters.stream().filter(this::isCurrentIncarnation).toList();
+        add(
+                topology.exists() ? nextMove(eligible, current, nodes.size()) : eligible,
+                target,
+                nodes.size());
+        add(current, target, nodes.size());
         add(lowOnSpace, target, nodes.size()); // better a nearly full disk than a missing replica
         add(absent, target, nodes.size());
         return target.size() == nodes.size() ? target : List.of();
+    }
+
+    /**
+     * Returns the members after the next move. Replicas move one at a time, and the voters that
+     * stay meanwhile are from the least represented zones, so that no zone gains a majority.
+     */
+    private List<Member> nextMove(List<Member> eligible, List<Member> voters, int copies) {
+        int additions = voters.size() > copies ? 0 : Math.max(1, copies - voters.size());
+        List<Member> next = new ArrayList<>(eligible);
+        eligible.stream()
+                .filter(member -> !voters.contains(member))
+                .skip(additions)
+                .forEach(next::remove);
+        List<Member> leaving = new ArrayList<>(voters);
+        leaving.removeAll(next);
+        while (next.size() < copies && !leaving.isEmpty()) {
+            List<String> zones =
+                    next.stream().map(member -> topology.zoneOf(member.node())).toList();
+            leaving.sort(
+                    Comparator.comparingInt((Member voter) ->
+                                    Collections.frequency(zones, topology.zoneOf(voter.node())))
+                            .thenComparing(voter -> !isUp(voter.node()))
+                            .thenComparingInt(Member::node));
+            next.add(leaving.removeFirst());
+        }
+        return next;
     }
 
     private static void add(List<Member> members, List<Member> target, int most) {

@@ -1,5 +1,6 @@
 package io.sierra.cluster.membership;
 
+import io.sierra.cluster.membership.internal.Topology;
 import java.util.Arrays;
 import java.util.Comparator;
 import java.util.List;
@@ -7,7 +8,7 @@ import java.util.stream.IntStream;
 
 /**
  * Assigns the replicas and the preferred leader of each partition to nodes. A pure function of the
- * partition count, node count and replication factor.
+ * partition count, node count and replication factor, or of a {@link Topology}.
  *
  * <p>Replica and leader counts differ by at most one between nodes. The table is built by adding
  * one node at a time, each taking replicas from the most loaded nodes, so growing a cluster by one
@@ -45,6 +46,52 @@ public final class Placement {
         }
         spreadSuccessors(replicas, nodeCount);
         return new Placement(replicas, nodeCount);
+    }
+
+    /** Computes the placement after the steps of a topology. Not public API. */
+    public static Placement of(int partitionCount, Topology topology) {
+        List<Topology.Step> steps = topology.steps();
+        Placement placement =
+                of(
+                        partitionCount,
+                        steps.getFirst().zones().size(),
+                        steps.getFirst().replicationFactor());
+        for (Topology.Step step : steps.subList(1, steps.size())) {
+            placement = placement.after(step);
+        }
+        return placement;
+    }
+
+    /** Balances the replicas within the zone limit, and then the leaders among the replicas. */
+    private Placement after(Topology.Step step) {
+        int[] nodes = step.zones().keySet().stream().mapToInt(Integer::intValue).toArray();
+        String[] zones = new String[step.zones().lastKey() + 1];
+        step.zones().forEach((node, zone) -> zones[node] = zone);
+        int limit = step.zoneLimit();
+        int[][] next =
+                ReplicaBalancer.assign(
+                        replicas,
+                        nodes,
+                        step.replicationFactor(),
+                        (_, others, node) ->
+                                others.stream()
+                                                .filter(other -> zones[other].equals(zones[node]))
+                                                .count()
+                                        < limit);
+        int[][] leaders =
+                ReplicaBalancer.assign(
+                        Arrays.stream(replicas)
+                                .map(row -> new int[] {row[0]})
+                                .toArray(int[][]::new),
+                        nodes,
+                        /* copies= */ 1,
+                        (id, _, node) -> NodeAddition.indexOf(next[id], node) >= 0);
+        for (int id = 0; id < next.length; id++) {
+            next[id][NodeAddition.indexOf(next[id], leaders[id][0])] = next[id][0];
+            next[id][0] = leaders[id][0];
+        }
+        spreadSuccessors(next, zones.length);
+        return new Placement(next, nodes.length);
     }
 
     /** Returns the placement for a standalone node. */

@@ -2,6 +2,7 @@ package io.sierra.cluster.membership;
 
 import com.fasterxml.jackson.annotation.JsonIgnoreProperties;
 import com.fasterxml.jackson.annotation.JsonProperty;
+import io.sierra.cluster.membership.internal.ClusterStateFile;
 import io.sierra.storage.io.Device;
 import java.io.IOException;
 import java.util.Comparator;

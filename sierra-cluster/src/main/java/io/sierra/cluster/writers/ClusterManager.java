@@ -8,9 +8,13 @@ import io.sierra.cluster.membership.FeatureAgreement;
 import io.sierra.cluster.membership.Hello;
 import io.sierra.cluster.membership.Identity;
 import io.sierra.cluster.membership.Membership;
+import io.sierra.cluster.membership.Placement;
 import io.sierra.cluster.membership.Protocol;
 import io.sierra.cluster.membership.Release;
 import io.sierra.cluster.membership.Resize;
+import io.sierra.cluster.membership.internal.Topology;
+import io.sierra.cluster.membership.internal.TopologyAdmin;
+import io.sierra.cluster.membership.internal.TopologyAgreement;
 import io.sierra.cluster.partition.Member;
 import io.sierra.cluster.partition.Terms;
 import io.sierra.cluster.remote.KnownPartitions;
@@ -61,7 +65,7 @@ import org.slf4j.event.Level;
  * <p>One thread owns the membership. Other threads submit tasks to that thread, and read a snapshot
  * through {@link #nodes}.
  */
-final class ClusterManager {
+final class ClusterManager implements TopologyAdmin {
     private static final Logger LOG = LoggerFactory.getLogger(ClusterManager.class);
 
     private static final long TICK_MILLIS = 50;
@@ -96,6 +100,7 @@ final class ClusterManager {
     private final KnownPartitions known;
     private final Replicas replicas;
     private final Components components;
+    private final TopologyAgreement topology;
     private final Membership membership;
     private final FeatureAgreement features;
     private final ProtocolAgreement protocols;
@@ -118,6 +123,7 @@ final class ClusterManager {
 
     private final Map<Integer, String> refusals = new HashMap<>();
     private Map<Integer, List<Member>> targets = Map.of();
+    private Map<Integer, List<Member>> lastVoters = Map.of();
     private Map<Integer, Long> fullNodes = Map.of();
     private int ticks;
 
@@ -155,6 +161,7 @@ final class ClusterManager {
     /** Restores the persisted membership state. The thread starts with the first task. */
     ClusterManager(
             ClusterOptions options,
+            String zone,
             Identity identity,
             EventStore store,
             Device device,
@@ -193,6 +200,7 @@ final class ClusterManager {
                         new FeaturePeers(),
                         options.patience().dividedBy(2),
                         System::nanoTime);
+        this.topology = new TopologyAgreement(membership, device, zone);
         if (identity.clusterId() != null || !isEmpty) {
             features.onStore();
         }
@@ -280,6 +288,44 @@ final class ClusterManager {
         var _ = call(() -> resizeNow(nodeCount));
     }
 
+    @Override
+    public Map<Integer, String> zones() {
+        return nodes.zones();
+    }
+
+    @Override
+    public Plan planResize(int nodeCount) throws IOException {
+        return planOf(
+                call(() -> {
+                    checkResize(nodeCount);
+                    return topology.planResize(new Wanted(nodeCount, options.copiesOn(nodeCount)));
+                }));
+    }
+
+    @Override
+    public Plan planRemoval(int node) throws IOException {
+        return planOf(call(() -> topologyWithout(node)));
+    }
+
+    @Override
+    public void remove(int node) throws IOException {
+        var _ =
+                call(() -> {
+                    topology.apply(topologyWithout(node));
+                    reconcile();
+                    return node;
+                });
+    }
+
+    private Plan planOf(Topology planned) {
+        Placement placement = Placement.of(partitioning.partitionCount(), planned);
+        return new Plan(
+                planned.steps().getLast(),
+                IntStream.range(0, partitioning.partitionCount())
+                        .mapToObj(placement::replicasOf)
+                        .toList());
+    }
+
     void onOtherLayout(Consumer<Hello.Layout> listener) {
         execute(() -> onOtherLayout = listener);
     }
@@ -287,7 +333,7 @@ final class ClusterManager {
     void onHello(int node, long incarnation, byte[] hello) {
         execute(() -> {
             try {
-                handleHello(node, incarnation, Hello.decode(hello));
+                handleHello(node, incarnation, topology.decode(node, hello));
             } catch (IOException e) {
                 LOG.warn("cannot decode the handshake of node {}: {}", node, e.toString());
             }
@@ -427,7 +473,7 @@ final class ClusterManager {
 
     private void announce() {
         announced = hello();
-        transport.announce(announced.encode());
+        transport.announce(topology.encode(announced));
     }
 
     private Hello hello() {
@@ -552,6 +598,10 @@ final class ClusterManager {
             onOtherLayout.accept(other);
         }
         adoptLatestResize();
+        if (topology.update()) {
+            areTargetsStale = true;
+            announce();
+        }
         adoptLatestSize();
         allVoters = allVoters();
         features.look(allVoters);
@@ -564,9 +614,10 @@ final class ClusterManager {
             isQuiescent = !isQuiescent;
             replicas.setResting(isQuiescent);
         }
-        if (areTargetsStale || ticks % TICKS_PER_HELLO == 0) {
+        Map<Integer, List<Member>> voters = voters();
+        if (areTargetsStale || ticks % TICKS_PER_HELLO == 0 || !voters.equals(lastVoters)) {
             areTargetsStale = false;
-            Map<Integer, List<Member>> voters = voters();
+            lastVoters = voters;
             Map<Integer, List<Member>> next = membership.targets(voters);
             if (!next.equals(targets)) {
                 targets = next;
@@ -591,8 +642,9 @@ final class ClusterManager {
         Set<Integer> required = new TreeSet<>(allVoters);
         // Until the voters or the size are known, every configured node may be a voter.
         int count = membership.size().nodeCount();
-        IntStream.range(
-                        0,
+        membership
+                .topology()
+                .nodesAt(
                         count == 0 && allVoters.isEmpty() ? membership.wanted().nodeCount() : count)
                 .forEach(required::add);
         protocols.update(clusterId, live, required);
@@ -606,7 +658,22 @@ final class ClusterManager {
         }
     }
 
-    private Resize resizeNow(int nodeCount) throws IOException {
+    private Topology topologyWithout(int node) throws IOException {
+        List<List<Integer>> voters =
+                IntStream.range(0, partitioning.partitionCount())
+                        .mapToObj(
+                                id -> known.viewOf(id).voters().stream().map(Member::node).toList())
+                        .toList();
+        return topology.planRemoval(
+                node,
+                Math.max(2, options.replicationFactor()),
+                voters,
+                id -> known.heardLeaderOf(id) != PartitionTable.NOBODY);
+    }
+
+    private void checkResize(int nodeCount) throws IOException {
+        Topology.checkNodeCount(nodeCount);
+
         if (nodeCount < options.replicationFactor()) {
             throw new IllegalArgumentException(
                     "the node count N must not be less than replication.factor, which is %d here"
@@ -620,6 +687,10 @@ final class ClusterManager {
             throw new IOException(
                     "some nodes run a version that does not support resizing: upgrade them first");
         }
+    }
+
+    private Resize resizeNow(int nodeCount) throws IOException {
+        checkResize(nodeCount);
         Resize resize = new Resize(membership.latestResize().number() + 1, nodeCount);
         resize.write(device);
         applyResize(resize);
@@ -655,7 +726,7 @@ final class ClusterManager {
     private void logResize(Resize resize) {
         LOG.info(
                 "the target size of the cluster is {} nodes, set by the last `sierradb cluster"
-                        + " resize`{}",
+                        + " resize` or `remove`{}",
                 resize.nodeCount(),
                 resize.nodeCount() == options.nodeCount()
                         ? ""
@@ -691,9 +762,9 @@ final class ClusterManager {
         membership.onSize(size);
         areTargetsStale = true;
         LOG.info(
-                "each partition is now assigned to {} of the nodes 0 to {}",
+                "each partition is now assigned to {} of the nodes {}",
                 size.replicationFactor(),
-                size.nodeCount() - 1);
+                membership.topology().nodesAt(size.nodeCount()));
         announce();
     }
 
@@ -788,8 +859,10 @@ final class ClusterManager {
 
     private MembershipSnapshot snapshotNodes() {
         List<ClusterStatus.Member> members = new ArrayList<>();
-        for (int node = 0; node < shownNodes(); node++) {
+        Map<Integer, String> shownZones = new HashMap<>();
+        for (int node : shownNodes()) {
             members.add(statusOf(node));
+            shownZones.put(node, topology.zoneOf(node));
         }
         ClusterSize size = membership.size();
         Wanted wanted = membership.wanted();
@@ -798,6 +871,7 @@ final class ClusterManager {
                 size.isAgreed() ? size.nodeCount() : wanted.nodeCount(),
                 size.isAgreed() ? size.replicationFactor() : wanted.replicationFactor(),
                 membership.commonProtocol(),
+                shownZones,
                 members,
                 allVoters,
                 membership.missing(),
@@ -807,14 +881,19 @@ final class ClusterManager {
                                 node -> node.takesPart() && !fullNodes.containsKey(node.index())));
     }
 
-    /** Returns how many nodes to report: the target nodes, plus any extra that are up or vote. */
-    private int shownNodes() {
-        int last = Math.max(options.nodeIndex(), allVoters.isEmpty() ? 0 : allVoters.last());
-        for (int node : membership.known()) {
-            last = membership.isUp(node) ? Math.max(last, node) : last;
-        }
+    /** Returns the nodes to report: the target nodes, plus any extra that are up or vote. */
+    private List<Integer> shownNodes() {
+        TreeSet<Integer> shown = new TreeSet<>(allVoters);
+        shown.add(options.nodeIndex());
+        membership.known().stream().filter(membership::isUp).forEach(shown::add);
         int count = membership.size().nodeCount();
-        return Math.max(last + 1, count == 0 ? membership.wanted().nodeCount() : count);
+        shown.addAll(
+                membership
+                        .topology()
+                        .nodesAt(count == 0 ? membership.wanted().nodeCount() : count));
+        return membership.topology().exists()
+                ? List.copyOf(shown)
+                : IntStream.rangeClosed(0, shown.last()).boxed().toList();
     }
 
     private ClusterStatus.Member statusOf(int node) {
@@ -833,7 +912,7 @@ final class ClusterManager {
                         hello.version(),
                         hello.room().usableBytes(),
                         hello.room().totalBytes(),
-                        hello.wanted().nodeCount(),
+                        membership.topology().excludes(node) ? 0 : hello.wanted().nodeCount(),
                         hello.wanted().replicationFactor(),
                         hello.protocol().newest(),
                         isSelf ? (Long) 0L : components.clocks.aheadMillis(node),

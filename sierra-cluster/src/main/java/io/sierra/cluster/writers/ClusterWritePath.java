@@ -12,6 +12,7 @@ import io.sierra.cluster.membership.Hello;
 import io.sierra.cluster.membership.Identity;
 import io.sierra.cluster.membership.Placement;
 import io.sierra.cluster.membership.Protocol;
+import io.sierra.cluster.membership.internal.TopologyAdmin;
 import io.sierra.cluster.partition.CopyLimits;
 import io.sierra.cluster.partition.Member;
 import io.sierra.cluster.partition.Terms;
@@ -99,7 +100,8 @@ final class ClusterWritePath implements Writers, PeerTransport.Listener {
             Device device,
             Surroundings context,
             IntConsumer onBatch,
-            DeadlineOptions deadlineOptions)
+            DeadlineOptions deadlineOptions,
+            String zone)
             throws IOException {
         this.clocks =
                 new ClockSkewEstimator(
@@ -169,6 +171,7 @@ final class ClusterWritePath implements Writers, PeerTransport.Listener {
         this.manager =
                 new ClusterManager(
                         options,
+                        zone,
                         context.identity(),
                         store,
                         device,
@@ -465,6 +468,11 @@ final class ClusterWritePath implements Writers, PeerTransport.Listener {
     @Override
     public int queued(int bucketId) {
         return replicas.queued(bucketId);
+    }
+
+    @Override
+    public TopologyAdmin topology() {
+        return manager;
     }
 
     @Override

@@ -4,6 +4,7 @@ import io.sierra.cluster.ClusterStatus;
 import io.sierra.cluster.membership.Placement;
 import io.sierra.cluster.replica.PartitionView;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
 import java.util.UUID;
 import org.jspecify.annotations.Nullable;
@@ -21,6 +22,7 @@ record MembershipSnapshot(
         int nodeCount,
         int replicationFactor,
         int protocol,
+        Map<Integer, String> zones,
         List<ClusterStatus.Member> members,
         Set<Integer> voters,
         List<Integer> missing,

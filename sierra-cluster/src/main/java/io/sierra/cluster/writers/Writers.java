@@ -9,6 +9,7 @@ import io.sierra.cluster.NodeErasures;
 import io.sierra.cluster.NodeOptions;
 import io.sierra.cluster.membership.Hello;
 import io.sierra.cluster.membership.Identity;
+import io.sierra.cluster.membership.internal.TopologyAdmin;
 import io.sierra.cluster.remote.RemotePartitions;
 import io.sierra.cluster.replica.PartitionTable;
 import io.sierra.cluster.subscription.Connectivity;
@@ -56,10 +57,11 @@ public interface Writers extends AutoCloseable {
             @Nullable Surroundings context,
             IntConsumer onBatch)
             throws IOException {
-        return start(options, store, device, context, onBatch, DeadlineOptions.DEFAULT);
+        return start(
+                options, store, device, context, onBatch, DeadlineOptions.DEFAULT, /* zone= */ "");
     }
 
-    /** Starts the writer threads with the given options for deadlines. */
+    /** Starts the writer threads with options for deadlines and a zone. */
     @Internal
     static Writers start(
             NodeOptions options,
@@ -67,16 +69,22 @@ public interface Writers extends AutoCloseable {
             Device device,
             @Nullable Surroundings context,
             IntConsumer onBatch,
-            DeadlineOptions deadlines)
+            DeadlineOptions deadlines,
+            String zone)
             throws IOException {
         return context == null
                 ? new StandaloneWritePath(options, store, device, onBatch, deadlines)
-                : new ClusterWritePath(options, store, device, context, onBatch, deadlines);
+                : new ClusterWritePath(options, store, device, context, onBatch, deadlines, zone);
     }
 
     /** See {@link Node#deadlines}. */
     @Internal
     default @Nullable DeadlineService deadlines() {
+        return null;
+    }
+
+    /** See {@link Node#topology}. Not public API. */
+    default @Nullable TopologyAdmin topology() {
         return null;
     }
 

@@ -4,9 +4,11 @@ import static io.sierra.cluster.replica.CommittedEventsModel.violation;
 import static io.sierra.cluster.replica.SimulationEnvironment.MILLI;
 
 import io.sierra.cluster.membership.ClusterSize.Wanted;
+import io.sierra.cluster.membership.Membership;
 import io.sierra.cluster.membership.Placement;
+import io.sierra.cluster.membership.internal.Topology;
 import io.sierra.cluster.partition.Member;
-import io.sierra.cluster.sim.SimulatedNetworkTopology.Topology;
+import io.sierra.cluster.sim.SimulatedNetworkTopology;
 import io.sierra.storage.DiskContentSearcher;
 import io.sierra.storage.DiskFault;
 import io.sierra.storage.SimulatedDisk;
@@ -18,9 +20,14 @@ import java.util.ArrayList;
 import java.util.Collections;
 import java.util.Deque;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.TreeSet;
 import java.util.random.RandomGeneratorFactory;
 import java.util.stream.Collectors;
+import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -33,6 +40,9 @@ import org.jspecify.annotations.Nullable;
 final class ClusterStoreSimulation {
     /** Simulations with a seed below this value do not trim any events. */
     static final long FIRST_SEED_WITH_TRIMS = 10_000;
+
+    /** Even seeds from this value on use up to nine nodes, zones and removals. */
+    static final long FIRST_SEED_WITH_ZONES = 20_000;
 
     private static final int MAX_TROUBLES = 12;
     private static final long WATCH_EVERY = 10 * MILLI;
@@ -53,6 +63,13 @@ final class ClusterStoreSimulation {
     /** The cluster size that nodes are started with. */
     private Wanted wanted;
 
+    /** Indexes of the nodes that the cluster must end up with. */
+    private List<Integer> indexes = List.of();
+
+    /** Node i is in zone i modulo this number; 0 without zones. */
+    private int zones;
+
+    private final boolean isScaledOut;
     private Placement placement;
     private boolean isQuiet;
     private boolean hasLostDisk;
@@ -65,9 +82,12 @@ final class ClusterStoreSimulation {
     }
 
     ClusterStoreSimulation(long seed, SimulationTrace trace) {
-        this.world =
+        this.isScaledOut = seed >= FIRST_SEED_WITH_ZONES && seed % 2 == 0;
+        SimulationEnvironment small =
                 SimulationEnvironment.create(
                         RandomGeneratorFactory.of("L64X128MixRandom").create(seed), trace);
+        this.world = isScaledOut ? small.scaledOut() : small;
+        this.zones = isScaledOut && world.isOneIn(2) ? world.random().nextInt(3, 5) : 0;
         this.confirmed = new CommittedEventsModel(world.partitioning().partitionCount());
         this.network = new SimulatedNetwork(world);
         this.sizes = new ArrayDeque<>(world.sizes());
@@ -104,6 +124,9 @@ final class ClusterStoreSimulation {
             pass(world.random().nextLong(100, 5_000) * MILLI);
         }
         stopFaults();
+        if (isScaledOut) {
+            changeTopology();
+        }
         stopSurplusNodes();
         requireProgress();
         if (world.random().nextBoolean()) {
@@ -115,8 +138,11 @@ final class ClusterStoreSimulation {
         }
         settle();
         clients.check();
+        if (isScaledOut) {
+            readAtEveryNode();
+        }
         requireErased();
-        if (servers.size() == wanted.nodeCount()) {
+        if (!isScaledOut && servers.size() == wanted.nodeCount()) {
             confirmed.forget();
             clients.forget();
             oldDisks.setBack();
@@ -131,16 +157,154 @@ final class ClusterStoreSimulation {
     }
 
     private void addServers() {
+        indexes = Topology.resized(indexes, wanted.nodeCount());
         while (servers.size() < wanted.nodeCount()) {
             servers.add(
                     new SimulatedServer(
                             world, network, confirmed, servers, servers.size(), wanted));
+            servers.getLast().setZone(zoneOf(servers.size() - 1));
         }
     }
 
     /** Returns the servers within the target cluster size. */
     private List<SimulatedServer> members() {
-        return servers.subList(0, wanted.nodeCount());
+        return indexes.stream().map(servers::get).toList();
+    }
+
+    private String zoneOf(int node) {
+        return zones == 0 ? "" : "zone-" + (node % zones);
+    }
+
+    /** Adopts zones, removes a running or dead node, and resizes, each amid faults. */
+    private void changeTopology() throws IOException {
+        hasLostDisk = true; // a dead node and a lost disk together exceed the guarantees
+        awaitMoves();
+        if (zones == 0 && !world.isOneIn(3)) {
+            zones = 3;
+            servers.forEach(server -> server.setZone(zoneOf(server.index())));
+            servers.forEach(this::restart);
+            moveAmidFaults();
+        }
+        loseEachZone();
+        SimulatedServer removed = members().get(world.random().nextInt(indexes.size()));
+        world.note("-- node %d is removed", removed.index());
+        if (world.isOneIn(2)) {
+            removed.hold();
+        }
+        pass(10 * STEP);
+        indexes = indexes.stream().filter(node -> node != removed.index()).toList();
+        wanted = new Wanted(indexes.size(), wanted.replicationFactor());
+        firstMember()
+                .remove(
+                        removed.index(),
+                        IntStream.range(0, world.partitioning().partitionCount())
+                                .mapToObj(placement::replicasOf)
+                                .toList());
+        moveAmidFaults();
+        removed.release();
+        wanted =
+                new Wanted(
+                        world.random().nextInt(wanted.replicationFactor(), world.nodes() + 1),
+                        wanted.replicationFactor());
+        world.note("-- %s", wanted);
+        firstMember().resize(wanted.nodeCount());
+        addServers();
+        servers.forEach(server -> server.startLater(DiskFault.NONE));
+        moveAmidFaults();
+        loseEachZone();
+    }
+
+    private SimulatedMembership firstMember() {
+        return Objects.requireNonNull(members().getFirst().process()).membership();
+    }
+
+    private void moveAmidFaults() {
+        isQuiet = false;
+        for (int i = 0; i < 3; i++) {
+            pass(world.random().nextLong(500) * MILLI);
+            injectFault();
+        }
+        stopFaults();
+        awaitMoves();
+        readAtEveryNode();
+    }
+
+    private void awaitMoves() {
+        pass(50 * STEP); // outlasts the restarts and repairs that earlier faults have scheduled
+        await("all copies are there", this::incomplete);
+    }
+
+    /** Stops each zone in turn, if the zones have enough nodes to keep every quorum. */
+    private void loseEachZone() {
+        Map<String, List<SimulatedServer>> byZone =
+                new TreeMap<>(
+                        members().stream()
+                                .collect(Collectors.groupingBy(server -> zoneOf(server.index()))));
+        int copies = wanted.replicationFactor();
+        if (byZone.values().stream().mapToInt(zone -> Math.min(zone.size(), copies / 2)).sum()
+                < copies) {
+            return;
+        }
+        byZone.forEach((name, zone) -> {
+            world.note("-- %s fails", name);
+            zone.forEach(SimulatedServer::hold);
+            if (!IntStream.range(0, world.partitioning().partitionCount())
+                    .allMatch(this::hasMajority)) {
+                throw violation("a partition has no quorum without %s", name);
+            }
+            requireProgress();
+            readAtEveryNode();
+            zone.forEach(SimulatedServer::release);
+            await("all copies are there", this::incomplete);
+        });
+    }
+
+    /** Requires every running node, also a removed one, to see all events committed so far. */
+    private void readAtEveryNode() {
+        Set<String> open = new TreeSet<>();
+        for (SimulatedServer server : servers) {
+            SimulatedProcess node = server.process();
+            for (int id = 0; node != null && id < world.partitioning().partitionCount(); id++) {
+                read(node, id, open);
+            }
+        }
+        await("all reads are answered", () -> open.isEmpty() ? null : open.toString());
+    }
+
+    private void read(SimulatedProcess node, int partitionId, Set<String> open) {
+        String name = "partition %d at %s".formatted(partitionId, node.self());
+        long committed = confirmed.end(partitionId);
+        open.add(name);
+        node.findLatestEnd(
+                partitionId,
+                (end, failure) -> {
+                    if (failure != null || end < committed) {
+                        throw violation(
+                                "%s ends at %d instead of %d: %s",
+                                name, end, committed, String.valueOf(failure));
+                    }
+                    if (node.readsLocally(partitionId)
+                            && !placement.replicasOf(partitionId).contains(node.self().node())) {
+                        throw violation("%s is read from a former replica", name);
+                    }
+                    open.remove(name);
+                });
+    }
+
+    /** Adopts the agreed placement; describes a member that has not agreed yet, or returns null. */
+    private @Nullable String disagreement() {
+        Topology agreed = firstMember().state().topology();
+        for (SimulatedServer server : members()) {
+            Membership state = Objects.requireNonNull(server.process()).membership().state();
+            if (!state.topology().equals(agreed)
+                    || !agreed.nodesAt(state.size().nodeCount()).equals(indexes)
+                    || !agreed.zoneOf(server.index()).equals(zoneOf(server.index()))) {
+                return "node %d has %s and %s"
+                        .formatted(server.index(), state.size(), state.topology());
+            }
+        }
+        placement = Objects.requireNonNull(firstMember().state().placement());
+        return null;
     }
 
     /** Changes the cluster size through a rolling restart. */
@@ -172,7 +336,9 @@ final class ClusterStoreSimulation {
     private void stopSurplusNodes() {
         if (servers.size() > wanted.nodeCount()) {
             await("all copies are there", this::incomplete);
-            servers.subList(wanted.nodeCount(), servers.size()).forEach(SimulatedServer::hold);
+            servers.stream()
+                    .filter(server -> !indexes.contains(server.index()))
+                    .forEach(SimulatedServer::hold);
         }
     }
 
@@ -204,8 +370,9 @@ final class ClusterStoreSimulation {
             case 0, 1 -> restart(server);
             case 2 -> servers.forEach(this::restart);
             case 3 -> network.links().cutSome();
-            case 4 -> network.links().connect(Topology.any(world.random()));
-            case 5, 6 -> network.links().connect(Topology.FULL);
+            case 4 ->
+                    network.links().connect(SimulatedNetworkTopology.Topology.any(world.random()));
+            case 5, 6 -> network.links().connect(SimulatedNetworkTopology.Topology.FULL);
             case 7 -> network.setFaultyOneIn(world.random().nextInt(4, 200));
             case 8 -> server.stop();
             case 9 -> freeze(server);
@@ -261,6 +428,10 @@ final class ClusterStoreSimulation {
             if (server.process() == null) {
                 return "node %d is down".formatted(server.index());
             }
+        }
+        String disagreement = isScaledOut ? disagreement() : null;
+        if (disagreement != null) {
+            return disagreement;
         }
         for (int id = 0; id < world.partitioning().partitionCount(); id++) {
             List<SimulatedProcess> copies = copiesOf(id);

@@ -32,6 +32,15 @@ final class ClusterStoreSimulationTest {
         simulate(RandomTestSeeds.from(ClusterStoreSimulation.FIRST_SEED_WITH_TRIMS, 1, 8));
     }
 
+    @Test
+    @Timeout(value = 10, unit = TimeUnit.MINUTES)
+    @ScaledTest
+    void withZonesResizesAndRemovals_everyNodeSeesAllEvents() {
+        simulate(
+                RandomTestSeeds.from(ClusterStoreSimulation.FIRST_SEED_WITH_ZONES / 2 + 2, 1, 2)
+                        .map(seed -> 2 * seed));
+    }
+
     private static void simulate(LongStream seeds) {
         SimulationRun.assertPasses(
                 ClusterSimulationMain.CLUSTER, ClusterStoreSimulation::tell, seeds);

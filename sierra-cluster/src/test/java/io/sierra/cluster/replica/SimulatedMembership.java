@@ -7,6 +7,7 @@ import io.sierra.cluster.membership.Identity;
 import io.sierra.cluster.membership.Membership;
 import io.sierra.cluster.membership.Protocol;
 import io.sierra.cluster.membership.Resize;
+import io.sierra.cluster.membership.internal.TopologyAgreement;
 import io.sierra.cluster.partition.Member;
 import io.sierra.storage.io.Device;
 import java.io.IOException;
@@ -20,6 +21,7 @@ import java.util.stream.IntStream;
 final class SimulatedMembership {
     private final SimulationEnvironment world;
     private final Wanted wanted;
+    private final TopologyAgreement topology;
     private final Device device;
     private final boolean isEmpty;
     private final PartitionTable table;
@@ -31,6 +33,7 @@ final class SimulatedMembership {
     SimulatedMembership(
             SimulationEnvironment world,
             Wanted wanted,
+            String zone,
             Device device,
             Identity identity,
             boolean isEmpty,
@@ -51,6 +54,8 @@ final class SimulatedMembership {
                         Resize.NONE,
                         wanted,
                         isEmpty);
+        this.topology = new TopologyAgreement(membership, device, zone);
+        apply(Resize.read(device, identity));
         if (identity.isFounding()) {
             replicas.bootstrap(serveFrom());
         }
@@ -67,7 +72,7 @@ final class SimulatedMembership {
                 identity.clusterId(),
                 isEmpty,
                 world.layout(),
-                wanted,
+                membership.wanted(),
                 membership.size(),
                 membership.resize(),
                 /* startedAtMillis= */ 0,
@@ -102,7 +107,37 @@ final class SimulatedMembership {
         return membership.isUp(node);
     }
 
-    void onHello(int node, long incarnation, Hello hello) {
+    byte[] handshake() {
+        return topology.encode(hello());
+    }
+
+    Membership state() {
+        return membership;
+    }
+
+    void remove(int node, List<List<Integer>> voters) throws IOException {
+        topology.apply(topology.planRemoval(node, wanted.replicationFactor(), voters, _ -> true));
+    }
+
+    void resize(int nodeCount) throws IOException {
+        Resize resize = new Resize(membership.latestResize().number() + 1, nodeCount);
+        resize.write(device);
+        apply(resize);
+    }
+
+    private void apply(Resize resize) {
+        if (!resize.equals(Resize.NONE)) {
+            membership.onResize(resize, new Wanted(resize.nodeCount(), wanted.replicationFactor()));
+        }
+    }
+
+    void onHello(int node, long incarnation, byte[] handshake) {
+        Hello hello;
+        try {
+            hello = topology.decode(node, handshake);
+        } catch (IOException e) {
+            throw new AssertionError(e);
+        }
         String refusal = membership.onHello(node, incarnation, hello);
         if (refusal != null) {
             throw new AssertionError("node %d cannot take part: %s".formatted(node, refusal));
@@ -131,6 +166,8 @@ final class SimulatedMembership {
                 replicas.bootstrap(serveFrom());
             }
         }
+        apply(membership.latestResize());
+        var _ = topology.update();
         ClusterSize size = membership.latestSize();
         if (!size.equals(membership.size())) {
             write(size);

@@ -71,6 +71,7 @@ final class SimulatedProcess {
             SimulationEnvironment world,
             int index,
             Wanted wanted,
+            String zone,
             SimulatedDisk disk,
             CommittedEventsModel confirmed,
             PeerLinks links)
@@ -137,7 +138,7 @@ final class SimulatedProcess {
             replicas.setResting(world.random().nextInt(4) > 0);
             this.membership =
                     new SimulatedMembership(
-                            world, wanted, disk.device(), identity, isEmpty, table, replicas);
+                            world, wanted, zone, disk.device(), identity, isEmpty, table, replicas);
         } catch (IOException | RuntimeException e) {
             isEnded = true;
             replica.close();
@@ -301,7 +302,16 @@ final class SimulatedProcess {
         return membership.hello();
     }
 
-    void onHello(int node, long incarnation, Hello hello) {
+    SimulatedMembership membership() {
+        return membership;
+    }
+
+    /** Returns true if this node answers reads of the partition from its own store. */
+    boolean readsLocally(int partitionId) {
+        return clientSide.readsLocally(partitionId);
+    }
+
+    void onHello(int node, long incarnation, byte[] hello) {
         if (!isDown()) {
             membership.onHello(node, incarnation, hello);
             clientSide.onNode(node, /* isUp= */ true);

@@ -3,7 +3,6 @@ package io.sierra.cluster.replica;
 import static io.sierra.cluster.replica.SimulationEnvironment.MILLI;
 
 import io.sierra.cluster.membership.ClusterSize.Wanted;
-import io.sierra.cluster.membership.Hello;
 import io.sierra.storage.DiskFault;
 import io.sierra.storage.SimulatedDisk;
 import io.sierra.storage.io.MemoryDevice;
@@ -22,6 +21,7 @@ final class SimulatedServer {
     private final List<SimulatedServer> all;
     private final int index;
     private Wanted wanted;
+    private String zone = "";
     private SimulatedDisk disk;
     private @Nullable SimulatedProcess process;
     private long starts;
@@ -57,6 +57,11 @@ final class SimulatedServer {
         wanted = changed;
     }
 
+    /** Changes the zone for the next start. */
+    void setZone(String changed) {
+        zone = changed;
+    }
+
     SimulatedDisk disk() {
         return disk;
     }
@@ -84,7 +89,7 @@ final class SimulatedServer {
         disk.begin(trouble);
         long start = ++starts;
         try {
-            process = new SimulatedProcess(world, index, wanted, disk, confirmed, this::send);
+            process = new SimulatedProcess(world, index, wanted, zone, disk, confirmed, this::send);
         } catch (IOException e) {
             world.note("node %d does not start: %s", index, e);
             disk.requireExcuse(e);
@@ -241,7 +246,7 @@ final class SimulatedServer {
             return;
         }
         running.look();
-        Hello hello = running.hello();
+        byte[] hello = running.membership().handshake();
         for (SimulatedServer other : all) {
             if (other != this) {
                 network.send(

@@ -31,6 +31,7 @@ record SimulationEnvironment(
         VirtualTimeScheduler time,
         RandomGenerator random,
         SimulationTrace trace) {
+    static final int MAX_NODES = 9;
     static final long MICRO = 1_000;
     static final long MILLI = 1_000 * MICRO;
 
@@ -87,6 +88,17 @@ record SimulationEnvironment(
                 new VirtualTimeScheduler(),
                 random,
                 trace);
+    }
+
+    /** Returns this configuration with other cluster sizes, of up to nine nodes. */
+    SimulationEnvironment scaledOut() {
+        int replicas = isOneIn(4) ? 5 : 3;
+        List<Wanted> larger =
+                sizes.stream()
+                        .map(_ -> new Wanted(random.nextInt(replicas + 1, MAX_NODES + 1), replicas))
+                        .toList();
+        return new SimulationEnvironment(
+                MAX_NODES, larger, threads, options, lengths, limits, times, time, random, trace);
     }
 
     Partitioning partitioning() {

@@ -6,6 +6,7 @@ import io.sierra.cluster.ClusterStatus;
 import io.sierra.cluster.partition.Member;
 import io.sierra.cluster.replica.PartitionView;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
 import java.util.stream.IntStream;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -40,6 +41,7 @@ final class MembershipSnapshotTest {
                         members.size(),
                         replicationFactor,
                         /* protocol= */ 0,
+                        /* zones= */ Map.of(),
                         members,
                         Set.of(),
                         List.of(),

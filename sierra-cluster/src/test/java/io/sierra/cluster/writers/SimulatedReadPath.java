@@ -72,6 +72,10 @@ public final class SimulatedReadPath {
         remote.beginIncarnation(self);
     }
 
+    public boolean readsLocally(int partitionId) {
+        return remote.known().isHere(partitionId);
+    }
+
     public void findLatestEnd(int partitionId, LatestEnd receiver) {
         readIndex.find(partitionId, receiver);
     }

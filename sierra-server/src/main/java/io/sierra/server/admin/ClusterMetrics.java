@@ -5,6 +5,7 @@ import io.sierra.cluster.ClusterStatus.Conflict;
 import io.sierra.cluster.ClusterStatus.Member;
 import io.sierra.cluster.ClusterStatus.Partition;
 import io.sierra.server.info.ClusterHealth;
+import io.sierra.server.info.internal.ClusterNodes;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.function.Function;
@@ -91,7 +92,7 @@ final class ClusterMetrics {
 
     /** Returns the lag of this node's replicas, including replicas that it is due to receive. */
     private static long lagOf(ClusterStatus cluster) {
-        Long own = cluster.nodes().get(cluster.nodeIndex()).lag();
+        Long own = ClusterNodes.get(cluster, cluster.nodeIndex()).lag();
         return (own == null ? 0 : own)
                 + cluster.partitions().stream().mapToLong(ClusterMetrics::toCopy).sum();
     }

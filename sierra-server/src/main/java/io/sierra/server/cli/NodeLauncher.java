@@ -76,7 +76,10 @@ final class NodeLauncher implements ServerLauncher {
         TlsEntrance tls = TlsSetup.of(settings.tls());
         requireAdminAndTlsFree(settings);
         LocalNode node =
-                open(settings, DeadlineOptions.DEFAULT.withEnabled(config.firesDeadlines()));
+                open(
+                        settings,
+                        DeadlineOptions.DEFAULT.withEnabled(config.firesDeadlines()),
+                        config.zone());
         node.setReadCacheBytes(
                 HeapBudget.ofThisProcess()
                         .configure(
@@ -204,7 +207,7 @@ final class NodeLauncher implements ServerLauncher {
         }
     }
 
-    private static LocalNode open(Settings settings, DeadlineOptions deadlines) {
+    private static LocalNode open(Settings settings, DeadlineOptions deadlines, String zone) {
         WriteBufferCheck buffers =
                 new WriteBufferCheck(settings.bucket().count(), settings.segment().sizeBytes());
         buffers.requireRoom();
@@ -222,7 +225,8 @@ final class NodeLauncher implements ServerLauncher {
                     options,
                     FileDevice.open(options.directory()),
                     InstantSource.system(),
-                    deadlines);
+                    deadlines,
+                    zone);
         } catch (OutOfMemoryError e) {
             throw buffers.explain(e);
         } catch (IOException e) {

@@ -70,6 +70,7 @@ enum ServerFlag {
             "Index of this node in the cluster, starting at 0.",
             "-i",
             "--node-index"),
+    NODE_ZONE("node.zone", "NAME", "Availability zone of this node.", "--node-zone"),
     MDNS(
             "network.mdns",
             "true|false",

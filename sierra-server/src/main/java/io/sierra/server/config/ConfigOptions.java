@@ -172,6 +172,7 @@ final class ConfigOptions {
             option("node.count", integer(1, MAX_COUNT, ""), "1");
     static final ConfigOption<Integer> NODE_INDEX =
             option("node.index", integer(0, MAX_COUNT - 1, ""), "0");
+    static final ConfigOption<String> NODE_ZONE = option("node.zone", OptionTypes.zone(), "");
 
     static final ConfigOption<Optional<Integer>> PARTITION_COUNT =
             option("partition.count", autoOr(integer(1, MAX_COUNT, "")), AUTO);

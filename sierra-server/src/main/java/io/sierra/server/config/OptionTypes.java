@@ -39,6 +39,17 @@ final class OptionTypes {
         }
     }
 
+    static OptionType<String> zone() {
+        return new SimpleValueType<>(
+                "a name of up to 63 letters, digits, dots, hyphens and underscores",
+                text -> {
+                    if (!text.matches("[\\w.-]{0,63}")) {
+                        throw new IllegalArgumentException(text);
+                    }
+                    return text;
+                });
+    }
+
     static OptionType<Boolean> bool() {
         return new SimpleValueType<>(
                 "true or false",

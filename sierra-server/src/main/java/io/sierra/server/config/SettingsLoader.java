@@ -72,6 +72,7 @@ public final class SettingsLoader {
                 Duration.ofSeconds(parsed.get(ConfigOptions.ARCHIVE_GRACE_SECONDS)),
                 parsed.get(ConfigOptions.DEADLINES_ENABLED),
                 parsed.get(ConfigOptions.CACHE_READ_BYTES),
+                parsed.get(ConfigOptions.NODE_ZONE),
                 EffectiveValueFormatter.of(parsed, settings));
     }
 

@@ -3,6 +3,7 @@ package io.sierra.server.groups;
 import io.sierra.cluster.ClusterStatus;
 import io.sierra.cluster.Node;
 import io.sierra.server.groups.Group.Member;
+import io.sierra.server.info.internal.ClusterNodes;
 import java.lang.management.ManagementFactory;
 
 /** Checks whether a member's node still runs the process in which the member joined. */
@@ -19,7 +20,8 @@ final class MemberLivenessChecker {
     Member stateOf(GroupMember member) {
         ClusterStatus cluster = node.clusterStatus();
         int index = cluster == null ? 0 : cluster.nodeIndex();
-        long since = cluster == null ? startMillis : cluster.nodes().get(index).upSinceMillis();
+        long since =
+                cluster == null ? startMillis : ClusterNodes.get(cluster, index).upSinceMillis();
         return new Member(member.id(), member.name(), index, since);
     }
 

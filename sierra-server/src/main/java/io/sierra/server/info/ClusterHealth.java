@@ -4,6 +4,7 @@ import io.sierra.cluster.ClusterStatus;
 import io.sierra.cluster.ClusterStatus.Member;
 import io.sierra.cluster.ClusterStatus.Partition;
 import io.sierra.cluster.membership.Hello;
+import io.sierra.server.info.internal.ClusterNodes;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -13,7 +14,6 @@ import java.util.TreeMap;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Predicate;
 import java.util.stream.Collectors;
-import java.util.stream.IntStream;
 
 /** Derives health indicators, such as leaderless partitions, from one node's cluster status. */
 public record ClusterHealth(ClusterStatus status) {
@@ -94,13 +94,13 @@ public record ClusterHealth(ClusterStatus status) {
                 status.nodes().stream()
                         .filter(Member::takesPart)
                         .map(Member::wantedNodes)
+                        .filter(count -> count > 0)
                         .distinct()
                         .toList();
         return counts.size() != 1 || counts.getFirst() == status.nodeCount()
                 ? List.of()
-                : IntStream.range(0, counts.getFirst())
+                : ClusterNodes.afterResize(status, counts.getFirst()).stream()
                         .filter(node -> !up.contains(node))
-                        .boxed()
                         .toList();
     }
 
@@ -116,18 +116,20 @@ public record ClusterHealth(ClusterStatus status) {
 
     /** Returns the nodes whose configured node count or replication factor is not the cluster's. */
     public List<Member> different() {
+        List<Integer> assigned = ClusterNodes.assigned(status);
         return status.nodes().stream()
                 .filter(member ->
                         member.takesPart()
-                                && member.index() < status.nodeCount()
+                                && assigned.contains(member.index())
                                 && member.wantedNodes() > 0
                                 && (member.wantedNodes() != status.nodeCount()
                                         || member.wantedCopies() != status.replicationFactor()))
                 .toList();
     }
 
-    /** Returns the live nodes beyond the cluster size that no longer hold any partition. */
+    /** Returns the live nodes outside the agreed cluster that no longer hold any partition. */
     public List<Member> unused() {
+        List<Integer> assigned = ClusterNodes.assigned(status);
         Set<Integer> used =
                 status.partitions().stream()
                         .flatMap(partition -> partition.voters().stream())
@@ -136,7 +138,7 @@ public record ClusterHealth(ClusterStatus status) {
                 .filter(member ->
                         member.isUp()
                                 && status.nodeCount() > 0
-                                && member.index() >= status.nodeCount()
+                                && !assigned.contains(member.index())
                                 && !used.contains(member.index()))
                 .toList();
     }
@@ -198,7 +200,7 @@ public record ClusterHealth(ClusterStatus status) {
 
     /** Returns the partitions whose leadership is flapping. */
     public List<Partition> restless(long nowMillis) {
-        long upMillis = nowMillis - status.nodes().get(status.nodeIndex()).upSinceMillis();
+        long upMillis = nowMillis - ClusterNodes.get(status, status.nodeIndex()).upSinceMillis();
         long hours = Math.max(1, TimeUnit.MILLISECONDS.toHours(upMillis));
         return partitions(
                 partition -> partition.leaderChanges() >= FLAPPING_CHANGES_PER_HOUR * hours);

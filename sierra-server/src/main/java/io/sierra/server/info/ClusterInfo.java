@@ -5,6 +5,8 @@ import io.sierra.cluster.ClusterStatus.Conflict;
 import io.sierra.cluster.ClusterStatus.Member;
 import io.sierra.cluster.ClusterStatus.Partition;
 import io.sierra.cluster.Node;
+import io.sierra.cluster.membership.internal.TopologyAdmin;
+import io.sierra.server.info.internal.ZoneTolerance;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -69,12 +71,18 @@ public final class ClusterInfo {
         out.field(
                 "cluster_partitions_restless", health.restless(System.currentTimeMillis()).size());
         out.field("cluster_restart", NextRestart.seenBy(status).inWords());
+        TopologyAdmin topology = node.topology();
+        Map<Integer, String> zones = topology == null ? Map.of() : topology.zones();
+        out.field(ZoneTolerance.FIELD, ZoneTolerance.of(status, zones, health.nodesUp()));
         health.wrongClocks().forEach((node, millis) -> out.field(WRONG_CLOCK + node, millis));
         status.conflicts()
                 .forEach(
                         conflict -> out.field(CONFLICT + conflict.partition(), describe(conflict)));
         for (Member member : status.nodes()) {
-            out.field(NODE + member.index(), describe(member));
+            String zone = zones.getOrDefault(member.index(), "");
+            out.field(
+                    NODE + member.index(),
+                    describe(member) + (zone.isEmpty() ? "" : ",zone=" + zone));
         }
         status.nodes().stream()
                 .filter(member -> !member.refusal().isEmpty())

@@ -2,6 +2,7 @@ package io.sierra.server.info;
 
 import io.sierra.cluster.ClusterStatus;
 import io.sierra.cluster.ClusterStatus.Partition;
+import io.sierra.server.info.internal.ClusterNodes;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -108,7 +109,7 @@ public record NextRestart(Answer answer, String reason) {
                         Answer.WAIT,
                         "node %d rejected the request: %s".formatted(node, rejections.get(node)));
             } else if (up.contains(node)) {
-                Contact contact = contacts.apply(firstReport.nodes().get(node));
+                Contact contact = contacts.apply(ClusterNodes.get(firstReport, node));
                 return contact.obstacle().isEmpty()
                         ? new NextRestart(
                                 Answer.WAIT,

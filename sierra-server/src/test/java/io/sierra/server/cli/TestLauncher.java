@@ -19,6 +19,7 @@ final class TestLauncher {
                                 /* archiveGrace= */ Duration.ZERO,
                                 /* firesDeadlines= */ true,
                                 settings.cache().capacityBytes(),
+                                /* zone= */ "",
                                 SettingValues.NONE));
     }
 }

@@ -63,6 +63,7 @@ final class DeploymentFilesTest {
                 .results()
                 .forEach(value -> environment.put(value.group(1), value.group(2)));
         environment.put("SIERRA_NODE_INDEX", "2"); // Kubernetes takes it from the pod
+        environment.put("SIERRA_NODE_ZONE", ""); // the value for a pod without the label
         assertThat(environment).hasSizeGreaterThan(4);
 
         Host host = new Host(environment, home, home, "Linux", 2);

@@ -37,7 +37,7 @@ final class ClusterInfoTest {
         cluster.down = Set.of(2);
 
         assertThat(section().lines())
-                .hasSize(1 + 14 + 3 + 6)
+                .hasSize(1 + 15 + 3 + 6)
                 .startsWith(
                         "# Cluster",
                         "cluster_enabled:0",
@@ -54,6 +54,7 @@ final class ClusterInfoTest {
                         "cluster_partitions_with_few_copies:0",
                         "cluster_partitions_restless:0",
                         "cluster_restart:wait, partition 2 has no leader",
+                        "cluster_survives_zone_loss:no, node.zone is not set",
                         "cluster_node_0:state=up,up_since_millis=1767323045678,"
                                 + "address=127.0.0.1:17090,client_address=127.0.0.1:9090,"
                                 + "version=1.2.3,usable_bytes=120500000000,"

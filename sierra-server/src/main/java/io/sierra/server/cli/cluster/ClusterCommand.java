@@ -7,7 +7,12 @@ import picocli.CommandLine.Command;
 @Command(
         name = "cluster",
         description = "Manage a cluster.",
-        subcommands = {KeysCommand.class, StatusCommand.class, ResizeCommand.class},
+        subcommands = {
+            KeysCommand.class,
+            StatusCommand.class,
+            ResizeCommand.class,
+            RemoveCommand.class
+        },
         exitCodeList = {"0:Success.", "1:The command failed.", "2:Invalid usage."},
         footer = {
             "  sierradb cluster keys cluster.keys",

@@ -9,12 +9,14 @@ import io.sierra.server.config.HostAndPort;
 import io.sierra.server.info.ClusterInfo;
 import io.sierra.server.info.Contact;
 import io.sierra.server.info.NextRestart;
+import io.sierra.server.info.internal.ClusterNodes;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
@@ -35,6 +37,7 @@ final class ClusterStatusClient {
             Pattern.compile("^retention_clock_jump_ms:(-?[1-9]\\d{0,17})$", Pattern.MULTILINE);
 
     private final RemoteServer seed;
+    private final Map<Integer, ZoneReport> zones = new TreeMap<>();
     private final Set<Integer> unwritable = new HashSet<>();
     private final Map<Integer, ColdStorageUsage> archives = new TreeMap<>();
     private final Map<Integer, Long> clockJumps = new TreeMap<>();
@@ -54,7 +57,7 @@ final class ClusterStatusClient {
     Optional<ClusterStatus> query() throws IOException {
         Optional<ClusterStatus> status = query(seed, SEED_TIMEOUT);
         if (status.isPresent()) {
-            Member node = status.get().nodes().get(status.get().nodeIndex());
+            Member node = ClusterNodes.get(status.get(), status.get().nodeIndex());
             areClientAddressesTls =
                     node.release().tellsTlsAddress()
                             ? node.clientAddress().equals(node.tlsAddress())
@@ -122,6 +125,11 @@ final class ClusterStatusClient {
         return PasswordMismatchCheck.warning(responding, PEER_TIMEOUT);
     }
 
+    /** Returns the zones as of the last response of the node that reported {@code status}. */
+    ZoneReport zonesOf(ClusterStatus status) {
+        return Objects.requireNonNull(zones.get(status.nodeIndex()));
+    }
+
     /** Returns the cold storage usage by node, as of each node's last response. */
     Map<Integer, ColdStorageUsage> archives() {
         return archives;
@@ -160,6 +168,7 @@ final class ClusterStatusClient {
             status.ifPresent(of ->
                     archives.compute(
                             of.nodeIndex(), (_, _) -> ColdStorageUsage.in(info).orElse(null)));
+            status.ifPresent(of -> zones.put(of.nodeIndex(), ZoneReport.parse(info)));
             Matcher jump = CLOCK_JUMP.matcher(info);
             clockJumps.compute(
                     status.map(ClusterStatus::nodeIndex).orElse(0),

@@ -133,6 +133,7 @@ final class StatusCommand extends RemoteCommand {
         long nowMillis = System.currentTimeMillis();
         new StatusReport(statuses.getFirst(), statuses, unusedNodes, client::contactOf, nowMillis)
                 .print(out());
+        client.zonesOf(statuses.getFirst()).print(out());
         client.clockJumps()
                 .forEach((node, millis) ->
                         out().printf("%n%s%n", ClockWarning.of("node " + node, millis)));
@@ -266,6 +267,9 @@ final class StatusCommand extends RemoteCommand {
         if (!client.clockJumps().isEmpty()) {
             report.set("clockJumpMillisByNode", mapper.valueToTree(client.clockJumps()));
         }
+        ZoneReport zones = client.zonesOf(statuses.getFirst());
+        report.set("nodesByZone", mapper.valueToTree(zones.nodesByZone()));
+        report.put("survivesZoneLoss", zones.verdict());
         report.put("restart", next.answer().word());
         report.put("restartReason", next.reason());
         out().println(mapper.writeValueAsString(report));

@@ -159,7 +159,7 @@ final class StatusReport {
                         release.limitsBeside(newest.release())));
     }
 
-    private static String indexes(List<Integer> nodes) {
+    static String indexes(List<Integer> nodes) {
         return nodes.stream().map(String::valueOf).collect(Collectors.joining(", "));
     }
 

@@ -12,6 +12,7 @@ import java.util.List;
  * @param archiveGrace {@code archive.grace_seconds}
  * @param firesDeadlines {@code deadlines.enabled}
  * @param readCacheBytes {@code cache.read_bytes}
+ * @param zone {@code node.zone}; empty if not set
  * @param values for {@code CONFIG GET}
  */
 public record ServerConfig(
@@ -20,6 +21,7 @@ public record ServerConfig(
         Duration archiveGrace,
         boolean firesDeadlines,
         long readCacheBytes,
+        String zone,
         SettingValues values) {
     public ServerConfig {
         warnings = List.copyOf(warnings);

@@ -89,6 +89,7 @@ export class HealthView {
             Partitions: count(partitions.length),
             // Nothing is wrong with that, it only takes a while.
             ...number('cluster_partitions_to_move') > 0 && {'Partitions to move': count(number('cluster_partitions_to_move'))},
+            ...nodes.length > 0 && {'Survives the loss of a zone': fields.get('cluster_survives_zone_loss') ?? ''},
             Clients: count(number('connected_clients')),
             Memory: size(number('used_memory_rss')),
             Uptime: duration(number('uptime_in_seconds')),
@@ -192,7 +193,8 @@ function notesOf(fields, number, nodes) {
 }
 
 function nodeRow(node, isOwn, partitions) {
-    return [isOwn ? [String(node.id), element('small', {}, 'this node')] : String(node.id),
+    const remark = [isOwn && 'this node', node.zone && `zone ${node.zone}`].filter(Boolean).join(', ');
+    return [remark ? [String(node.id), element('small', {}, remark)] : String(node.id),
         node.state !== 'up' ? element('strong', {class: 'warning'}, node.state)
             : ['up', element('small', {}, agoElement(node.up_since_millis))],
         count(partitions.filter(({leader}) => Number(leader) === node.id).length),

@@ -141,6 +141,27 @@ final class ClusterToolsTest {
     }
 
     @Test
+    void remove_takesOutTheFirstNode_unlessItIsADryRun() throws Exception {
+        try (RealCluster cluster = new RealCluster(home, 3, 2)) {
+            cluster.startAll();
+            String address = cluster.address(2);
+            run("cluster", "status", "--watch", "--address", address);
+            assertThat(run("cluster", "remove", "0", "--dry-run", "--address", address).out())
+                    .containsPattern("dry run: [1-9]\\d* replicas would move")
+                    .contains("nodes: 1, 2\n");
+            assertThat(
+                            CommandLineResult.of(
+                                            home, "cluster", "remove", "3", "--address", address)
+                                    .err())
+                    .contains("the index must be one of [0, 1, 2]");
+
+            run("cluster", "remove", "0", "--address", address);
+
+            awaitStatus(address, "\nnode 0: no longer needed, and can be stopped\n");
+        }
+    }
+
+    @Test
     void resize_withoutPassword_reportsNoauth() throws Exception {
         try (RealServer server =
                 new RealServer(s -> s.access = new AccessOptions("secret", null, null, true))) {

@@ -33,6 +33,8 @@ import org.junit.jupiter.api.io.TempDir;
 /** Tests {@code cluster status} against two servers whose fake nodes report a cluster state. */
 @IntegrationTest
 final class StatusCommandTest {
+    private static final String NO_ZONES = "survives the loss of a zone: no, node.zone is not set";
+
     @TempDir Path home;
     private final ClusterStatusFixture cluster = new ClusterStatusFixture();
     private TestServer seed;
@@ -97,6 +99,8 @@ final class StatusCommandTest {
                                 + addressOf(other)
                                 + " 1.2.3 120.5 2 114",
                         "2 up 2026-01-02T03:04:05Z 127.0.0.1:17092 - 1.2.3 120.5 2 -",
+                        "",
+                        NO_ZONES,
                         "",
                         "restart: wait, node 2 does not answer at");
     }
@@ -284,7 +288,7 @@ final class StatusCommandTest {
         assertThat(ended.exitCode()).isZero();
         assertThat(ended.out())
                 .contains("6 partitions are moving")
-                .endsWith(" -\n\nrestart: wait, node 1 does not answer at \n");
+                .endsWith(" -\n\n" + NO_ZONES + "\n\nrestart: wait, node 1 does not answer at \n");
     }
 
     @Test
@@ -301,7 +305,7 @@ final class StatusCommandTest {
 
             assertThat(run.get(30, TimeUnit.SECONDS).exitCode()).isZero();
             assertThat(run.get().out()).endsWith("restart: ready\n");
-            assertThat(status().out()).endsWith(" 0\n\nrestart: ready\n");
+            assertThat(status().out()).endsWith(" 0\n\n" + NO_ZONES + "\n\nrestart: ready\n");
         }
     }
 
@@ -358,6 +362,8 @@ final class StatusCommandTest {
                         "partitions",
                         "lagByNode",
                         "conflictsByNode",
+                        "nodesByZone",
+                        "survivesZoneLoss",
                         "restart",
                         "restartReason");
     }

@@ -1,4 +1,4 @@
-package io.sierra.cluster.membership;
+package io.sierra.cluster.membership.internal;
 
 import com.fasterxml.jackson.core.JsonProcessingException;
 import com.fasterxml.jackson.databind.ObjectMapper;
@@ -7,12 +7,12 @@ import io.sierra.storage.io.Device;
 import java.io.IOException;
 
 /** Reads and writes JSON files of cluster-wide state, which other nodes can resend if lost. */
-final class ClusterStateFile {
+public final class ClusterStateFile {
     private static final ObjectMapper JSON = new ObjectMapper();
 
     private ClusterStateFile() {}
 
-    static <T> T read(Device device, String path, Class<T> type) throws IOException {
+    public static <T> T read(Device device, String path, Class<T> type) throws IOException {
         try {
             return JSON.readValue(AtomicFile.read(device, path), type);
         } catch (JsonProcessingException e) {
@@ -24,7 +24,7 @@ final class ClusterStateFile {
         }
     }
 
-    static void write(Device device, String path, Object content) throws IOException {
+    public static void write(Device device, String path, Object content) throws IOException {
         AtomicFile.write(
                 device, path, JSON.writerWithDefaultPrettyPrinter().writeValueAsBytes(content));
     }

@@ -1,0 +1,31 @@
+package io.sierra.cluster.membership.internal;
+
+import java.io.IOException;
+import java.util.List;
+import java.util.Map;
+
+/**
+ * The operator's access to the zones and nodes of a cluster. Thread-safe. An invalid request throws
+ * {@link IllegalArgumentException}, and a request that may succeed later throws {@link
+ * IOException}.
+ */
+public interface TopologyAdmin {
+    /**
+     * The result of a planned change.
+     *
+     * @param replicas the target nodes, by partition id
+     */
+    record Plan(Topology.Step step, List<List<Integer>> replicas) {}
+
+    /** Returns the zone of each node in the cluster status, which is empty if the node has none. */
+    Map<Integer, String> zones();
+
+    /** Plans a resize without starting it. Blocks. */
+    Plan planResize(int nodeCount) throws IOException;
+
+    /** Plans the removal of a node without starting it. Blocks. */
+    Plan planRemoval(int node) throws IOException;
+
+    /** Removes a node, whose replicas are then rebuilt on the other nodes. Blocks briefly. */
+    void remove(int node) throws IOException;
+}

@@ -1,0 +1,300 @@
+package io.sierra.cluster.membership.internal;
+
+import com.fasterxml.jackson.annotation.JsonProperty;
+import com.fasterxml.jackson.databind.DeserializationFeature;
+import com.fasterxml.jackson.databind.ObjectMapper;
+import io.sierra.cluster.membership.ClusterSize;
+import io.sierra.cluster.membership.ClusterSize.Wanted;
+import io.sierra.cluster.membership.Hello;
+import io.sierra.cluster.membership.Membership;
+import io.sierra.cluster.membership.internal.Topology.Step;
+import io.sierra.storage.io.Device;
+import java.io.ByteArrayOutputStream;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.Collections;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.SortedMap;
+import java.util.TreeMap;
+import java.util.UUID;
+import java.util.function.IntPredicate;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Keeps the {@link Topology} of a {@link Membership} in agreement with the other nodes. Nodes send
+ * their zone and topology with each handshake, and adopt the newest topology. Not thread-safe.
+ *
+ * <p>The topology only sets the targets of configuration changes, so a temporary disagreement can
+ * cause needless moves but cannot lose data.
+ */
+public final class TopologyAgreement {
+    private static final Logger LOG = LoggerFactory.getLogger(TopologyAgreement.class);
+    private static final String PATH = "cluster-topology.json";
+    private static final ObjectMapper JSON =
+            new ObjectMapper().disable(DeserializationFeature.FAIL_ON_UNKNOWN_PROPERTIES);
+
+    private final Membership membership;
+    private final Device device;
+    private final String zone;
+    private final Map<Integer, Announcement> announcements = new HashMap<>();
+
+    /** Follows the fields of a {@link Hello}, where older releases ignore it. */
+    record Announcement(
+            @JsonProperty("zone") String zone, @JsonProperty("topology") Topology topology) {}
+
+    record Stored(
+            @JsonProperty("cluster_id") @Nullable UUID clusterId,
+            @JsonProperty("topology") Topology topology) {}
+
+    /** Restores the stored topology; {@code zone} is this node's zone, or empty. */
+    public TopologyAgreement(Membership membership, Device device, String zone) throws IOException {
+        this.membership = membership;
+        this.device = device;
+        this.zone = zone;
+        Topology stored = read(device, membership.identity().clusterId());
+        if (stored.exists()) {
+            membership.onTopology(stored);
+        }
+    }
+
+    /** Reads the stored topology of a cluster, and ignores a topology of an earlier cluster. */
+    public static Topology read(Device device, @Nullable UUID cluster) throws IOException {
+        if (cluster == null || !device.exists(PATH)) {
+            return Topology.NONE;
+        }
+        Stored stored = ClusterStateFile.read(device, PATH, Stored.class);
+        return cluster.equals(stored.clusterId) ? stored.topology : Topology.NONE;
+    }
+
+    /** Encodes a handshake, followed by this node's zone and topology. */
+    public byte[] encode(Hello hello) {
+        ByteArrayOutputStream bytes = new ByteArrayOutputStream();
+        bytes.writeBytes(hello.encode());
+        try {
+            JSON.writeValue(bytes, new Announcement(zone, membership.topology()));
+        } catch (IOException e) {
+            throw new UncheckedIOException(e); // cannot happen with an in-memory stream
+        }
+        return bytes.toByteArray();
+    }
+
+    /** Decodes a node's handshake, and records the node's zone and topology. */
+    public Hello decode(int node, byte[] bytes) throws IOException {
+        Hello hello = Hello.decode(bytes);
+        int start = hello.encode().length;
+        announcements.remove(node);
+        if (start < bytes.length) {
+            announcements.put(
+                    node, JSON.readValue(bytes, start, bytes.length - start, Announcement.class));
+        }
+        return hello;
+    }
+
+    /** Returns the zone that a node announced last, or else its agreed zone; empty if none. */
+    public String zoneOf(int node) {
+        Announcement announced = announcements.get(node);
+        return isSelf(node)
+                ? zone
+                : announced == null ? membership.topology().zoneOf(node) : announced.zone;
+    }
+
+    private boolean isSelf(int node) {
+        return node == membership.identity().nodeIndex();
+    }
+
+    private boolean isLive(int node) {
+        return isSelf(node) || (membership.isUp(node) && membership.isMember(node));
+    }
+
+    /** Adopts a newer topology, or one that all its nodes want; returns true after a change. */
+    public boolean update() {
+        Topology current = membership.topology();
+        Topology latest = current;
+        for (Map.Entry<Integer, Announcement> peer : announcements.entrySet()) {
+            if (membership.isMember(peer.getKey())
+                    && peer.getValue().topology.compareTo(latest) > 0) {
+                latest = peer.getValue().topology;
+            }
+        }
+        if (latest.equals(current) && isUnanimous()) {
+            Step wanted = stepFor(membership.wanted());
+            boolean isZoneMissing =
+                    !wanted.hasZones()
+                            && currentStep().hasZones()
+                            && wanted.zones().keySet().stream()
+                                    .anyMatch(node -> !zoneOf(node).isEmpty());
+            latest = isZoneMissing ? current : after(wanted, membership.resize().number());
+        }
+        if (latest.equals(current)) {
+            return false;
+        }
+        try {
+            write(latest);
+        } catch (IOException e) {
+            LOG.error(
+                    "failed to save the cluster topology in the data directory; the new topology"
+                            + " applies, and the other nodes resend it after a restart",
+                    e);
+        }
+        membership.onTopology(latest);
+        return true;
+    }
+
+    /** Returns true if all target nodes are up, want the same size and have the same topology. */
+    private boolean isUnanimous() {
+        return membership.identity().clusterId() != null
+                && membership.resize().equals(membership.latestResize())
+                && outdatedNodes().noneMatch(this::isLive)
+                && membership.topology().nodesAt(membership.wanted().nodeCount()).stream()
+                        .allMatch(node -> isSelf(node) || agrees(node));
+    }
+
+    private boolean agrees(int node) {
+        Hello hello = membership.helloOf(node);
+        Announcement announced = announcements.get(node);
+        return isLive(node)
+                && hello != null
+                && announced != null
+                && hello.wanted().equals(membership.wanted())
+                && announced.topology.equals(membership.topology());
+    }
+
+    private Stream<Integer> outdatedNodes() {
+        return membership.known().stream()
+                .filter(node -> membership.isMember(node) && !announcements.containsKey(node));
+    }
+
+    private Step currentStep() {
+        ClusterSize size = membership.size();
+        Wanted counts =
+                size.nodeCount() == 0
+                        ? membership.wanted()
+                        : new Wanted(size.nodeCount(), size.replicationFactor());
+        return membership.topology().exists()
+                ? membership.topology().steps().getLast()
+                : Step.withoutZones(counts.nodeCount(), counts.replicationFactor());
+    }
+
+    /** Returns the step for a size, which has zones only if all its nodes have a zone. */
+    private Step stepFor(Wanted wanted) {
+        SortedMap<Integer, String> zones = new TreeMap<>();
+        membership
+                .topology()
+                .nodesAt(wanted.nodeCount())
+                .forEach(node -> zones.put(node, zoneOf(node)));
+        if (zones.containsValue("")) {
+            zones.replaceAll((_, _) -> "");
+        }
+        return new Step(wanted.replicationFactor(), zones);
+    }
+
+    /** Returns the topology after a change of size or zones. A resize alone creates no topology. */
+    private Topology after(Step step, long resizeNumber) {
+        Topology current = membership.topology();
+        boolean isNeeded = current.exists() ? !step.equals(currentStep()) : step.hasZones();
+        return isNeeded ? append(step, resizeNumber) : current;
+    }
+
+    private Topology append(Step step, long resizeNumber) {
+        Topology current = membership.topology();
+        List<Step> steps =
+                new ArrayList<>(current.exists() ? current.steps() : List.of(currentStep()));
+        steps.add(step);
+        return new Topology(
+                Math.max(current.number(), membership.size().number()) + 1, resizeNumber, steps);
+    }
+
+    /**
+     * Returns the topology after a resize. A node of unknown zone is assumed in the smallest zone.
+     */
+    public Topology planResize(Wanted wanted) {
+        Step step = stepFor(wanted);
+        if (currentStep().hasZones() && !step.hasZones()) {
+            SortedMap<Integer, String> zones = new TreeMap<>(step.zones());
+            zones.replaceAll((node, _) -> zoneOf(node));
+            Comparator<String> bySize =
+                    Comparator.comparingInt(name -> Collections.frequency(zones.values(), name));
+            zones.replaceAll((_, name) ->
+                    name.isEmpty()
+                            ? Collections.min(currentStep().zones().values(), bySize)
+                            : name);
+            step = new Step(step.replicationFactor(), zones);
+        }
+        Topology next = after(step, /* resizeNumber= */ 0);
+        return next.exists() ? next : new Topology(0, 0, List.of(step));
+    }
+
+    /**
+     * Returns the topology without a node.
+     *
+     * @param minNodes the fewest nodes that must remain
+     * @param voters the current voters, by partition id
+     * @param hasLeader tests a partition id
+     * @throws IllegalArgumentException if the node can never be removed from this cluster
+     * @throws IOException if the node cannot be removed now
+     */
+    public Topology planRemoval(
+            int node, int minNodes, List<List<Integer>> voters, IntPredicate hasLeader)
+            throws IOException {
+        Step current = currentStep();
+        SortedMap<Integer, String> zones = new TreeMap<>(current.zones());
+        String refusal = "cannot remove node " + node + ": ";
+        if (zones.remove(node) == null) {
+            throw new IllegalArgumentException(
+                    refusal + "the index must be one of " + zones.keySet());
+        }
+        if (zones.size() < minNodes) {
+            throw new IllegalArgumentException(
+                    refusal
+                            + "the cluster needs at least %d nodes for its replicas; add a node first"
+                                    .formatted(minNodes));
+        }
+        List<Integer> outdated =
+                outdatedNodes().filter(other -> isLive(other) || zones.containsKey(other)).toList();
+        if (!outdated.isEmpty()) {
+            throw new IOException(refusal + "upgrade the nodes %s first".formatted(outdated));
+        }
+        for (int id = 0; id < voters.size(); id++) {
+            List<Integer> holders = voters.get(id);
+            boolean isAffected = holders.isEmpty() || holders.contains(node);
+            if (isAffected && !(hasMajority(holders) && hasLeader.test(id))) {
+                throw new IOException(
+                        refusal
+                                + "partition %d has no leader with a quorum, so the removal could lose events. Start the nodes that are down, or see `sierradb cluster recover`"
+                                        .formatted(id));
+            }
+        }
+        if (!membership.size().isAgreed() || !hasMajority(zones.keySet())) {
+            throw new IOException(
+                    refusal
+                            + "all nodes must have joined the cluster once, and a majority of the"
+                            + " remaining nodes must be up");
+        }
+        return append(
+                new Step(Math.min(current.replicationFactor(), zones.size()), zones),
+                membership.latestResize().number() + 1);
+    }
+
+    private boolean hasMajority(Collection<Integer> nodes) {
+        return 2 * nodes.stream().filter(this::isLive).count() > nodes.size();
+    }
+
+    /** Stores and applies the result of {@link #planRemoval}. */
+    public void apply(Topology topology) throws IOException {
+        write(topology);
+        membership.onTopology(topology);
+    }
+
+    private void write(Topology topology) throws IOException {
+        ClusterStateFile.write(
+                device, PATH, new Stored(membership.identity().clusterId(), topology));
+    }
+}

@@ -1,0 +1,166 @@
+package io.sierra.cluster.membership;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.sierra.cluster.membership.ClusterSize.Wanted;
+import io.sierra.cluster.membership.internal.Topology;
+import io.sierra.cluster.membership.internal.TopologyAgreement;
+import io.sierra.cluster.partition.Member;
+import io.sierra.storage.io.Device;
+import io.sierra.storage.io.MemoryDevice;
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.UUID;
+import org.junit.jupiter.api.Test;
+
+final class TopologyAgreementTest {
+    private static final UUID CLUSTER = new UUID(1, 1);
+    private static final Hello.Layout LAYOUT = new Hello.Layout(8, 1 << 20);
+    private static final List<List<Integer>> VOTERS = List.of(List.of(0, 1, 2), List.of(3, 4, 5));
+
+    private final List<TestNode> nodes = new ArrayList<>();
+
+    private record TestNode(Membership membership, TopologyAgreement agreement, Device device) {
+        static TestNode start(int index, String zone, UUID cluster, Device device)
+                throws IOException {
+            Membership membership =
+                    new Membership(
+                            new Identity(index, index, cluster, false),
+                            LAYOUT,
+                            new ClusterSize(1, 6, 3),
+                            Resize.NONE,
+                            new Wanted(6, 3),
+                            false);
+            return new TestNode(
+                    membership, new TopologyAgreement(membership, device, zone), device);
+        }
+
+        Hello hello(Protocol protocol) {
+            return new Hello(
+                    membership.identity().incarnation(),
+                    CLUSTER,
+                    false,
+                    LAYOUT,
+                    membership.wanted(),
+                    membership.size(),
+                    membership.resize(),
+                    0,
+                    new Hello.Room(0, 0),
+                    "",
+                    "",
+                    "",
+                    "",
+                    protocol,
+                    membership.knowledge());
+        }
+
+        void receive(int node, byte[] hello) throws IOException {
+            var _ = membership.onHello(node, 1, agreement.decode(node, hello));
+        }
+    }
+
+    /** Starts one node per zone letter, and returns node 0. */
+    private TestNode start(String zones) throws IOException {
+        for (int i = 0; i < zones.length(); i++) {
+            nodes.add(
+                    TestNode.start(
+                            i, zones.substring(i, i + 1).strip(), CLUSTER, new MemoryDevice()));
+        }
+        gossip();
+        return nodes.getFirst();
+    }
+
+    private void gossip() throws IOException {
+        for (TestNode from : nodes) {
+            for (TestNode to : nodes) {
+                if (!from.equals(to)) {
+                    to.receive(
+                            nodes.indexOf(from),
+                            from.agreement.encode(from.hello(from.membership.protocol())));
+                    var _ = to.agreement.update();
+                }
+            }
+        }
+    }
+
+    @Test
+    void zones_applyOnlyWhenEveryNodeHasOne() throws IOException {
+        TestNode first = start("abcab ");
+        assertThat(first.membership.topology()).isEqualTo(Topology.NONE);
+
+        nodes.set(5, TestNode.start(5, "c", CLUSTER, new MemoryDevice()));
+        gossip();
+
+        assertThat(nodes).allMatch(node -> node.membership.topology().zoneOf(5).equals("c"));
+    }
+
+    @Test
+    void nodeThatRestartsWithoutItsZone_changesNothing() throws IOException {
+        Topology agreed = start("abcabc").membership.topology();
+
+        nodes.set(5, TestNode.start(5, "", CLUSTER, new MemoryDevice()));
+        gossip();
+        gossip();
+
+        assertThat(nodes).allMatch(node -> node.membership.topology().equals(agreed));
+    }
+
+    @Test
+    void removal_reachesAllNodes_andSurvivesARestartInTheSameCluster() throws IOException {
+        TestNode first = start("      ");
+
+        first.agreement.apply(first.agreement.planRemoval(2, 2, VOTERS, _ -> true));
+        gossip();
+        gossip();
+
+        Device disk = nodes.getLast().device;
+        Membership restarted = TestNode.start(5, "", CLUSTER, disk).membership;
+        assertThat(restarted.latestResize()).isEqualTo(new Resize(1, 5));
+        assertThat(restarted.topology().nodesAt(4)).containsExactly(0, 1, 3, 4);
+        assertThat(restarted.topology().nodesAt(6)).containsExactly(0, 1, 2, 3, 4, 5);
+        assertThat(restarted.protocol().fits(new Protocol(7, 1))).isFalse();
+        assertThat(TestNode.start(5, "", new UUID(2, 2), disk).membership.topology())
+                .isEqualTo(Topology.NONE);
+    }
+
+    @Test
+    void removal_isRefusedWithAReason() throws IOException {
+        TestNode first = start("      ");
+        first.membership.onGone(1, 1);
+        first.membership.onGone(2, 1);
+
+        assertThatThrownBy(() -> first.agreement.planRemoval(2, 2, VOTERS, _ -> true))
+                .hasMessageContaining("partition 0 has no leader with a quorum");
+        assertThatThrownBy(() -> first.agreement.planRemoval(6, 2, VOTERS, _ -> true))
+                .hasMessageContaining("one of [0, 1, 2, 3, 4, 5]");
+        assertThatThrownBy(() -> first.agreement.planRemoval(5, 6, VOTERS, _ -> true))
+                .hasMessageContaining("at least 6 nodes");
+        first.receive(4, nodes.get(4).hello(new Protocol(7, 1)).encode());
+        assertThatThrownBy(() -> first.agreement.planRemoval(5, 2, VOTERS, _ -> true))
+                .hasMessageContaining("upgrade the nodes [4]");
+    }
+
+    @Test
+    void replicasMoveOneAtATime_andStayInDistinctZones_whileATargetIsDown() throws IOException {
+        Membership membership = start("abcabc").membership;
+        membership.onGone(4, 1);
+        for (int id = 0; id < LAYOUT.partitionCount(); id++) {
+            List<Member> voters =
+                    Objects.requireNonNull(membership.placement()).replicasOf(id).stream()
+                            .map(node -> (node + 3) % 6)
+                            .map(node -> new Member(node, node))
+                            .toList();
+
+            List<Member> target = membership.targets(Map.of(id, voters)).get(id);
+
+            assertThat(target)
+                    .extracting(member -> member.node() % 3)
+                    .containsExactlyInAnyOrder(0, 1, 2);
+            assertThat(target).filteredOn(voters::contains).hasSize(2);
+        }
+    }
+}

@@ -1,0 +1,79 @@
+package io.sierra.server.cli.cluster;
+
+import io.sierra.client.resp.RespValue;
+import io.sierra.server.cli.tool.CommandFailedException;
+import io.sierra.server.cli.transfer.RemoteCommand;
+import io.sierra.server.cli.transfer.ServerInfo;
+import java.io.IOException;
+import java.time.Duration;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.stream.Stream;
+import picocli.CommandLine.Option;
+
+/** Base class of the commands that change the nodes of a cluster with {@code ERESIZE}. */
+abstract class NodeChangeCommand extends RemoteCommand {
+    static final Duration TIMEOUT = Duration.ofSeconds(60);
+
+    @Option(
+            names = "--dry-run",
+            description = "Print the replicas and bytes that would move, and change nothing.")
+    private boolean isDryRun;
+
+    abstract List<String> request();
+
+    /** Describes the accepted change and the operator's next step. */
+    abstract String confirmation() throws IOException;
+
+    @Override
+    public final Integer call() {
+        try {
+            if (isDryRun) {
+                printPlan();
+            } else {
+                ServerInfo.ask(server(), TIMEOUT, request().toArray());
+                out().println(confirmation());
+            }
+            out().flush();
+            return 0;
+        } catch (IOException e) {
+            String error = String.valueOf(e.getMessage());
+            throw e instanceof RespValue.RefusedException && error.startsWith("ERR ")
+                    ? new CommandFailedException(reasonOf(error), e)
+                    : server().failure(e);
+        }
+    }
+
+    private void printPlan() throws IOException {
+        List<RespValue> reply =
+                ServerInfo.list(
+                        server(),
+                        TIMEOUT,
+                        Stream.concat(request().stream(), Stream.of("DRYRUN")).toArray());
+        Map<String, Object> plan = new HashMap<>();
+        for (int i = 0; i + 1 < reply.size(); i += 2) {
+            RespValue value = reply.get(i + 1);
+            plan.put(
+                    reply.get(i).toString(),
+                    value instanceof RespValue.Int(long number) ? (Object) number : value);
+        }
+        out().printf(
+                        Locale.ROOT,
+                        "dry run: %s replicas would move, about %,d bytes%n",
+                        plan.get("replicas"),
+                        (Long) plan.get("bytes"));
+        out().println("nodes: " + plan.get("nodes"));
+        out().println("replicas per partition: " + plan.get("replication_factor"));
+        out().println("survives the loss of a zone: " + plan.get("survives_zone_loss"));
+    }
+
+    /** Returns the message for an error reply, without the error code. */
+    private String reasonOf(String error) {
+        return error.startsWith("ERR unknown command") || error.startsWith("ERR wrong number")
+                ? "the server at %s is too old to support this command: upgrade all nodes first"
+                        .formatted(server())
+                : error.substring(error.indexOf(' ') + 1);
+    }
+}

@@ -1,0 +1,35 @@
+package io.sierra.server.cli.cluster;
+
+import java.util.List;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Parameters;
+
+/** {@code sierradb cluster remove}: removes one node from a running cluster. */
+@Command(
+        name = "remove",
+        description = {
+            "Remove a running or failed node, and rebuild its replicas on the other nodes.",
+            "The command fails if a partition of that node has no quorum, because the removal could"
+                    + " then lose events. The other nodes keep their indexes."
+        },
+        exitCodeList = {"0:The removal has started.", "1:The command failed.", "2:Invalid usage."},
+        footer = {
+            "  sierradb cluster remove 2 --dry-run",
+            "  sierradb cluster remove 2",
+            "  sierradb cluster status --watch"
+        })
+final class RemoveCommand extends NodeChangeCommand {
+    @Parameters(paramLabel = "INDEX", description = "Index of the node to remove.")
+    private int index;
+
+    @Override
+    List<String> request() {
+        return List.of("ERESIZE", "REMOVE", "" + index);
+    }
+
+    @Override
+    String confirmation() {
+        return "removing node %d: if the node is running, stop it only after `sierradb cluster status --watch` has finished"
+                .formatted(index);
+    }
+}

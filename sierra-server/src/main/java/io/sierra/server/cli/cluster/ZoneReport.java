@@ -1,0 +1,40 @@
+package io.sierra.server.cli.cluster;
+
+import io.sierra.server.info.internal.ZoneTolerance;
+import java.io.PrintWriter;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.SortedMap;
+import java.util.TreeMap;
+import java.util.regex.Pattern;
+
+/** The zones as one node reports them. The verdict is empty if the node runs an older release. */
+record ZoneReport(SortedMap<String, List<Integer>> nodesByZone, String verdict) {
+    private static final Pattern NODE =
+            Pattern.compile("(?m)^cluster_node_(\\d+):.*,zone=([\\w.-]+)");
+    private static final Pattern VERDICT = Pattern.compile(ZoneTolerance.FIELD + ":(.*)");
+
+    static ZoneReport parse(String info) {
+        SortedMap<String, List<Integer>> zones = new TreeMap<>();
+        NODE.matcher(info)
+                .results()
+                .forEach(node ->
+                        zones.computeIfAbsent(node.group(2), _ -> new ArrayList<>())
+                                .add(Integer.valueOf(node.group(1))));
+        return new ZoneReport(
+                zones,
+                VERDICT.matcher(info)
+                        .results()
+                        .map(found -> found.group(1))
+                        .findFirst()
+                        .orElse(""));
+    }
+
+    void print(PrintWriter out) {
+        if (!verdict.isEmpty()) {
+            out.printf("%nsurvives the loss of a zone: %s%n", verdict);
+            nodesByZone.forEach((zone, nodes) ->
+                    out.printf("  zone %s: node %s%n", zone, StatusReport.indexes(nodes)));
+        }
+    }
+}

@@ -1,0 +1,40 @@
+package io.sierra.server.info.internal;
+
+import io.sierra.cluster.ClusterStatus;
+import io.sierra.cluster.ClusterStatus.Member;
+import io.sierra.cluster.membership.internal.Topology;
+import java.util.List;
+import java.util.stream.Stream;
+
+/** Finds nodes in a cluster status, whose node indexes have gaps after a removal. */
+public final class ClusterNodes {
+    private ClusterNodes() {}
+
+    public static Member get(ClusterStatus status, int index) {
+        return status.nodes().stream()
+                .filter(member -> member.index() == index)
+                .findFirst()
+                .orElseGet(() -> Member.unseen(index));
+    }
+
+    /** Returns the nodes of the agreed cluster, without the nodes that are joining or leaving. */
+    public static List<Integer> assigned(ClusterStatus status) {
+        Stream<Integer> withReplicas =
+                status.partitions().stream().flatMap(partition -> partition.wanted().stream());
+        // With few partitions, a node may have no replica. An excluded node reports no target size.
+        Stream<Integer> others =
+                status.nodes().stream()
+                        .filter(member -> !member.isUp() || member.wantedNodes() > 0)
+                        .map(Member::index);
+        return Stream.concat(withReplicas, others)
+                .distinct()
+                .limit(status.nodeCount())
+                .sorted()
+                .toList();
+    }
+
+    /** Returns the nodes of the cluster after a resize. */
+    public static List<Integer> afterResize(ClusterStatus status, int nodeCount) {
+        return Topology.resized(assigned(status), nodeCount);
+    }
+}
