@@ -129,7 +129,10 @@ public final class Boundary<E> {
         CombinedState<S, E> before =
                 load(decider, streams, latest(streams), earlier.firstSequence());
         call.requireRepeats(
-                earlier, decider, events.types(), () -> replay(decider, before.events()));
+                earlier,
+                decider,
+                events.types(),
+                () -> new VersionedState<>(replay(decider, before.events()), -1));
         S state = before.state();
         for (E event : earlier.events()) {
             state = decider.evolve(state, event);

@@ -1,6 +1,7 @@
 package io.sierra.client;
 
 import io.sierra.client.internal.Utf8;
+import io.sierra.client.internal.aggregate.VersionedState;
 import io.sierra.client.internal.codec.MetadataJsonCodec;
 import io.sierra.client.internal.codec.ValueDigest;
 import io.sierra.client.internal.request.AppendRequest;
@@ -12,6 +13,8 @@ import java.util.ArrayList;
 import java.util.HexFormat;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
 import java.util.UUID;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -25,6 +28,9 @@ final class CommandCall<C> {
     final @Nullable CommandId id;
 
     private final Metadata metadata;
+
+    /** The digest of the command before {@code decide} could modify the command. */
+    private final ValueDigest.Result digest;
 
     /**
      * The stored result of an earlier call.
@@ -44,36 +50,34 @@ final class CommandCall<C> {
         this.command = command;
         this.id = id;
         this.metadata = metadata;
+        this.digest = ValueDigest.of(id == null ? null : command);
     }
 
-    /** Called after {@code decide}, so that a field that it fills lazily is the same in a retry. */
+    /** Adds a second digest if {@code decide} has modified the command, which a retry may reuse. */
     Metadata metadataWithDigest() {
         if (id == null) {
             return metadata;
         }
-        ValueDigest.Result digest = ValueDigest.of(command);
-        return metadata.with(
-                digest.isPartial()
-                        ? MetadataJsonCodec.PARTIAL_DIGEST
-                        : MetadataJsonCodec.COMMAND_DIGEST,
-                salted(id.id(), digest));
+        String passed = salted(digest);
+        String current = salted(ValueDigest.of(command));
+        Metadata result = metadata.with(digestKey(), passed);
+        return current.equals(passed)
+                ? result
+                : result.with(MetadataJsonCodec.PARTIAL_DIGEST, passed + " " + current);
     }
 
-    /** A partial digest cannot be compared with a full one, which 0.4.0 stored for any command. */
-    private boolean differsFrom(Earlier<?> earlier) {
-        ValueDigest.Result digest = ValueDigest.of(command);
-        String stored = earlier.metadata().get(MetadataJsonCodec.PARTIAL_DIGEST);
-        if (stored == null && !digest.isPartial()) {
-            stored = earlier.metadata().get(MetadataJsonCodec.COMMAND_DIGEST);
-        }
-        return id != null && stored != null && !stored.equals(salted(id.id(), digest));
+    private String digestKey() {
+        return digest.isPartial() || digest.hasUnfilledField()
+                ? MetadataJsonCodec.PARTIAL_DIGEST
+                : MetadataJsonCodec.COMMAND_DIGEST;
     }
 
     /** The id is not stored, so as a salt it keeps readers from guessing the command's fields. */
-    private static String salted(UUID id, ValueDigest.Result digest) {
+    private String salted(ValueDigest.Result unsalted) {
+        UUID salt = Objects.requireNonNull(id).id();
         ByteBuffer source = ByteBuffer.allocate(3 * Long.BYTES);
-        source.putLong(id.getMostSignificantBits()).putLong(id.getLeastSignificantBits());
-        source.putLong(digest.hash());
+        source.putLong(salt.getMostSignificantBits()).putLong(salt.getLeastSignificantBits());
+        source.putLong(unsalted.hash());
         return HexFormat.of().formatHex(EventIds.sha256(source.array()), 0, DIGEST_BYTES);
     }
 
@@ -115,25 +119,49 @@ final class CommandCall<C> {
      * Throws unless the command is the earlier one or asks for the same events, as it does if only
      * a field such as a trace id differs.
      *
-     * @param before returns an unshared state from before the earlier call
+     * @param before returns an unshared state from before the earlier call, or the oldest state
+     *     that can still be rebuilt
      */
     <S, E> void requireRepeats(
-            Earlier<E> earlier, Decider<C, S, E> decider, EventTypes<E> types, Supplier<S> before) {
-        if (!differsFrom(earlier)) {
+            Earlier<E> earlier,
+            Decider<C, S, E> decider,
+            EventTypes<E> types,
+            Supplier<VersionedState<S>> before) {
+        String full = earlier.metadata().get(MetadataJsonCodec.COMMAND_DIGEST);
+        String stored = earlier.metadata().getOrDefault(MetadataJsonCodec.PARTIAL_DIGEST, full);
+        if (stored == null || stored.contains(salted(digest))) {
             return;
         }
-        S state = before.get();
-        List<E> decided;
-        try {
-            decided = decider.decide(state, command).stream().map(types::storedAndRead).toList();
-        } catch (RuntimeException e) {
-            decided = List.of(); // the earlier command was not rejected
+        VersionedState<S> known = before.get();
+        List<E> decided = decideAgain(decider, types, known.state());
+        boolean isRetry = ValueDigest.of(decided).equals(ValueDigest.of(earlier.events()));
+        if (!isRetry && !earlier.metadata().containsKey(digestKey())) {
+            // Digests of different kinds prove nothing. A second decision reveals random values.
+            Set<String> stable = ValueDigest.valuesExceptTimes(decided);
+            stable.retainAll(
+                    ValueDigest.valuesExceptTimes(
+                            decideAgain(decider, types, before.get().state())));
+            boolean isStateExpired = known.version() >= earlier.firstVersion();
+            isRetry =
+                    isStateExpired
+                            || salted(ValueDigest.of(command))
+                                    .equals(full) // decide has filled a lazy field
+                            || (decided.size() == earlier.events().size()
+                                    && ValueDigest.valuesExceptTimes(earlier.events())
+                                            .containsAll(stable));
         }
-        if (differsFrom(earlier)
-                && !ValueDigest.of(decided).equals(ValueDigest.of(earlier.events()))) {
+        if (!isRetry) {
             throw new IdConflictException(
                     "the CommandId was already used for a different command, which stored version %d of stream %s; a retry must pass the same command"
                             .formatted(earlier.appended().lastVersion(), stream));
+        }
+    }
+
+    private <S, E> List<E> decideAgain(Decider<C, S, E> decider, EventTypes<E> types, S state) {
+        try {
+            return decider.decide(state, command).stream().map(types::storedAndRead).toList();
+        } catch (RuntimeException e) {
+            return List.of(); // the earlier command was not rejected
         }
     }
 }

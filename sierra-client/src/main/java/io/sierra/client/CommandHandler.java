@@ -505,12 +505,12 @@ public final class CommandHandler<C, S, E> {
     }
 
     /** Returns the state before a version, or the oldest state that can still be rebuilt. */
-    private S stateBefore(String stream, long version) {
+    private VersionedState<S> stateBefore(String stream, long version) {
         VersionedState<S> from = start(stream);
         if (from.version() >= version) {
             from = new VersionedState<>(decider.initial(), -1);
         }
-        return rebuild(stream, from, version - 1, version - 1).state();
+        return rebuild(stream, from, version - 1, version - 1);
     }
 
     /**

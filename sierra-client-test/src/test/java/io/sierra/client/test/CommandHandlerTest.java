@@ -317,6 +317,9 @@ class CommandHandlerTest {
             events.append(digest, ExpectedVersion.any(), List.of(new Added(1, 0)), ID, stored);
             assertThat(handler.handle(digest, new Wrapped(1, part), ID, Metadata.NONE).repeated())
                     .isTrue();
+            assertThatThrownBy(
+                            () -> handler.handle(digest, new Wrapped(2, part), ID, Metadata.NONE))
+                    .isInstanceOf(IdConflictException.class);
 
             String fresh = "new-" + digest;
             handler.handle(fresh, new Wrapped(1, part), ID, Metadata.NONE);
@@ -325,9 +328,115 @@ class CommandHandlerTest {
             assertThatThrownBy(() -> handler.handle(fresh, new Wrapped(2, part), ID, Metadata.NONE))
                     .isInstanceOf(IdConflictException.class);
         });
+    }
+
+    static final class Note {
+        private @Nullable String text;
+
+        String getText() {
+            text = text == null ? "computed" : text;
+            return text;
+        }
+    }
+
+    @EventName("Stamped")
+    record Stamped(int amount, Instant time, long millis, int random) {}
+
+    @Test
+    void retry_isRecognized_whetherOrNotALazyFieldIsFilled() {
+        AtomicInteger days = new AtomicInteger(20_000);
+        Decider<Wrapped, Integer, Stamped> rules =
+                Decider.of(
+                        0,
+                        (_, command) -> {
+                            Instant now = Instant.EPOCH.plus(Duration.ofDays(days.get()));
+                            return List.of(
+                                    new Stamped(
+                                            command.amount(),
+                                            now,
+                                            now.toEpochMilli(),
+                                            clock.incrementAndGet()));
+                        },
+                        (count, _) -> count + 1);
+        var handler =
+                client.store(EventTypes.of(Stamped.class, new Jackson3Codec())).handler(rules);
+        Note filled = new Note();
+        assertThat(filled.getText()).as("0.4.0 calls the getter").isNotEmpty();
+        handler.handle(BILL, new Wrapped(1, filled), ID, Metadata.NONE);
+        handler.handle(GUEST, new Wrapped(1, new Note()), ID, Metadata.NONE);
+        days.incrementAndGet();
+
+        assertThat(handler.handle(BILL, new Wrapped(1, new Note()), ID, Metadata.NONE).repeated())
+                .isTrue();
+        assertThat(handler.handle(GUEST, new Wrapped(1, filled), ID, Metadata.NONE).repeated())
+                .isTrue();
         assertThatThrownBy(
-                        () -> handler.handle("d7ea9b1d", new Wrapped(2, known), ID, Metadata.NONE))
+                        () -> handler.handle(BILL, new Wrapped(2, new Note()), ID, Metadata.NONE))
                 .isInstanceOf(IdConflictException.class);
+    }
+
+    @Test
+    void commandThatDecideModifies_isComparedAsItWasPassed() {
+        Decider<AtomicInteger, Integer, Added> rules =
+                Decider.of(
+                        0, (total, amount) -> sum.decide(total, amount.getAndSet(0)), sum::evolve);
+        var handler = events.handler(rules);
+        AtomicInteger command = new AtomicInteger(1);
+        handler.handle(BILL, command, ID, Metadata.NONE);
+
+        assertThat(handler.handle(BILL, command, ID, Metadata.NONE).repeated()).isTrue();
+        assertThat(handler.handle(BILL, new AtomicInteger(1), ID, Metadata.NONE).repeated())
+                .isTrue();
+        assertThatThrownBy(() -> handler.handle(BILL, new AtomicInteger(2), ID, Metadata.NONE))
+                .isInstanceOf(IdConflictException.class);
+    }
+
+    static final class Room {
+        private @Nullable String guest;
+
+        List<Added> setGuest(String name) {
+            guest = name;
+            return List.of(new Added(guest.length(), 0));
+        }
+    }
+
+    @Test
+    void sharedInitialState_isRejected_ifDecideSetsAFieldThatIsNoCache() {
+        var rooms =
+                events.handler(
+                        Decider.<String, Room, Added>of(
+                                new Room(), Room::setGuest, (room, _) -> room));
+        var labels =
+                events.handler(
+                        Decider.<String, Label, Added>of(
+                                new Label(),
+                                (label, text) -> {
+                                    label.text = text;
+                                    return List.of(new Added(1, 0));
+                                },
+                                (label, _) -> label));
+        labels.handle(BILL, "first");
+
+        assertThatIllegalStateException().isThrownBy(() -> rooms.handle(GUEST, "first"));
+        assertThatIllegalStateException().isThrownBy(() -> labels.handle(GUEST, "second"));
+        assertThat(events.read(GUEST)).isEmpty();
+    }
+
+    @Test
+    void stateThatCannotBeInspected_failsNoCommand() {
+        List<Integer> list = new ArrayList<>(List.of(1));
+        List<Integer> staleView = list.subList(0, 1);
+        list.add(2);
+        var handler =
+                events.handler(
+                        Decider.<Integer, Wrapped, Added>of(
+                                new Wrapped(0, ""),
+                                (state, amount) -> sum.decide(state.amount(), amount),
+                                (state, event) ->
+                                        new Wrapped(state.amount() + event.amount(), staleView)));
+        handler.handle(BILL, 1);
+
+        assertThat(handler.handle(BILL, 2).state().amount()).isEqualTo(3);
     }
 
     record Add(int amount, String traceId) {}

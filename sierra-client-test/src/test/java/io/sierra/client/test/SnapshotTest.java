@@ -194,6 +194,33 @@ class SnapshotTest {
         assertThat(next.upcastSnapshots(1, 3, _ -> {}).state(STREAM)).isEqualTo(new Count(4));
     }
 
+    record Doubled(int ticks) {}
+
+    @Test
+    void upcast_rejectsAnotherHandlersSnapshot_ifOnlyThatCoversTheStream() {
+        tick(counts(2), 2);
+        var doubled =
+                handler(5, Doubled.class, new Doubled(0), old -> new Doubled(old.ticks() + 2));
+        tick(doubled.snapshots(5, Doubled.class, 2), 3);
+        client.trimBefore(STREAM, 4);
+        var next = counts(100).snapshots(100, Count.class, 3).upcastSnapshots(2, _ -> {});
+
+        assertThatThrownBy(() -> next.upcastSnapshots(1, _ -> {}).state(STREAM))
+                .isInstanceOf(ExpiredEventsException.class);
+    }
+
+    @Test
+    void upcast_acceptsTheSnapshotOfARenamedSuccessor() {
+        tick(counts(2), 2);
+        var renamed =
+                handler(5, Doubled.class, new Doubled(0), old -> new Doubled(old.ticks() + 1));
+        tick(renamed.snapshots(5, Doubled.class, 2).upcastSnapshots(1, _ -> {}), 3);
+        client.trimBefore(STREAM, 4);
+        var next = counts(100).snapshots(100, Count.class, 3).upcastSnapshots(2, _ -> {});
+
+        assertThat(next.upcastSnapshots(1, _ -> {}).state(STREAM)).isEqualTo(new Count(5));
+    }
+
     @Test
     void cleanup_keepsTheNewestSnapshotOfEachState() {
         tick(counts(3), 3);

@@ -3,8 +3,9 @@ package io.sierra.client.internal.aggregate;
 import io.sierra.client.internal.Published;
 import io.sierra.client.internal.codec.ObjectImage;
 import io.sierra.client.internal.codec.ObjectImage.Slot;
-import java.lang.reflect.Modifier;
 import java.util.List;
+import java.util.Map;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.BiFunction;
 
 /** Rejects the modification of an initial state that several streams share. */
@@ -12,19 +13,17 @@ public final class MutationCheck<S> {
     private final S initial;
     private final ObjectImage image;
     private final List<Slot> possibleCaches;
+
+    /** The first simple value of each possible cache, by its index. A cache keeps that value. */
+    private final Map<Integer, Slot> filled = new ConcurrentHashMap<>();
+
     @Published private volatile boolean isModified;
 
     /** Watches an initial state. It changes only if the decider uses it for several streams. */
     public MutationCheck(S initial) {
         this.initial = initial;
         this.image = ObjectImage.of(initial);
-        this.possibleCaches = image.slots().stream().filter(MutationCheck::mayBeCache).toList();
-    }
-
-    private static boolean mayBeCache(Slot slot) {
-        return slot.value() == null
-                && Modifier.isPrivate(slot.field().getModifiers())
-                && !slot.field().getType().isEnum();
+        this.possibleCaches = image.slots().stream().filter(Slot::mayBeCache).toList();
     }
 
     /** Calls {@code evolve}. A field is no cache if evolve sets it in an object that it keeps. */
@@ -51,7 +50,13 @@ public final class MutationCheck<S> {
 
     /** Throws {@link IllegalStateException} if the initial state has been modified. */
     public void requireInitialIntact() {
-        if (isModified || !image.isIntact(MutationCheck::mayBeCache)) {
+        for (int i = 0; i < possibleCaches.size(); i++) {
+            Slot now = possibleCaches.get(i).reread();
+            if (now.hasSimpleValue() && !filled.computeIfAbsent(i, index -> now).isIntact()) {
+                isModified = true;
+            }
+        }
+        if (isModified || !image.isIntact(Slot::mayBeCache)) {
             throw new IllegalStateException(
                     "the initial state, a %s that all streams share, was modified in place: return a new state from evolve(), or implement Decider.initial() to create a new object on each call; declare a field that only caches a result as transient"
                             .formatted(initial.getClass().getName()));

@@ -88,8 +88,11 @@ public final class SnapshotFormat<S> {
     }
 
     Metadata metadataAt(long streamVersion, Encoded encoded) {
-        return Metadata.NONE
-                .with(MetadataJsonCodec.EVENT_VERSION, Integer.toString(version))
+        Metadata origin =
+                upcasters.isEmpty()
+                        ? Metadata.NONE.with(StoredSnapshot.ORIGIN, type.getSimpleName())
+                        : Metadata.NONE;
+        return origin.with(MetadataJsonCodec.EVENT_VERSION, Integer.toString(version))
                 .with(StoredSnapshot.FIELDS, encoded.altered() == null ? fields : fields + FALLBACK)
                 .with(StoredSnapshot.STREAM_VERSION, Long.toString(streamVersion));
     }

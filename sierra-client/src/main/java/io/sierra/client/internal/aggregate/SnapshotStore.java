@@ -12,6 +12,7 @@ import io.sierra.client.internal.request.StreamGeneration;
 import io.sierra.protocol.id.StreamId;
 import io.sierra.protocol.version.ExpectedVersion;
 import java.lang.System.Logger.Level;
+import java.util.Collection;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
@@ -37,6 +38,8 @@ public final class SnapshotStore<S> {
     private static final int MAX_SEARCHED = 16;
 
     private static final int MAX_WARNINGS = 100;
+    private static final String SKIP_OTHER_HANDLERS =
+            "skip the versions of other handlers with upcastSnapshots(from, to, change)";
     private static final String CANNOT_TRIM = "old snapshots stay, because the user may not trim";
 
     private final RetryingDispatcher dispatcher;
@@ -109,8 +112,18 @@ public final class SnapshotStore<S> {
      * so all kinds that the upcasters accept must lead to the same state.
      */
     private @Nullable VersionedState<S> upcast(String stream, long leastVersion, Replay<S> replay) {
+        Collection<StoredSnapshot> kinds = snapshotsOf(stream).newestOfEachKind();
+        List<StoredSnapshot> accepted =
+                kinds.stream().filter(stored -> read(stored, format::upcast) != null).toList();
+        for (StoredSnapshot old : accepted) {
+            if (old.streamVersion() < leastVersion
+                    && accepted.stream().anyMatch(old::isOfOtherHandlerThan)) {
+                warnOnce("ignoring snapshots of different state classes: " + SKIP_OTHER_HANDLERS);
+                return null;
+            }
+        }
         List<VersionedState<S>> candidates =
-                snapshotsOf(stream).newestOfEachKind().stream()
+                accepted.stream()
                         .filter(stored -> stored.streamVersion() >= leastVersion)
                         .sorted(Comparator.comparingLong(StoredSnapshot::streamVersion).reversed())
                         .map(stored -> read(stored, format::upcast))
@@ -125,8 +138,8 @@ public final class SnapshotStore<S> {
             String changed = format.difference(replayed, newest.state(), Strictness.VALUES);
             if (changed != null) {
                 warnOnce(
-                        "ignoring snapshots whose upcasts disagree in %s: skip the versions of other handlers with upcastSnapshots(from, to, change)"
-                                .formatted(changed));
+                        "ignoring snapshots whose upcasts disagree in %s: %s"
+                                .formatted(changed, SKIP_OTHER_HANDLERS));
                 return null;
             }
         }

@@ -4,6 +4,7 @@ import io.sierra.client.RawEvent;
 import io.sierra.client.Recorded;
 import io.sierra.client.internal.codec.MetadataJsonCodec;
 import java.util.Map;
+import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -17,6 +18,9 @@ record StoredSnapshot(
         Recorded<RawEvent> event, long streamVersion, int version, @Nullable String fields) {
     static final String STREAM_VERSION = "stream_version";
     static final String FIELDS = "fields";
+
+    /** The state class of a handler without upcasts, which thus succeeds no other handler. */
+    static final String ORIGIN = "origin";
 
     /** Returns null if the event is erased or is not a snapshot. */
     static @Nullable StoredSnapshot of(Recorded<RawEvent> event) {
@@ -35,6 +39,16 @@ record StoredSnapshot(
     /** Returns a text that is the same for all snapshots that can replace each other. */
     String kind() {
         return version + " " + fields;
+    }
+
+    /** Returns true if the snapshots are of two handlers whose states have the same fields. */
+    boolean isOfOtherHandlerThan(StoredSnapshot other) {
+        String origin = event.metadata().entries().get(ORIGIN);
+        String otherOrigin = other.event.metadata().entries().get(ORIGIN);
+        return Objects.equals(fields, other.fields)
+                && origin != null
+                && otherOrigin != null
+                && !origin.equals(otherOrigin);
     }
 
     byte[] payload() {

@@ -27,6 +27,13 @@ final class ClassLayout {
     final List<Field> fields = new ArrayList<>();
     final List<Field> transients = new ArrayList<>();
     final List<Field> caches = new ArrayList<>();
+
+    /** The possible caches that have a getter. */
+    final List<Field> getterOnly;
+
+    /** The fields that may be filled on first use, although nothing marks them as caches. */
+    final List<Field> possibleCaches;
+
     final boolean isValue;
 
     /** True if the fields hold the whole value. */
@@ -58,6 +65,14 @@ final class ClassLayout {
             serializesItself |= declares(base, "write(Object|Replace|External)");
         }
         fields.sort(Comparator.comparing(Field::getName));
+        possibleCaches =
+                fields.stream()
+                        .filter(field ->
+                                Modifier.isPrivate(field.getModifiers())
+                                        && !isFinal(field)
+                                        && !hasAccessor(field, "set"))
+                        .toList();
+        getterOnly = possibleCaches.stream().filter(field -> hasAccessor(field, "(get)?")).toList();
         isValue = isValue(type);
         isPlain =
                 isReadable
@@ -114,6 +129,12 @@ final class ClassLayout {
                 || (isMarked
                         && Modifier.isPrivate(field.getModifiers())
                         && declares(owner, "(?i)(get)?" + Pattern.quote(property)));
+    }
+
+    private static boolean hasAccessor(Field field, String prefix) {
+        return declares(
+                field.getDeclaringClass(),
+                "(?i)" + prefix + field.getName().replaceAll("[_$]", ""));
     }
 
     static boolean declares(Class<?> type, String method) {

@@ -11,7 +11,7 @@ public final class MetadataJsonCodec {
     /** The key whose value tells a retry from another command with the same id. */
     public static final String COMMAND_DIGEST = "command_digest";
 
-    /** The digest of a command with opaque parts, which 0.4.0 would compute differently. */
+    /** The digests of a command that 0.4.0 may compute differently, separated by a space. */
     public static final String PARTIAL_DIGEST = "command_partial_digest";
 
     private static final int HEX_DIGITS = 4;

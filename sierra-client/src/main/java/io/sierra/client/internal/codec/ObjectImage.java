@@ -35,6 +35,17 @@ public final class ObjectImage {
             return new Slot(owner, field, ObjectParts.read(field, owner));
         }
 
+        /** Returns true if the field was null and may be filled on first use. */
+        public boolean mayBeCache() {
+            return value == null
+                    && !field.getType().isEnum()
+                    && ClassLayout.of(owner).possibleCaches.contains(field);
+        }
+
+        public boolean hasSimpleValue() {
+            return value != null && ClassLayout.of(value).isValue;
+        }
+
         public boolean isIntact() {
             return isSame(value, ObjectParts.read(field, owner));
         }
@@ -44,11 +55,15 @@ public final class ObjectImage {
         Set<Object> visited = Collections.newSetFromMap(new IdentityHashMap<>());
         visited.addAll(knownImmutable);
         List<Object> found = new ArrayList<>(); // breadth first
-        addChangeable(root, found);
-        for (int i = 0; i < found.size(); i++) {
-            if (visited.add(found.get(i))) {
-                visit(found.get(i), found);
+        try {
+            addChangeable(root, found);
+            for (int i = 0; i < found.size(); i++) {
+                if (visited.add(found.get(i))) {
+                    visit(found.get(i), found);
+                }
             }
+        } catch (RuntimeException | LinkageError e) {
+            isSpent.set(true); // an object that cannot be read is opaque
         }
         boolean isImmutable = slots.isEmpty() && parts.isEmpty() && !hasSkippedFields && !isSpent();
         immutable = found.stream().limit(isImmutable ? MAX_REMEMBERED : 0).toList();

@@ -1,8 +1,12 @@
 package io.sierra.client.internal.codec;
 
 import java.lang.reflect.Field;
+import java.time.temporal.TemporalAccessor;
 import java.util.ArrayDeque;
+import java.util.Calendar;
 import java.util.Collection;
+import java.util.Date;
+import java.util.HashSet;
 import java.util.IdentityHashMap;
 import java.util.Map;
 import java.util.Queue;
@@ -18,33 +22,70 @@ public final class ValueDigest {
     /** Objects below this depth are hashed later, so that a long chain fits on the stack. */
     private static final int MAX_DEPTH = 200;
 
+    /** A number from here on may be a time in seconds or milliseconds since 1970. */
+    private static final long LEAST_TIMESTAMP = 1_000_000_000;
+
     private final IdentityHashMap<Object, Long> visited = new IdentityHashMap<>();
     private final Queue<Object> deferred = new ArrayDeque<>();
 
+    private @Nullable Set<String> values;
+    private String fieldName = "";
     private boolean isPartial;
+    private boolean hasUnfilledField;
 
-    /** A digest, which is partial if it omits an opaque part or a cache that 0.4.0 included. */
-    public record Result(long hash, boolean isPartial) {}
+    /**
+     * A digest.
+     *
+     * @param isPartial true if the hash omits an opaque part or a cache that 0.4.0 included
+     * @param hasUnfilledField true if a field is null that 0.4.0 may have filled through its getter
+     */
+    public record Result(long hash, boolean isPartial, boolean hasUnfilledField) {}
 
     private ValueDigest() {}
 
     public static Result of(@Nullable Object value) {
+        return new ValueDigest().compute(value);
+    }
+
+    /** Returns the class names and simple values in an object, each value with its field's name. */
+    public static Set<String> valuesExceptTimes(Object value) {
+        Set<String> found = new HashSet<>();
         ValueDigest digest = new ValueDigest();
+        digest.values = found;
+        var unused = digest.compute(value);
+        return found;
+    }
+
+    private Result compute(@Nullable Object value) {
         try {
-            long hash = digest.hash(value, 0);
-            while (!digest.deferred.isEmpty()) {
-                hash = mix(hash, digest.hash(digest.deferred.remove(), 0));
+            long hash = hash(value, 0);
+            while (!deferred.isEmpty()) {
+                hash = mix(hash, hash(deferred.remove(), 0));
             }
-            return new Result(hash, digest.isPartial);
-        } catch (RuntimeException | LinkageError e) {
-            return new Result(0, /* isPartial= */ true); // for example, a concurrent modification
+            return new Result(hash, isPartial, hasUnfilledField);
+        } catch (RuntimeException | LinkageError e) { // for example, a concurrent modification
+            return new Result(0, /* isPartial= */ true, hasUnfilledField);
         }
+    }
+
+    private static boolean mayBeTime(Object value) {
+        return value instanceof TemporalAccessor
+                || value instanceof Date
+                || value instanceof Calendar
+                || (value instanceof Long number && number >= LEAST_TIMESTAMP);
     }
 
     private long hash(@Nullable Object value, int depth) {
         if (value == null) {
             return 0;
-        } else if (value instanceof Integer || value instanceof Long) {
+        }
+        if (values != null && !mayBeTime(value)) {
+            values.add(
+                    ClassLayout.of(value).isPlain
+                            ? value.getClass().getName()
+                            : fieldName + "=" + ObjectParts.textOf(value));
+        }
+        if (value instanceof Integer || value instanceof Long) {
             return mix(1, ((Number) value).longValue());
         }
         Collection<?> elements =
@@ -69,7 +110,9 @@ public final class ValueDigest {
     private long hashElements(Object container, Collection<?> elements, int depth) {
         boolean isUnordered = container instanceof Set || container instanceof Map;
         long hash = 2;
+        String containerName = fieldName;
         for (Object element : elements) {
+            fieldName = containerName;
             long next = hash(element, depth + 1);
             hash = isUnordered ? hash + mix(3, next) : mix(hash, next);
         }
@@ -84,8 +127,10 @@ public final class ValueDigest {
         isPartial |= !layout.isPlain || !layout.caches.isEmpty();
         for (Field field : layout.fields) {
             Object part = ObjectParts.read(field, value);
+            fieldName = field.getName();
+            hasUnfilledField |= part == null && layout.getterOnly.contains(field);
             if (part != null && (layout.isPlain || ClassLayout.isFinal(field))) {
-                hash = mix(mix(hash, field.getName().hashCode()), hash(part, depth + 1));
+                hash = mix(mix(hash, fieldName.hashCode()), hash(part, depth + 1));
             }
         }
         return hash;

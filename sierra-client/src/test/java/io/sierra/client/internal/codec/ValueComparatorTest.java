@@ -97,6 +97,10 @@ class ValueComparatorTest {
     @Test
     void digest_staysTheSameAcrossReleases() {
         assertThat(ValueDigest.of(new Box(List.of("a", 1, TimeUnit.DAYS, Map.of("b", 0.5)))))
-                .isEqualTo(new ValueDigest.Result(7783058550211815124L, /* isPartial= */ false));
+                .isEqualTo(
+                        new ValueDigest.Result(
+                                7783058550211815124L,
+                                /* isPartial= */ false,
+                                /* hasUnfilledField= */ false));
     }
 }
