@@ -1,10 +1,13 @@
 package io.sierra.cluster;
 
+import io.sierra.cluster.internal.RecoveryOutcome;
+import io.sierra.cluster.internal.RecoveryRequest;
 import io.sierra.cluster.membership.Hello;
 import io.sierra.cluster.membership.Identity;
 import io.sierra.cluster.membership.internal.Topology;
 import io.sierra.cluster.membership.internal.TopologyAdmin;
 import io.sierra.cluster.partition.Member;
+import io.sierra.cluster.partition.internal.Fence;
 import io.sierra.cluster.remote.KnownPartitions;
 import io.sierra.cluster.remote.RemotePartitions;
 import io.sierra.cluster.replica.PartitionTable;
@@ -332,6 +335,16 @@ public final class LocalNode implements Node {
     }
 
     @Override
+    public List<RecoveryOutcome> recoverPartitions(RecoveryRequest request) throws IOException {
+        return writers.recoverPartitions(request);
+    }
+
+    @Override
+    public @Nullable Fence fence() {
+        return writers.fence();
+    }
+
+    @Override
     public String stall() {
         return writers.stall();
     }
@@ -475,6 +488,9 @@ public final class LocalNode implements Node {
             return new Failure.NoSuchPartition(partitionId, partitioning().partitionCount());
         }
         KnownPartitions knownState = known;
+        if (knownState != null && fence() != null) {
+            return new Failure.PartitionUnreachable(partitionId);
+        }
         if (knownState == null || knownState.isHere(partitionId)) {
             return store.failureOf(partitionId);
         }

@@ -1,7 +1,10 @@
 package io.sierra.cluster;
 
 import io.sierra.cluster.internal.LegacyAppendAdapter;
+import io.sierra.cluster.internal.RecoveryOutcome;
+import io.sierra.cluster.internal.RecoveryRequest;
 import io.sierra.cluster.membership.internal.TopologyAdmin;
+import io.sierra.cluster.partition.internal.Fence;
 import io.sierra.cluster.subscription.Subscriptions;
 import io.sierra.protocol.id.KeyRule;
 import io.sierra.protocol.id.Partitioning;
@@ -142,6 +145,19 @@ public interface Node extends AutoCloseable {
      */
     default void resize(int nodeCount) throws IOException {
         throw new IllegalArgumentException("this node is not part of a cluster");
+    }
+
+    /**
+     * Recovers the partitions without a quorum. Blocks, and throws like {@link #resize}. Not public
+     * API.
+     */
+    default List<RecoveryOutcome> recoverPartitions(RecoveryRequest request) throws IOException {
+        throw new IllegalArgumentException("this node is not part of a cluster");
+    }
+
+    /** Returns why this node must not serve clients, or null. Not public API. */
+    default @Nullable Fence fence() {
+        return null;
     }
 
     /** Returns each node's erasure progress for a stream, or for all streams if null. Blocks. */

@@ -1,6 +1,13 @@
 package io.sierra.cluster;
 
+import io.sierra.cluster.membership.ClusterSize;
 import io.sierra.cluster.membership.Identity;
+import io.sierra.cluster.membership.Placement;
+import io.sierra.cluster.membership.internal.Topology;
+import io.sierra.cluster.membership.internal.TopologyAgreement;
+import io.sierra.cluster.partition.Member;
+import io.sierra.cluster.replica.ConfigurationCodec;
+import io.sierra.protocol.internal.Internal;
 import io.sierra.storage.EventStore;
 import io.sierra.storage.MetaFile;
 import io.sierra.storage.StoreOptions;
@@ -8,10 +15,13 @@ import io.sierra.storage.bucket.BucketStore;
 import io.sierra.storage.io.Device;
 import io.sierra.storage.io.FileDevice;
 import java.io.IOException;
+import java.nio.ByteBuffer;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.SortedMap;
+import java.util.TreeMap;
 
 /**
  * Recovers a node whose cluster has permanently lost its quorum. Like a restored store, the node
@@ -91,6 +101,36 @@ public final class SingleNodeRecovery implements AutoCloseable {
         return partitions;
     }
 
+    /** Returns the assigned nodes of each partition whose local copy may be outdated or absent. */
+    @Internal
+    public SortedMap<Integer, List<Integer>> heldElsewhere() throws IOException {
+        int count = store.partitioning().partitionCount();
+        ClusterSize size = ClusterSize.read(device, identity, new ClusterSize.Wanted(0, 0));
+        SortedMap<Integer, List<Integer>> elsewhere = new TreeMap<>();
+        if (identity.clusterId() == null || !size.isAgreed()) {
+            return elsewhere;
+        }
+        Topology topology = TopologyAgreement.read(device, identity.clusterId());
+        Placement placement =
+                topology.exists()
+                        ? Placement.of(count, topology)
+                        : Placement.of(count, size.nodeCount(), size.replicationFactor());
+        for (int id = 0; id < count; id++) {
+            byte[] configuration =
+                    store.bucket(store.partitioning().bucketOf(id))
+                            .replicatedLogs()
+                            .configuration(id);
+            boolean isVoter =
+                    ConfigurationCodec.decode(ByteBuffer.wrap(configuration))
+                            .voters()
+                            .contains(new Member(nodeIndex(), identity.incarnation()));
+            if (!isVoter || !placement.replicasOf(id).contains(nodeIndex())) {
+                elsewhere.put(id, placement.replicasOf(id));
+            }
+        }
+        return elsewhere;
+    }
+
     /** Returns the ids of the partitions that are offline because of corruption. */
     public List<Integer> damagedPartitions() {
         List<Integer> damaged = new ArrayList<>();
@@ -104,6 +144,9 @@ public final class SingleNodeRecovery implements AutoCloseable {
 
     /** Deletes the node's cluster identity, so that it next starts independently. */
     public void leaveCluster() throws IOException {
+        if (!ClusterSize.isStored(device)) {
+            ClusterSize.NONE.write(device); // lets a node other than node 0 found a cluster
+        }
         device.delete(Identity.PATH);
         device.syncDirectory("");
     }

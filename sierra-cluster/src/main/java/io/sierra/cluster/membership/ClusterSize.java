@@ -4,6 +4,7 @@ import com.fasterxml.jackson.annotation.JsonIgnore;
 import com.fasterxml.jackson.annotation.JsonIgnoreProperties;
 import com.fasterxml.jackson.annotation.JsonProperty;
 import io.sierra.cluster.membership.internal.ClusterStateFile;
+import io.sierra.protocol.internal.Internal;
 import io.sierra.storage.io.Device;
 import java.io.IOException;
 import java.util.Comparator;
@@ -49,6 +50,16 @@ public record ClusterSize(
                     : new ClusterSize(0, wanted.nodeCount, wanted.replicationFactor);
         }
         return ClusterStateFile.read(device, PATH, ClusterSize.class);
+    }
+
+    /**
+     * Returns true if the file exists. Without a cluster id, the file tells a recovered directory
+     * from a restored one: backups exclude the file, and {@code cluster recover} of every release
+     * keeps it.
+     */
+    @Internal
+    public static boolean isStored(Device device) throws IOException {
+        return device.exists(PATH);
     }
 
     public void write(Device device) throws IOException {

@@ -2,8 +2,10 @@ package io.sierra.cluster.membership;
 
 import io.sierra.cluster.membership.ClusterSize.Wanted;
 import io.sierra.cluster.membership.Hello.Layout;
+import io.sierra.cluster.membership.internal.LostDisks;
 import io.sierra.cluster.membership.internal.Topology;
 import io.sierra.cluster.partition.Member;
+import io.sierra.cluster.partition.internal.Fence;
 import io.sierra.protocol.id.StreamId;
 import io.sierra.protocol.reply.Failure;
 import io.sierra.storage.Features;
@@ -38,6 +40,7 @@ public final class Membership {
     private Resize resize;
     private Wanted wanted;
     private Topology topology = Topology.NONE;
+    private LostDisks lostDisks = LostDisks.NONE;
 
     /** The {@link Features} to announce; an empty node outside any cluster has none enabled. */
     private Hello.Knowledge knowledge = new Hello.Knowledge(Features.KNOWN, Set.of());
@@ -108,6 +111,15 @@ public final class Membership {
     /** Sets this node's identity, which the caller has already persisted. */
     public void onIdentity(Identity changed) {
         identity = changed;
+    }
+
+    public LostDisks lostDisks() {
+        return lostDisks;
+    }
+
+    /** Adds disks whose nodes are no longer members. */
+    public void onLostDisks(LostDisks added) {
+        lostDisks = lostDisks.with(added);
     }
 
     /** Returns the agreed node count and replication factor. */
@@ -294,9 +306,19 @@ public final class Membership {
         }
         UUID cluster = identity.clusterId();
         UUID other = hello.clusterId();
+        if (lostDisks.contains(node, hello.incarnation())) {
+            return Fence.FOREIGN_DATA
+                    + "was declared lost by a recovery: restart that node with an empty data"
+                    + " directory";
+        }
+        if (cluster != null && other == null && !hello.isEmpty()) {
+            return Fence.FOREIGN_DATA
+                    + "belongs to no cluster: restart that node with an empty data directory";
+        }
         return cluster != null && other != null && !cluster.equals(other)
-                ? "its data belongs to cluster %s, but this node belongs to cluster %s"
-                        .formatted(other, cluster)
+                ? Fence.FOREIGN_DATA
+                        + "belongs to cluster %s, but this node belongs to cluster %s"
+                                .formatted(other, cluster)
                 : null;
     }
 
@@ -313,6 +335,7 @@ public final class Membership {
         Peer peer = peers.get(node);
         return peer != null
                 && isCompatible(peer.hello)
+                && !lostDisks.contains(node, peer.hello.incarnation())
                 && identity.clusterId() != null
                 && identity.clusterId().equals(peer.hello.clusterId());
     }
@@ -542,7 +565,12 @@ public final class Membership {
         if (peer != null && isMember(node)) {
             return new Member(node, peer.hello.incarnation());
         }
-        return voters.stream().filter(voter -> voter.node() == node).findFirst().orElse(null);
+        // A recovered partition would lose its quorum again by adding a lost disk.
+        return voters.stream()
+                .filter(voter -> voter.node() == node)
+                .filter(voter -> !lostDisks.members().contains(voter))
+                .findFirst()
+                .orElse(null);
     }
 
     /**

@@ -1,5 +1,7 @@
 package io.sierra.cluster.partition;
 
+import io.sierra.cluster.partition.internal.ForcedVoters;
+import io.sierra.protocol.internal.Internal;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -90,6 +92,7 @@ public final class PartitionReplica {
 
     private int yields;
     private boolean isDiskFailed;
+    private boolean isFenced;
 
     /** Whether all members support the longer heartbeat interval of idle leaders. */
     private boolean mayQuiesce;
@@ -341,6 +344,40 @@ public final class PartitionReplica {
         leftOutAt = Math.max(leftOutAt, configurationIndex);
     }
 
+    /** Stops leading and campaigning while the node is fenced (rules F2, F3). */
+    @Internal
+    public void setFenced(long nowMillis, boolean fenced) {
+        now = nowMillis;
+        isFenced = fenced;
+        if (fenced) {
+            follow(null, times.election());
+        }
+    }
+
+    /**
+     * Appends a configuration without a quorum (rule M6). The entry has a new term, so this log is
+     * more complete than every other surviving log.
+     *
+     * @return false if the log has changed since it was inspected, or cannot be written
+     */
+    public boolean force(long nowMillis, ForcedVoters forced, Runnable onDurable) {
+        now = nowMillis;
+        if (isDiskFailed
+                || !self.equals(forced.voters().getFirst())
+                || !log.end().equals(forced.end())) {
+            return false;
+        }
+        follow(null, /* timeoutMillis= */ 0);
+        promise(Terms.next(Math.max(promised, forced.highestTerm()), self.node(), random));
+        if (!log.writeConfiguration(promised, new Configuration(forced.voters(), 0))) {
+            return false;
+        }
+        writes++;
+        leftOutAt = 0;
+        whenDurable(onDurable);
+        return true;
+    }
+
     /** Enables the longer idle heartbeat interval (A2), which older releases do not support. */
     public void setResting(boolean allowed) {
         mayQuiesce = allowed;
@@ -407,6 +444,7 @@ public final class PartitionReplica {
     private void startPreVote(boolean handOver) {
         Configuration configuration = log.configuration();
         if (isDiskFailed
+                || isFenced
                 || !mayHaveMajority(configuration)
                 || !configuration.voters().contains(self)
                 || log.configurationIndex() < leftOutAt
@@ -643,6 +681,9 @@ public final class PartitionReplica {
             seekDivergence(from, append);
             return;
         }
+        if (append.term() != lastAnsweredTerm) {
+            leaderCommitIndex = 0; // a recovered log may be shorter (M6)
+        }
         leaderCommitIndex = Math.max(leaderCommitIndex, append.watermark());
         LogPoint previous = append.previous();
         if (!contains(previous)) { // log mismatch (A3)
@@ -847,6 +888,7 @@ public final class PartitionReplica {
         LeaderState leading = new LeaderState(log.end().index(), now);
         role = leading;
         leader = self;
+        leaderCommitIndex = 0; // a recovered log may be shorter (M6)
         leading.nextHandOver = now + handOverWait;
         setMembers(leading);
         countOwnCopy(leading);

@@ -2,13 +2,15 @@ package io.sierra.cluster.replica;
 
 import io.sierra.cluster.partition.Configuration;
 import io.sierra.cluster.partition.Member;
+import io.sierra.protocol.internal.Internal;
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
 import java.util.ArrayList;
 import java.util.List;
 
 /** Encodes the body of a CONFIG log entry. This is an on-disk format and must never change. */
-final class ConfigurationCodec {
+@Internal
+public final class ConfigurationCodec {
     private static final Configuration EMPTY = new Configuration(List.of(), 0);
     private static final int MEMBER_LENGTH = Integer.BYTES + Long.BYTES;
 
@@ -26,7 +28,7 @@ final class ConfigurationCodec {
     }
 
     /** Decodes a configuration; an empty buffer yields one without voters. */
-    static Configuration decode(ByteBuffer bytes) {
+    public static Configuration decode(ByteBuffer bytes) {
         if (!bytes.hasRemaining()) {
             return EMPTY;
         }

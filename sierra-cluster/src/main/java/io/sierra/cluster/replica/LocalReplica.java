@@ -6,6 +6,8 @@ import io.sierra.cluster.partition.Member;
 import io.sierra.cluster.partition.Message;
 import io.sierra.cluster.partition.PartitionReplica;
 import io.sierra.cluster.partition.ReplicaActions;
+import io.sierra.cluster.partition.internal.ForcedVoters;
+import io.sierra.cluster.partition.internal.LogReport;
 import io.sierra.protocol.reply.AppendResult;
 import io.sierra.protocol.reply.Failure;
 import io.sierra.storage.agent.AppendRequest;
@@ -17,6 +19,7 @@ import java.util.Deque;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.function.LongConsumer;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -180,7 +183,33 @@ final class LocalReplica implements ReplicaActions {
         }
     }
 
+    /** Describes the log for a recovery; empty if the replica cannot take part. */
+    Optional<LogReport> report() {
+        if (log.failure() != null || protocol.divergedFrom() > 0) {
+            return Optional.empty();
+        }
+        var uncommitted = store.replicatedLogs().unconfirmed(partitionId);
+        return Optional.of(
+                new LogReport(
+                        self,
+                        log.end(),
+                        protocol.term(),
+                        protocol.watermark(),
+                        uncommitted.isEmpty()
+                                ? confirmedEnd()
+                                : uncommitted.getLast().endSequence(),
+                        log.configuration().voters()));
+    }
+
     // ---- Inputs
+
+    boolean force(long time, ForcedVoters forced, Runnable onDurable) {
+        return protocol.force(time, forced, onDurable);
+    }
+
+    void setFenced(long time, boolean fenced) {
+        protocol.setFenced(time, fenced);
+    }
 
     void onMessage(long time, Member from, Message message) {
         protocol.onMessage(time, from, message);

@@ -2,6 +2,8 @@ package io.sierra.cluster.replica;
 
 import io.sierra.cluster.internal.LegacyAppendAdapter;
 import io.sierra.cluster.partition.Member;
+import io.sierra.cluster.partition.internal.ForcedVoters;
+import io.sierra.cluster.partition.internal.LogReport;
 import io.sierra.cluster.transport.SendRound;
 import io.sierra.protocol.id.Partitioning;
 import io.sierra.protocol.reply.AppendResult;
@@ -20,6 +22,8 @@ import java.util.Arrays;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
@@ -76,6 +80,7 @@ public final class ReplicaAgent implements Runnable {
 
     private int serveFrom = -1;
     private boolean isQuiescent;
+    private boolean isFenced;
 
     /** Whether this iteration has synced, and so has already flushed its messages. */
     private boolean hasSynced;
@@ -277,6 +282,32 @@ public final class ReplicaAgent implements Runnable {
             replica.takeOver(time);
             markDirty(replica);
         }
+    }
+
+    CompletableFuture<Optional<LogReport>> report(int partitionId) {
+        return CompletableFuture.supplyAsync(
+                () -> Optional.ofNullable(replicaOf(partitionId)).flatMap(LocalReplica::report),
+                mailbox::execute);
+    }
+
+    CompletableFuture<Boolean> force(ForcedVoters forced) {
+        CompletableFuture<Boolean> isDurable = new CompletableFuture<>();
+        mailbox.execute(() -> {
+            LocalReplica replica = replicaOf(forced.partitionId());
+            if (replica != null && replica.force(time, forced, () -> isDurable.complete(true))) {
+                markDirty(replica);
+            } else {
+                isDurable.complete(false);
+            }
+        });
+        return isDurable;
+    }
+
+    void setFenced(boolean fenced) {
+        mailbox.execute(() -> {
+            isFenced = fenced;
+            forEachReplica(replica -> replica.setFenced(time, fenced));
+        });
     }
 
     void setResting(boolean allowed) {
@@ -539,6 +570,7 @@ public final class ReplicaAgent implements Runnable {
             LocalReplica replica = context.open(id, store, outgoing, sinks::answer, time);
             replica.setTarget(targets.getOrDefault(id, List.of()));
             replica.setResting(isQuiescent);
+            replica.setFenced(time, isFenced);
             replica.setFullNodes(time, fullNodes);
             if (serveFrom >= 0) {
                 replica.bootstrap(serveFrom);

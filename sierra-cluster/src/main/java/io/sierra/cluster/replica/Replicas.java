@@ -4,7 +4,10 @@ import io.sierra.cluster.MessageKinds;
 import io.sierra.cluster.internal.LegacyAppendAdapter;
 import io.sierra.cluster.partition.Member;
 import io.sierra.cluster.partition.PartitionReplica;
+import io.sierra.cluster.partition.internal.ForcedVoters;
+import io.sierra.cluster.partition.internal.LogReport;
 import io.sierra.protocol.id.Partitioning;
+import io.sierra.protocol.internal.Internal;
 import io.sierra.protocol.reply.Failure;
 import io.sierra.storage.agent.AppendRequest;
 import io.sierra.storage.bucket.Bucket;
@@ -15,6 +18,8 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
 import java.util.function.LongConsumer;
 import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
@@ -123,6 +128,22 @@ public final class Replicas {
     /** Records that a committed CONFIG entry, absent from the local log, removed this node. */
     public void onLeftOut(int partitionId, long configurationIndex) {
         agentOf(partitionId).onLeftOut(partitionId, configurationIndex);
+    }
+
+    /** Describes a partition's log for a recovery; empty if the log is loading or unusable. */
+    public CompletableFuture<Optional<LogReport>> report(int partitionId) {
+        return agentOf(partitionId).report(partitionId);
+    }
+
+    /** See {@link PartitionReplica#force}. Completes with true once the entry is durable. */
+    public CompletableFuture<Boolean> force(ForcedVoters forced) {
+        return agentOf(forced.partitionId()).force(forced);
+    }
+
+    /** See {@link PartitionReplica#setFenced}. */
+    @Internal
+    public void setFenced(boolean fenced) {
+        agents.forEach(agent -> agent.setFenced(fenced));
     }
 
     /** See {@link PartitionReplica#setResting}. Disabled by default. */

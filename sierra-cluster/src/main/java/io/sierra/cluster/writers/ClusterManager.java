@@ -12,11 +12,13 @@ import io.sierra.cluster.membership.Placement;
 import io.sierra.cluster.membership.Protocol;
 import io.sierra.cluster.membership.Release;
 import io.sierra.cluster.membership.Resize;
+import io.sierra.cluster.membership.internal.LostDisks;
 import io.sierra.cluster.membership.internal.Topology;
 import io.sierra.cluster.membership.internal.TopologyAdmin;
 import io.sierra.cluster.membership.internal.TopologyAgreement;
 import io.sierra.cluster.partition.Member;
 import io.sierra.cluster.partition.Terms;
+import io.sierra.cluster.partition.internal.Fence;
 import io.sierra.cluster.remote.KnownPartitions;
 import io.sierra.cluster.remote.RemotePartitions;
 import io.sierra.cluster.replica.PartitionTable;
@@ -113,6 +115,11 @@ final class ClusterManager implements TopologyAdmin {
     /** Whether the store had no events at startup. */
     private final boolean isEmpty;
 
+    /** See {@link FencingRules#of}. */
+    private final boolean isRecovered;
+
+    private @Nullable Fence fence;
+
     /** Whether {@link #broadcastChanges} is scheduled; bucket threads check after each batch. */
     private final AtomicBoolean isBroadcastDue = new AtomicBoolean();
 
@@ -201,6 +208,9 @@ final class ClusterManager implements TopologyAdmin {
                         options.patience().dividedBy(2),
                         System::nanoTime);
         this.topology = new TopologyAgreement(membership, device, zone);
+        this.isRecovered = ClusterSize.isStored(device);
+        membership.onLostDisks(LostDisks.read(device));
+        updateFence();
         if (identity.clusterId() != null || !isEmpty) {
             features.onStore();
         }
@@ -324,6 +334,31 @@ final class ClusterManager implements TopologyAdmin {
                 IntStream.range(0, partitioning.partitionCount())
                         .mapToObj(placement::replicasOf)
                         .toList());
+    }
+
+    /** Rejects the nodes that run on lost disks, and returns once the decision is durable. */
+    void reject(LostDisks disks) throws IOException {
+        var _ =
+                call(() -> {
+                    addLostDisks(disks);
+                    return disks;
+                });
+    }
+
+    /** Adopts the lost disks that another node has announced. */
+    void onLostDisks(LostDisks disks) {
+        execute(() -> {
+            try {
+                if (!membership.lostDisks().members().containsAll(disks.members())) {
+                    addLostDisks(disks);
+                }
+            } catch (IOException e) {
+                LOG.error(
+                        "failed to save the list of lost disks; the other nodes resend the list"
+                                + " after a restart",
+                        e);
+            }
+        });
     }
 
     void onOtherLayout(Consumer<Hello.Layout> listener) {
@@ -574,9 +609,53 @@ final class ClusterManager implements TopologyAdmin {
 
     /** Accepts messages of a node only if it belongs to the same cluster. */
     private void admit(int node) {
-        long incarnation = membership.isMember(node) ? membership.incarnationOf(node) : 0;
+        long incarnation =
+                fence == null && membership.isMember(node) ? membership.incarnationOf(node) : 0;
         if (admitted.getAndSet(node, incarnation) != incarnation) {
             metadataUntil = ticks + TICKS_AFTER_JOIN;
+        }
+    }
+
+    private void addLostDisks(LostDisks disks) throws IOException {
+        membership.onLostDisks(disks);
+        membership.known().forEach(this::admit);
+        areTargetsStale = true;
+        reconcile();
+        membership.lostDisks().write(device);
+    }
+
+    /** Informs a rejected node at once, and the members at the interval of metadata. */
+    private void announceLostDisks() {
+        LostDisks disks = membership.lostDisks();
+        if (disks.members().isEmpty()) {
+            return;
+        }
+        for (int node : membership.known()) {
+            Hello hello = Objects.requireNonNull(membership.helloOf(node));
+            if (hello.protocol().newest() >= RecoveryMessage.FIRST_PROTOCOL
+                    && (ticks % TICKS_PER_METADATA == 0
+                            || disks.contains(node, hello.incarnation()))) {
+                var _ =
+                        transport.send(
+                                node,
+                                new RecoveryMessage(0, new RecoveryMessage.Announce(disks))
+                                        .encode());
+            }
+        }
+    }
+
+    private void updateFence() {
+        Fence next = FencingRules.of(membership, isRecovered);
+        if (Objects.equals(next, fence)) {
+            return;
+        }
+        fence = next;
+        replicas.setFenced(next != null);
+        membership.known().forEach(this::admit);
+        if (next == null) {
+            LOG.info("this node is no longer fenced");
+        } else {
+            LOG.error("this node is fenced and does not serve clients: {}", next.reason());
         }
     }
 
@@ -586,7 +665,9 @@ final class ClusterManager implements TopologyAdmin {
         if (joined != null) {
             changeIdentity(membership.identity().in(joined, /* founding= */ false));
         }
-        switch (membership.step()) {
+        updateFence();
+        announceLostDisks();
+        switch (fence == null ? membership.step() : Membership.Step.NONE) {
             case NONE -> {}
             case BEGIN_WITH_DATA, BEGIN_EMPTY -> {
                 changeIdentity(membership.identity().in(UUID.randomUUID(), /* founding= */ true));
@@ -874,7 +955,8 @@ final class ClusterManager implements TopologyAdmin {
                 shownZones,
                 members,
                 allVoters,
-                membership.missing(),
+                fence == null ? membership.missing() : List.of(),
+                fence,
                 membership.placement(),
                 members.stream()
                         .anyMatch(
@@ -899,7 +981,7 @@ final class ClusterManager implements TopologyAdmin {
     private ClusterStatus.Member statusOf(int node) {
         boolean isSelf = node == options.nodeIndex();
         Hello hello = isSelf ? announced : membership.helloOf(node);
-        String refusal = membership.refusalOf(node);
+        String refusal = isSelf && fence != null ? fence.reason() : membership.refusalOf(node);
         return hello == null
                 ? ClusterStatus.Member.unseen(node)
                 : new ClusterStatus.Member(

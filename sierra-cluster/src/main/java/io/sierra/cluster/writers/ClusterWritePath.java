@@ -7,6 +7,8 @@ import io.sierra.cluster.LatestEnd;
 import io.sierra.cluster.MessageKinds;
 import io.sierra.cluster.NodeErasures;
 import io.sierra.cluster.NodeOptions;
+import io.sierra.cluster.internal.RecoveryOutcome;
+import io.sierra.cluster.internal.RecoveryRequest;
 import io.sierra.cluster.membership.Capability;
 import io.sierra.cluster.membership.Hello;
 import io.sierra.cluster.membership.Identity;
@@ -17,6 +19,7 @@ import io.sierra.cluster.partition.CopyLimits;
 import io.sierra.cluster.partition.Member;
 import io.sierra.cluster.partition.Terms;
 import io.sierra.cluster.partition.Times;
+import io.sierra.cluster.partition.internal.Fence;
 import io.sierra.cluster.remote.KnownPartitions;
 import io.sierra.cluster.remote.RemotePartitions;
 import io.sierra.cluster.replica.PartitionTable;
@@ -91,6 +94,7 @@ final class ClusterWritePath implements Writers, PeerTransport.Listener {
     private final ReplicationLagTracker lags = new ReplicationLagTracker(Terms.MAX_NODES);
     private final ClockSkewEstimator clocks;
     private final ClusterManager manager;
+    private final PartitionRecovery recovery;
     private final DeadlineService deadlines;
     private final FailFastThreadGroup threads;
 
@@ -188,6 +192,14 @@ final class ClusterWritePath implements Writers, PeerTransport.Listener {
                                 heartbeats,
                                 lags,
                                 clocks));
+        this.recovery =
+                new PartitionRecovery(
+                        options.nodeIndex(),
+                        partitioning.partitionCount(),
+                        manager,
+                        replicas,
+                        remote,
+                        transport::send);
         context.table().onLeaderChanged(this::onLeaderChanged);
         this.deadlines =
                 new DeadlineService(
@@ -393,6 +405,7 @@ final class ClusterWritePath implements Writers, PeerTransport.Listener {
                     remote.onMessage(node, message);
             case MessageKinds.APPEND, MessageKinds.APPEND_ANSWERS ->
                     router.onMessage(node, message);
+            case RecoveryMessage.KIND -> recovery.onMessage(node, message);
             default -> replicas.onMessages(node, ByteBuffer.wrap(message));
         }
     }
@@ -496,6 +509,16 @@ final class ClusterWritePath implements Writers, PeerTransport.Listener {
                 store.features(),
                 found.ends(),
                 found.areOfOneInstant());
+    }
+
+    @Override
+    public List<RecoveryOutcome> recoverPartitions(RecoveryRequest request) throws IOException {
+        return recovery.run(request, clusterStatus());
+    }
+
+    @Override
+    public @Nullable Fence fence() {
+        return manager.nodes().fence();
     }
 
     @Override

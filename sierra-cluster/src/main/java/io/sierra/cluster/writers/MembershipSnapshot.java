@@ -2,6 +2,7 @@ package io.sierra.cluster.writers;
 
 import io.sierra.cluster.ClusterStatus;
 import io.sierra.cluster.membership.Placement;
+import io.sierra.cluster.partition.internal.Fence;
 import io.sierra.cluster.replica.PartitionView;
 import java.util.List;
 import java.util.Map;
@@ -16,6 +17,7 @@ import org.jspecify.annotations.Nullable;
  * @param protocol newest protocol version that all nodes support
  * @param voters nodes that are voters in at least one partition
  * @param missing nodes still needed to form the cluster
+ * @param fence null unless this node must not serve
  */
 record MembershipSnapshot(
         @Nullable UUID clusterId,
@@ -26,6 +28,7 @@ record MembershipSnapshot(
         List<ClusterStatus.Member> members,
         Set<Integer> voters,
         List<Integer> missing,
+        @Nullable Fence fence,
         @Nullable Placement placement,
         boolean isRoomAnywhere) {
 

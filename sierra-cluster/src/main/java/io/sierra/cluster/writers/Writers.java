@@ -7,9 +7,12 @@ import io.sierra.cluster.LatestEnd;
 import io.sierra.cluster.Node;
 import io.sierra.cluster.NodeErasures;
 import io.sierra.cluster.NodeOptions;
+import io.sierra.cluster.internal.RecoveryOutcome;
+import io.sierra.cluster.internal.RecoveryRequest;
 import io.sierra.cluster.membership.Hello;
 import io.sierra.cluster.membership.Identity;
 import io.sierra.cluster.membership.internal.TopologyAdmin;
+import io.sierra.cluster.partition.internal.Fence;
 import io.sierra.cluster.remote.RemotePartitions;
 import io.sierra.cluster.replica.PartitionTable;
 import io.sierra.cluster.subscription.Connectivity;
@@ -111,6 +114,16 @@ public interface Writers extends AutoCloseable {
 
     /** See {@link Node#resize}. */
     void resize(int nodeCount) throws IOException;
+
+    /** See {@link Node#recoverPartitions}. */
+    default List<RecoveryOutcome> recoverPartitions(RecoveryRequest request) throws IOException {
+        throw new IllegalArgumentException("this node is not part of a cluster");
+    }
+
+    /** See {@link Node#fence}. */
+    default @Nullable Fence fence() {
+        return null;
+    }
 
     /** See {@link Node#erasures}. */
     List<NodeErasures> erasures(@Nullable StreamId streamId);

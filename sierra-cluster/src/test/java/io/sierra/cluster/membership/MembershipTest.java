@@ -5,6 +5,7 @@ import static io.sierra.storage.Features.TAGS;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.sierra.cluster.membership.ClusterSize.Wanted;
+import io.sierra.cluster.membership.internal.LostDisks;
 import io.sierra.cluster.partition.Member;
 import java.util.HashMap;
 import java.util.List;
@@ -86,6 +87,20 @@ final class MembershipTest {
 
     private static Hello with(Resize resize, Protocol protocol) {
         return hello(10, THREE, EMPTY, OF_THREE, resize, protocol);
+    }
+
+    @Test
+    void lostDisk_isNeitherMemberNorTarget() {
+        Membership membership = node(THREE, OF_THREE);
+        hear(membership, 1, 1, THREE, EMPTY);
+        hear(membership, 2, 2, THREE, EMPTY);
+        Map<Integer, List<Member>> voters = membership.targets(Map.of());
+        assertThat(voters.get(0)).contains(new Member(2, 2));
+
+        membership.onLostDisks(new LostDisks(Set.of(new Member(2, 2))));
+
+        assertThat(membership.isMember(2)).isFalse();
+        assertThat(membership.targets(voters).get(0)).doesNotContain(new Member(2, 2));
     }
 
     @Test

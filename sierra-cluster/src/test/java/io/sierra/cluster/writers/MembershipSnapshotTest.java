@@ -45,6 +45,7 @@ final class MembershipSnapshotTest {
                         members,
                         Set.of(),
                         List.of(),
+                        /* fence= */ null,
                         /* placement= */ null,
                         /* isRoomAnywhere= */ true);
         PartitionView view =

@@ -3,6 +3,7 @@ package io.sierra.server.admin;
 import io.sierra.cluster.ClusterStatus;
 import io.sierra.cluster.Node;
 import io.sierra.cluster.NodeStatus;
+import io.sierra.cluster.partition.internal.Fence;
 import io.sierra.server.info.ClusterHealth;
 import java.util.List;
 import java.util.stream.IntStream;
@@ -20,6 +21,10 @@ import java.util.stream.IntStream;
 record ReadinessStatus(String reason) {
 
     static ReadinessStatus of(Node node) {
+        Fence fence = node.fence();
+        if (fence != null) {
+            return new ReadinessStatus(fence.reason());
+        }
         int partitions = node.partitioning().partitionCount();
         long readable =
                 IntStream.range(0, partitions).filter(id -> node.failureOf(id) == null).count();

@@ -71,6 +71,7 @@ final class EveryCommandMemoryTest {
                     "discard",
                     "eack",
                     "echeck",
+                    "erecover",
                     "eresize",
                     "eunsub",
                     "exec",

@@ -268,7 +268,7 @@ public final class TopologyAgreement {
             if (isAffected && !(hasMajority(holders) && hasLeader.test(id))) {
                 throw new IOException(
                         refusal
-                                + "partition %d has no leader with a quorum, so the removal could lose events. Start the nodes that are down, or see `sierradb cluster recover`"
+                                + "partition %d has no leader with a quorum, so the removal could lose events. Start the nodes that are down, or see `sierradb cluster recover-partitions`"
                                         .formatted(id));
             }
         }

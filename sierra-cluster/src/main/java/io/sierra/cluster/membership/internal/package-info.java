@@ -1,4 +1,4 @@
-/** Availability zones and the removal of nodes. Not public API. */
+/** Implementation classes. They are not public API and may change in any release. */
 @NullMarked
 package io.sierra.cluster.membership.internal;
 

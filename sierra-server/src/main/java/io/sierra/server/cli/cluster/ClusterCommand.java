@@ -11,7 +11,8 @@ import picocli.CommandLine.Command;
             KeysCommand.class,
             StatusCommand.class,
             ResizeCommand.class,
-            RemoveCommand.class
+            RemoveCommand.class,
+            RecoverPartitionsCommand.class
         },
         exitCodeList = {"0:Success.", "1:The command failed.", "2:Invalid usage."},
         footer = {

@@ -5,14 +5,11 @@ import io.sierra.cluster.SingleNodeRecovery.Partition;
 import io.sierra.server.cli.store.StoreCommand;
 import io.sierra.server.config.Host;
 import io.sierra.server.config.SettingsException;
-import java.io.BufferedReader;
 import java.io.IOException;
-import java.io.InputStreamReader;
 import java.io.PrintWriter;
-import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.util.List;
-import java.util.Locale;
+import java.util.Map;
 import java.util.stream.Collectors;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
@@ -22,7 +19,7 @@ import picocli.CommandLine.Option;
         name = "recover",
         description = {
             "Let one node continue alone after the quorum is permanently lost.",
-            "Use this command only if so many disks are lost that no majority of nodes remains. The"
+            "If other nodes survive, use `cluster recover-partitions`, which keeps their data. This"
                     + " command reports which events may be missing and asks for confirmation.",
             "Stop the node first. Never start the other nodes with their old data. Start them with"
                     + " empty data directories, and they will copy all data from this node."
@@ -49,7 +46,7 @@ public final class RecoverCommand extends StoreCommand {
         Path directory = dataDirectory();
         try (SingleNodeRecovery recovery = SingleNodeRecovery.open(directory)) {
             report(recovery);
-            if (!yes && !isConfirmed()) {
+            if (!yes && !Confirmation.ask(out())) {
                 out().println("nothing was changed");
                 out().flush();
                 return 1;
@@ -64,12 +61,13 @@ public final class RecoverCommand extends StoreCommand {
         return 0;
     }
 
-    private void report(SingleNodeRecovery recovery) {
+    private void report(SingleNodeRecovery recovery) throws IOException {
         PrintWriter out = out();
         List<Partition> partitions = recovery.partitions();
+        Map<Integer, List<Integer>> elsewhere = recovery.heldElsewhere();
         out.printf("node %d has a complete copy of:%n", recovery.nodeIndex());
         for (Partition partition : partitions) {
-            if (partition.events() > 0) {
+            if (partition.events() > 0 && !elsewhere.containsKey(partition.id())) {
                 out.printf(
                         "  partition %d up to sequence %d%s%n",
                         partition.id(),
@@ -80,6 +78,13 @@ public final class RecoverCommand extends StoreCommand {
                                         .formatted(partition.laterEntries()));
             }
         }
+        if (!elsewhere.isEmpty()) {
+            out.println("this node has an outdated copy, or no copy, of:");
+        }
+        elsewhere.forEach((id, nodes) ->
+                out.printf(
+                        "  partition %d (%d events here), which is assigned to nodes %s%n",
+                        id, partitions.get(id).events(), join(nodes)));
         List<Integer> absent =
                 partitions.stream().filter(p -> !p.isHere()).map(Partition::id).toList();
         if (!absent.isEmpty()) {
@@ -92,21 +97,13 @@ public final class RecoverCommand extends StoreCommand {
         out.println(
                 "Recovery permanently discards all later events that only the other nodes had, even"
                         + " acknowledged events.");
+        out.println(
+                "To keep the data of all surviving nodes, use `sierradb cluster recover-partitions`"
+                        + " instead.");
         out.flush();
     }
 
     private static String join(List<Integer> ids) {
         return ids.stream().map(String::valueOf).collect(Collectors.joining(", "));
-    }
-
-    private boolean isConfirmed() throws IOException {
-        out().print(
-                        "Continue only if the disks of the other nodes are permanently lost."
-                                + " Continue? [y/N] ");
-        out().flush();
-        BufferedReader in =
-                new BufferedReader(new InputStreamReader(System.in, StandardCharsets.UTF_8));
-        String answer = in.readLine();
-        return answer != null && answer.strip().toLowerCase(Locale.ROOT).matches("y|yes");
     }
 }

@@ -6,6 +6,7 @@ import com.fasterxml.jackson.databind.json.JsonMapper;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.sierra.client.resp.RespValue;
 import io.sierra.cluster.ClusterStatus;
+import io.sierra.cluster.partition.internal.Fence;
 import io.sierra.server.cli.tool.CommandFailedException;
 import io.sierra.server.cli.transfer.RemoteCommand;
 import io.sierra.server.info.ClusterHealth;
@@ -35,8 +36,9 @@ import picocli.CommandLine.Option;
         exitCodeList = {
             "0:Every partition has a leader. With --watch: all partition moves are also complete."
                     + " With --wait: you can restart the next node.",
-            "1:A partition has no leader, or the server does not respond. With --wait: a restart is"
-                    + " not safe, or the timeout expired.",
+            "1:A partition has no leader, a node runs with data that is not from this cluster, or"
+                + " the server does not respond. With --wait: a restart is not safe, or the timeout"
+                + " expired.",
             "2:Invalid usage.",
             "3:With --wait: a node cannot be queried, because it has no known TLS address or"
                     + " accepts only TLS."
@@ -114,7 +116,17 @@ final class StatusCommand extends RemoteCommand {
             print(client, statuses);
         }
         out().flush();
-        return watch ? watch(client, statuses) : new ClusterHealth(status).isServing() ? 0 : 1;
+        return watch ? watch(client, statuses) : exitCodeOf(status);
+    }
+
+    private static int exitCodeOf(ClusterStatus status) {
+        boolean isSplit =
+                status.nodes().stream()
+                        .anyMatch(node ->
+                                node.index() == status.nodeIndex()
+                                        ? !node.refusal().isEmpty()
+                                        : node.refusal().startsWith(Fence.FOREIGN_DATA));
+        return new ClusterHealth(status).isServing() && !isSplit ? 0 : 1;
     }
 
     /** Warns on standard error, for modes in which scripts parse standard output. */

@@ -77,8 +77,12 @@ final class StatusReport {
                 .filter(member -> !member.refusal().isEmpty())
                 .forEach(member ->
                         out.printf(
-                                "%nnode %d is incompatible with node %d: %s%n",
-                                member.index(), status.nodeIndex(), member.refusal()));
+                                "%nnode %d is %s: %s%n",
+                                member.index(),
+                                member.index() == status.nodeIndex()
+                                        ? "fenced"
+                                        : "incompatible with node " + status.nodeIndex(),
+                                member.refusal()));
         health.wrongClocks()
                 .forEach((node, millis) ->
                         out.printf(

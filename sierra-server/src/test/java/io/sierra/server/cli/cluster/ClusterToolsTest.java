@@ -277,6 +277,58 @@ final class ClusterToolsTest {
     }
 
     @Test
+    void recoverPartitions_continuesFromSurvivorWithoutRestart() throws Exception {
+        try (RealCluster cluster = new RealCluster(home.resolve("nodes"), 3, 3)) {
+            cluster.startAll();
+            importEvents(cluster, 1, 200);
+            List<String> events = export(cluster, 1);
+            cluster.stop(0);
+            cluster.stop(2);
+            String address = "--address=" + cluster.address(1);
+            RealCluster.await(
+                    "the plan is printed",
+                    () ->
+                            CommandLineResult.of(
+                                            home,
+                                            "cluster",
+                                            "recover-partitions",
+                                            address,
+                                            "--lost=0,2",
+                                            "--dry-run")
+                                    .out()
+                                    .contains("from node 1; may lose later events"));
+            assertThat(CommandLineResult.of(home, "cluster", "recover-partitions", address).err())
+                    .contains("node 0 is down");
+            assertThat(
+                            CommandLineResult.of(
+                                            home,
+                                            "cluster",
+                                            "recover-partitions",
+                                            address,
+                                            "--lost=-1")
+                                    .err())
+                    .contains("a node index from 0 to 1023");
+
+            assertThat(run("cluster", "recover-partitions", address, "--lost=0,2", "--yes").out())
+                    .startsWith("0 of ")
+                    .contains("recovered ");
+            assertThat(export(cluster, 1)).isEqualTo(events);
+            importEvents(cluster, 1, 50);
+            run("cluster", "status", address);
+
+            cluster.start(0);
+            RealCluster.await("node 0 is fenced", () -> cluster.node(0).fence() != null);
+            for (int node = 0; node < 2; node++) {
+                CommandLineResult status =
+                        CommandLineResult.of(
+                                home, "cluster", "status", "--address", cluster.address(node));
+                assertThat(status.out()).contains("with an empty data directory");
+                assertThat(status.exitCode()).isEqualTo(1);
+            }
+        }
+    }
+
+    @Test
     void recover_rebuildsClusterFromLastSurvivingNode() throws Exception {
         try (RealCluster cluster = new RealCluster(home.resolve("nodes"), 3, 3)) {
             cluster.startAll();

@@ -1,0 +1,11 @@
+package io.sierra.cluster.partition.internal;
+
+/**
+ * Keeps a node from serving, because other nodes may continue its partitions without it.
+ *
+ * @param reason the cause and the remedy, for the operator
+ */
+public record Fence(String reason) {
+    /** Starts every reason for rejecting a node because of the origin of its data directory. */
+    public static final String FOREIGN_DATA = "its data ";
+}

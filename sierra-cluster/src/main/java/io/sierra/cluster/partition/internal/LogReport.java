@@ -1,0 +1,19 @@
+package io.sierra.cluster.partition.internal;
+
+import io.sierra.cluster.partition.LogPoint;
+import io.sierra.cluster.partition.Member;
+import java.util.List;
+
+/**
+ * What one node stores of a partition, whether or not the node is a voter.
+ *
+ * @param endSequence exclusive; includes events that are not known to be committed
+ * @param voters the last configuration in the log
+ */
+public record LogReport(
+        Member member,
+        LogPoint end,
+        long promised,
+        long commitIndex,
+        long endSequence,
+        List<Member> voters) {}

@@ -1,0 +1,116 @@
+package io.sierra.server.cli.cluster;
+
+import io.sierra.client.resp.RespValue;
+import io.sierra.server.cli.transfer.RemoteCommand;
+import io.sierra.server.cli.transfer.ServerInfo;
+import java.io.IOException;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.stream.Stream;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Option;
+
+/** {@code sierradb cluster recover-partitions}: prints a recovery plan, and applies the plan. */
+@Command(
+        name = "recover-partitions",
+        description = {
+            "Recover the partitions that have permanently lost their quorum.",
+            "Each such partition continues from its most complete copy on any running node."
+                    + " Partitions with a quorum are unchanged. The command first prints what each"
+                    + " partition keeps and may lose, and asks for confirmation.",
+            "Start all surviving nodes with their data. Start each node whose disk is lost with an"
+                    + " empty data directory, or list the node in --lost."
+        },
+        exitCodeList = {
+            "0:Success.",
+            "1:The command failed, a partition is blocked, or you did not confirm.",
+            "2:Invalid usage."
+        },
+        footer = {
+            "  sierradb cluster recover-partitions --dry-run",
+            "  sierradb cluster recover-partitions --lost 3,4 --address 10.0.0.1:9090"
+        })
+final class RecoverPartitionsCommand extends RemoteCommand {
+    private static final Duration TIMEOUT = Duration.ofMinutes(2);
+
+    @Option(
+            names = "--lost",
+            split = ",",
+            paramLabel = "INDEX",
+            description = "Nodes that are down and whose disks are permanently lost.")
+    private List<Integer> lost = new ArrayList<>();
+
+    @Option(names = "--dry-run", description = "Print the plan, and change nothing.")
+    private boolean dryRun;
+
+    @Option(names = "--yes", description = "Do not ask for confirmation.")
+    private boolean yes;
+
+    private record Outcome(long partitionId, String action, String detail) {}
+
+    @Override
+    public Integer call() throws IOException {
+        List<Outcome> plan = send("PLAN");
+        print(plan);
+        boolean isWanted = !dryRun && count(plan, "recover") > 0;
+        if (!isWanted || !(yes || Confirmation.ask(out()))) {
+            out().println("nothing was changed");
+            out().flush();
+            return isWanted || count(plan, "blocked") > 0 ? 1 : 0;
+        }
+        List<Outcome> result = send("APPLY");
+        if (!result.equals(plan)) {
+            out().println("the cluster has changed since the plan was printed; the result is:");
+            print(result);
+        }
+        out().printf(
+                        "recovered %d partitions: replace the lost nodes, and follow the copying"
+                                + " with `sierradb cluster status --watch`%n",
+                        count(result, "recover"));
+        out().flush();
+        return count(result, "blocked") > 0 ? 1 : 0;
+    }
+
+    private void print(List<Outcome> outcomes) {
+        out().printf(
+                        "%d of %d partitions have a quorum and keep all their events%n",
+                        count(outcomes, "unchanged"), outcomes.size());
+        for (Outcome outcome : outcomes) {
+            if (!outcome.action.equals("unchanged")) {
+                out().printf(
+                                "partition %d %s%s%n",
+                                outcome.partitionId,
+                                outcome.action.equals("blocked") ? "is blocked: " : "",
+                                outcome.detail);
+            }
+        }
+        out().flush();
+    }
+
+    private static long count(List<Outcome> outcomes, String action) {
+        return outcomes.stream().filter(outcome -> outcome.action.equals(action)).count();
+    }
+
+    private List<Outcome> send(String mode) {
+        Object[] command =
+                Stream.concat(Stream.of("ERECOVER", mode), lost.stream().map(String::valueOf))
+                        .toArray();
+        try {
+            List<Outcome> outcomes = new ArrayList<>();
+            for (RespValue value : ServerInfo.list(server(), TIMEOUT, command)) {
+                if (!(value instanceof RespValue.Dictionary fields)) {
+                    throw RespValue.unexpected(value);
+                }
+                outcomes.add(
+                        new Outcome(
+                                fields.number("partition_id"),
+                                fields.text("action"),
+                                fields.text("detail")));
+            }
+            return outcomes;
+        } catch (IOException e) {
+            throw server().failure(e);
+        }
+    }
+}

@@ -1,0 +1,60 @@
+package io.sierra.server.commands.server.internal;
+
+import io.sierra.cluster.internal.RecoveryOutcome;
+import io.sierra.cluster.internal.RecoveryRequest;
+import io.sierra.cluster.partition.Terms;
+import io.sierra.server.commands.Client;
+import io.sierra.server.commands.ImmediateCommand;
+import io.sierra.server.connection.RefusedException;
+import io.sierra.server.resp.Arguments;
+import java.io.IOException;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Locale;
+import java.util.Set;
+
+/** {@code ERECOVER PLAN|APPLY [lost-node ...]}: recovers the partitions that have no quorum. */
+public final class RecoverCommand extends ImmediateCommand {
+    @Override
+    protected void answer(Arguments request, Client client) {
+        boolean isDryRun = request.text(1).equalsIgnoreCase("PLAN");
+        if (!isDryRun && !request.text(1).equalsIgnoreCase("APPLY")) {
+            throw new RefusedException("ERR the first argument must be PLAN or APPLY");
+        }
+        Set<Integer> lost = new HashSet<>();
+        for (int i = 2; i < request.count(); i++) {
+            String node = request.text(i);
+            if (!node.matches("\\d{1,4}") || Integer.parseInt(node) >= Terms.MAX_NODES) {
+                throw new RefusedException(
+                        "ERR a lost node must be a node index from 0 to " + (Terms.MAX_NODES - 1));
+            }
+            lost.add(Integer.parseInt(node));
+        }
+        client.async().beginBlocking(() -> recover(new RecoveryRequest(lost, isDryRun), client));
+    }
+
+    private static Runnable recover(RecoveryRequest request, Client client) {
+        try {
+            List<RecoveryOutcome> outcomes = client.node().recoverPartitions(request);
+            return () -> reply(outcomes, client);
+        } catch (IllegalArgumentException e) {
+            return () -> client.connection().replyError("ERR " + e.getMessage());
+        } catch (IOException | RuntimeException e) {
+            return () -> client.connection().replyError("TRYAGAIN " + e.getMessage());
+        }
+    }
+
+    private static void reply(List<RecoveryOutcome> outcomes, Client client) {
+        var out = client.connection().reply();
+        out.arrayHeader(outcomes.size());
+        for (RecoveryOutcome outcome : outcomes) {
+            out.mapHeader(3);
+            out.bulk("partition_id");
+            out.integer(outcome.partitionId());
+            out.bulk("action");
+            out.bulk(outcome.action().name().toLowerCase(Locale.ROOT));
+            out.bulk("detail");
+            out.bulk(outcome.detail());
+        }
+    }
+}
