@@ -64,6 +64,11 @@ final class LargeTransactionReadTest {
         return payloads;
     }
 
+    /** Reads every event, because other tests may have filled the cache. */
+    private void cacheDirectory() throws IOException {
+        assertThat(disk.payloads(0)).hasSameSizeAs(EVENTS);
+    }
+
     private void corruptLastEvent() throws IOException {
         disk.flip(0, disk.entry(0, 0).end() - 9);
     }
@@ -91,7 +96,7 @@ final class LargeTransactionReadTest {
 
     @Test
     void laterReads_verifyExactlyTheEventsThatTheyReturn() throws IOException {
-        load(0, false);
+        cacheDirectory();
         corruptLastEvent();
 
         assertThat(load(1, false)).containsExactly("p1", "p501", "p1001");
@@ -105,7 +110,7 @@ final class LargeTransactionReadTest {
 
     @Test
     void retry_isComparedWithVerifiedEventsOnly() throws IOException {
-        load(0, false);
+        cacheDirectory();
         assertThat(disk.append(TestStore.key(0), EVENTS)).isEqualTo(appended);
 
         corruptLastEvent();

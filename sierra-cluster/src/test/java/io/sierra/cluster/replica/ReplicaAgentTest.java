@@ -10,6 +10,7 @@ import io.sierra.cluster.partition.Times;
 import io.sierra.protocol.event.NewEvent;
 import io.sierra.protocol.reply.AppendResult;
 import io.sierra.protocol.reply.Failure;
+import io.sierra.protocol.version.ExpectedVersion;
 import io.sierra.storage.EventStore;
 import io.sierra.storage.StoreOptions;
 import io.sierra.storage.TestEventFactory;
@@ -264,11 +265,60 @@ final class ReplicaAgentTest {
         }
     }
 
+    /** The prefetch for a group finds nothing, because the indexes hold only committed events. */
+    @Test
+    void groupedAppends_seeEarlierVersionsAndIds_beforeAndAfterTheCommit() {
+        agent.bootstrap(/* votersNeeded= */ 0);
+        agent.setTargets(Map.of(0, List.of(SELF, OTHER)));
+        passSecondsWithAnswers(1);
+        List<AppendResult> first = new ArrayList<>();
+        List<AppendResult> second = new ArrayList<>();
+        List<AppendResult> conflicts = new ArrayList<>();
+        Runnable offerGroup =
+                () -> {
+                    offer(1, new ExpectedVersion.Empty(), first);
+                    offer(2, new ExpectedVersion.Exactly(0), second);
+                    offer(3, new ExpectedVersion.Exactly(0), conflicts);
+                    offer(1, new ExpectedVersion.Empty(), first);
+                };
+
+        offerGroup.run();
+        doWork();
+        offerGroup.run();
+        doWork();
+        assertThat(first).isEmpty();
+        passSecondsWithAnswers(1);
+        offer(2, new ExpectedVersion.Exactly(0), second); // a single append is not prefetched
+        passSecondsWithAnswers(1);
+        offerGroup.run();
+        passSecondsWithAnswers(1);
+
+        assertThat(first).hasSize(6).containsOnly(first.getFirst());
+        assertThat(second).hasSize(4).containsOnly(second.getFirst());
+        assertThat(conflicts)
+                .hasSize(3)
+                .allMatch(result ->
+                        result instanceof AppendResult.Refused(Failure.WrongExpectedVersion _));
+        assertThat(store.bucket(0).watermark(0).end()).isEqualTo(2);
+    }
+
+    private void offer(int id, ExpectedVersion expected, List<AppendResult> results) {
+        NewEvent event =
+                TestEventFactory.event("events", TestEventFactory.id(id), expected, new byte[0]);
+        assertThat(agent.offer(append(event, results))).isNull();
+    }
+
     private AppendRequest append(List<AppendResult> results) {
         return append("events", results);
     }
 
     private AppendRequest append(String stream, List<AppendResult> results) {
+        return append(
+                TestEventFactory.event(stream, TestEventFactory.id(++lastId), "x".repeat(10_000)),
+                results);
+    }
+
+    private static AppendRequest append(NewEvent event, List<AppendResult> results) {
         AppendSink sink =
                 new AppendSink() {
                     @Override
@@ -279,8 +329,6 @@ final class ReplicaAgentTest {
                     @Override
                     public void flush() {}
                 };
-        NewEvent event =
-                TestEventFactory.event(stream, TestEventFactory.id(++lastId), "x".repeat(10_000));
         return new AppendRequest(
                 event.streamId().defaultPartitionKey(), List.of(event), List.of(), sink) {};
     }

@@ -1,5 +1,6 @@
 package io.sierra.storage.bucket;
 
+import io.sierra.protocol.id.StreamId;
 import io.sierra.storage.erase.Erasure;
 import io.sierra.storage.erase.Expiry;
 import io.sierra.storage.index.BucketIndex;
@@ -7,7 +8,6 @@ import io.sierra.storage.index.FoundEvent;
 import io.sierra.storage.index.FrameLocation;
 import io.sierra.storage.read.FrameCursor;
 import io.sierra.storage.read.StreamKey;
-import io.sierra.storage.segment.FrameReader;
 import java.io.IOException;
 import java.util.Set;
 import java.util.function.IntFunction;
@@ -66,7 +66,8 @@ final class TombstoneLookup {
                         index.lastStreamVersionUpTo(
                                 key.high(), key.low(), part.lastVersion(), found);
                 while (version >= part.firstVersion()) {
-                    if (hasEventOf(part, cursor.moveToUnlessGone(found.location()))) {
+                    if (cursor.moveToHeader(found.location()) != null
+                            && hasUnexpiredEvent(cursor, part.streamId(), version)) {
                         return false;
                     }
                     version =
@@ -80,16 +81,15 @@ final class TombstoneLookup {
         }
     }
 
-    /** Returns true if the frame holds a covered event that is not yet marked as expired. */
-    private static boolean hasEventOf(Erasure tombstone, @Nullable FrameReader frame) {
-        if (frame == null) {
-            return false;
-        }
-        frame.rewindEvents();
-        while (frame.nextEvent()) {
-            if (frame.hasStreamId(tombstone.streamId().utf8())
-                    && frame.streamVersion() <= tombstone.lastVersion()
-                    && !frame.isExpired()) {
+    /**
+     * Returns true if the current frame holds an event up to a version that is not marked expired.
+     */
+    private static boolean hasUnexpiredEvent(FrameCursor cursor, StreamId stream, long lastVersion)
+            throws IOException {
+        for (long version = lastVersion;
+                cursor.moveToVersion(stream, version, /* isBackwards= */ true);
+                version--) {
+            if (!cursor.frame().isExpired()) {
                 return true;
             }
         }

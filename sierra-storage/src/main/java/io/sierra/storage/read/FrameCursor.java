@@ -199,7 +199,9 @@ public final class FrameCursor implements EventView, AutoCloseable {
     }
 
     /** Moves to the current frame's event with a stream version; returns false if there is none. */
-    boolean moveToVersion(StreamId streamId, long version, boolean isBackwards) throws IOException {
+    @Internal
+    public boolean moveToVersion(StreamId streamId, long version, boolean isBackwards)
+            throws IOException {
         byte[] stream = streamId.utf8();
         return find(
                 () -> FrameDirectory.keyOfVersion(stream, version),

@@ -21,6 +21,12 @@ final class LargeFrameCache {
     /** A smaller frame is verified in a few microseconds. */
     static final int MIN_FRAME_BYTES = 64 << 10;
 
+    /**
+     * A full cache admits a directory only once in this many misses. Building a directory costs
+     * several times as much as verifying the frame, and is wasted if an eviction soon follows.
+     */
+    static final int MISSES_PER_ADMISSION = 32;
+
     private static final int ENTRY_OVERHEAD_BYTES = 256;
 
     /** Compaction and repair keep a frame's offset, but change its checksums. */
@@ -39,6 +45,7 @@ final class LargeFrameCache {
     private final LinkedHashMap<Key, FrameDirectory> directories =
             new LinkedHashMap<>(16, 0.75f, /* accessOrder= */ true);
     private long usedBytes;
+    private long missesWhileFull;
 
     LargeFrameCache(long maxBytes) {
         this.maxBytes = maxBytes;
@@ -50,7 +57,7 @@ final class LargeFrameCache {
 
     /**
      * Returns the directory of a frame whose header is verified, or null if the frame is small or
-     * its directory exceeds the cache.
+     * the cache does not admit the directory.
      *
      * @throws CorruptSegmentException if the directory is not cached, and the frame is corrupt
      */
@@ -66,7 +73,7 @@ final class LargeFrameCache {
                         frame.storedBodyChecksum(),
                         frame.eventCount());
         FrameDirectory directory = get(key);
-        if (directory == null && key.sizeBytes() <= maxBytes) {
+        if (directory == null && admits(key.sizeBytes())) {
             frame.verifyBody();
             directory = MappedPages.read(() -> new FrameDirectory(frame));
             put(key, directory);
@@ -76,6 +83,11 @@ final class LargeFrameCache {
 
     private synchronized @Nullable FrameDirectory get(Key key) {
         return directories.get(key);
+    }
+
+    private synchronized boolean admits(long sizeBytes) {
+        return usedBytes + sizeBytes <= maxBytes
+                || (sizeBytes <= maxBytes && ++missesWhileFull % MISSES_PER_ADMISSION == 0);
     }
 
     private synchronized void put(Key key, FrameDirectory directory) {

@@ -1,7 +1,6 @@
 package io.sierra.storage.segment;
 
 import io.sierra.protocol.internal.Internal;
-import java.util.Arrays;
 import java.util.function.Predicate;
 
 /**
@@ -58,7 +57,11 @@ public final class FrameDirectory {
     }
 
     public static long keyOfVersion(byte[] streamId, long version) {
-        return keyOfId(Arrays.hashCode(streamId), version);
+        long hash = 0; // Arrays.hashCode would collide for ids as similar as "Aa" and "BB"
+        for (byte next : streamId) {
+            hash = (hash + next) * HASH_MULTIPLIER;
+        }
+        return keyOfId(hash, version);
     }
 
     public static long keyOfId(long high, long low) {
