@@ -134,7 +134,10 @@ final class CommandCall<C> {
         }
         VersionedState<S> known = before.get();
         List<E> decided = decideAgain(decider, types, known.state());
-        boolean isRetry = ValueDigest.of(decided).equals(ValueDigest.of(earlier.events()));
+        // Release 0.4.0 hashed lazy fields, which decide may have filled by now.
+        boolean isRetry =
+                salted(ValueDigest.of(command)).equals(full)
+                        || ValueDigest.of(decided).equals(ValueDigest.of(earlier.events()));
         if (!isRetry && !earlier.metadata().containsKey(digestKey())) {
             // Digests of different kinds prove nothing. A second decision reveals random values.
             Set<String> stable = ValueDigest.valuesExceptTimes(decided);
@@ -144,8 +147,6 @@ final class CommandCall<C> {
             boolean isStateExpired = known.version() >= earlier.firstVersion();
             isRetry =
                     isStateExpired
-                            || salted(ValueDigest.of(command))
-                                    .equals(full) // decide has filled a lazy field
                             || (decided.size() == earlier.events().size()
                                     && ValueDigest.valuesExceptTimes(earlier.events())
                                             .containsAll(stable));

@@ -376,6 +376,20 @@ class CommandHandlerTest {
     }
 
     @Test
+    void retry_isRecognized_ifDecideFillsAFieldThatTheFirstCommandHad() {
+        Decider<Label, Integer, Added> rules =
+                Decider.of(
+                        0,
+                        (total, label) ->
+                                sum.decide(total, String.valueOf(label.filled().text).length()),
+                        (count, _) -> count + 1);
+        var handler = events.handler(rules);
+        handler.handle(BILL, new Label().filled(), ID, Metadata.NONE);
+
+        assertThat(handler.handle(BILL, new Label(), ID, Metadata.NONE).repeated()).isTrue();
+    }
+
+    @Test
     void commandThatDecideModifies_isComparedAsItWasPassed() {
         Decider<AtomicInteger, Integer, Added> rules =
                 Decider.of(
