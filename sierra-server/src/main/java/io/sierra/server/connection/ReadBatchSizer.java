@@ -3,7 +3,8 @@ package io.sierra.server.connection;
 /**
  * Chooses the batch size of one reader thread, and whether to prefetch. After a prefetch that hit
  * the disk, the thread temporarily takes only its fair share of the queue and stops prefetching, so
- * that disk reads run in parallel on all threads. Not thread-safe.
+ * that disk reads run in parallel on all threads. Where a prefetch itself reads concurrently,
+ * {@link ReaderPool} continues to prefetch. Not thread-safe.
  */
 final class ReadBatchSizer {
     /** The minimum batch size, about 50 microseconds of work, even if other threads are idle. */

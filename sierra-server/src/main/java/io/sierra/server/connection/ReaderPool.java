@@ -3,6 +3,7 @@ package io.sierra.server.connection;
 import io.netty.buffer.ByteBufAllocator;
 import io.netty.util.concurrent.DefaultThreadFactory;
 import io.sierra.cluster.Node;
+import io.sierra.storage.io.SlowPages;
 import io.sierra.storage.read.SharedThreads;
 import java.util.ArrayList;
 import java.util.List;
@@ -92,7 +93,7 @@ final class ReaderPool implements AutoCloseable {
             if (batch.isEmpty()) {
                 return;
             }
-            if (sizer.begin(batch.size())) {
+            if (sizer.begin(batch.size()) || (batch.size() > 1 && SlowPages.readsConcurrently())) {
                 long start = System.nanoTime();
                 prefetcher.prefetch(batch);
                 sizer.onFetched(batch.size(), System.nanoTime() - start);

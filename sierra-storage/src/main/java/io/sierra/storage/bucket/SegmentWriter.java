@@ -260,7 +260,10 @@ final class SegmentWriter implements AutoCloseable {
     }
 
     private void pad(long end) {
-        long unit = end > zeroedEnd && !writesLargeBatches() ? ZEROING_BYTES : PAGE_BYTES;
+        long unit =
+                end > zeroedEnd && !writesLargeBatches() && !waitsForRoom
+                        ? ZEROING_BYTES
+                        : PAGE_BYTES;
         long padding = Math.min(Math.ceilDiv(end, unit) * unit, allocator.allocatedEnd()) - end;
         if (padding > 0 && padding <= batch.remaining()) {
             batch.put(ZEROS.slice(0, (int) padding));

@@ -53,6 +53,8 @@ public final class MappingCache implements AutoCloseable {
         if (maxMappings < 1) throw new IllegalArgumentException("maxMappings " + maxMappings);
         this.device = device;
         this.maxMappings = maxMappings;
+        // Initializes the class now: if that met a full heap, the class would stay unusable.
+        SlowPages.refresh();
     }
 
     /**

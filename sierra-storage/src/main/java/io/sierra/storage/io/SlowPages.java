@@ -41,18 +41,25 @@ public final class SlowPages {
     /** 1 or -1 to read ahead in that direction, or 0 for random access. */
     private final int direction;
 
+    private final boolean trustsMincore;
+
     /** Creates a loader for random access to a file that is mapped from its first byte. */
     @Internal
     public SlowPages(MemorySegment mapped) {
-        this(mapped, ThreadLocalRandom.current().nextLong(), /* direction= */ 0);
+        this(
+                mapped,
+                ThreadLocalRandom.current().nextLong(),
+                /* direction= */ 0,
+                /* trustsMincore= */ true);
     }
 
-    private SlowPages(MemorySegment mapped, long firstKey, int direction) {
+    private SlowPages(MemorySegment mapped, long firstKey, int direction, boolean trustsMincore) {
         this.mapped = mapped;
         // Without asynchronous requests, the kernel's read-ahead serves a scan better.
         this.isEnabled = mapped.isMapped() && (SystemCall.IS_AVAILABLE || direction == 0);
         this.firstKey = firstKey;
         this.direction = direction;
+        this.trustsMincore = trustsMincore;
     }
 
     /**
@@ -61,13 +68,29 @@ public final class SlowPages {
      */
     @Internal
     public SlowPages sequential(boolean isBackwards) {
-        return new SlowPages(mapped, firstKey, isBackwards ? -1 : 1);
+        return new SlowPages(mapped, firstKey, isBackwards ? -1 : 1, trustsMincore);
+    }
+
+    /**
+     * Returns a sequential loader for a file that may belong to another user, as on a network
+     * mount. The kernel reports all pages of such a file as resident, unless the process may write
+     * the file.
+     */
+    @Internal
+    public SlowPages forColdStorage(boolean isBackwards) {
+        return new SlowPages(mapped, firstKey, isBackwards ? -1 : 1, /* trustsMincore= */ false);
     }
 
     /** Discards outdated knowledge of resident pages. Call before each series of accesses. */
     @Internal
     public static void refresh() {
         ResidencyTable.expire(System.nanoTime());
+    }
+
+    /** Returns true if one thread can keep many disk reads in flight on this platform. */
+    @Internal
+    public static boolean readsConcurrently() {
+        return SystemCall.IS_AVAILABLE;
     }
 
     /** Returns true if reads are going to the disk, so that requesting pages early pays off. */
@@ -131,7 +154,7 @@ public final class SlowPages {
         }
         MemorySegment bytes = bytesOf(chunk);
         int examined = state == ResidencyTable.UNKNOWN ? ALL_PAGES : wanted;
-        int missing = PageCache.missing(bytes, examined);
+        int missing = trustsMincore ? PageCache.missing(bytes, examined) : examined;
         // Where pages are missing, others may be about to be evicted, unless they are used now.
         ResidencyTable.add(
                 firstKey + chunk,

@@ -436,7 +436,11 @@ public final class FrameCursor implements EventView, AutoCloseable {
 
     private void choosePageLoader(FrameReader reader) {
         SlowPages random = Objects.requireNonNull(lease).slowPages();
-        pages = isSequential || isInArchive ? random.sequential(readsBackwards) : random;
+        if (isInArchive) {
+            pages = random.forColdStorage(readsBackwards);
+        } else {
+            pages = isSequential ? random.sequential(readsBackwards) : random;
+        }
         reader.fetchFrom(pages);
     }
 
