@@ -2,6 +2,7 @@ package io.sierra.cluster.writers;
 
 import io.sierra.cluster.ClusterOptions;
 import io.sierra.cluster.ClusterStatus;
+import io.sierra.cluster.membership.Capability;
 import io.sierra.cluster.membership.ClusterSize;
 import io.sierra.cluster.membership.ClusterSize.Wanted;
 import io.sierra.cluster.membership.FeatureAgreement;
@@ -47,10 +48,12 @@ import java.util.UUID;
 import java.util.concurrent.Callable;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.Executors;
+import java.util.concurrent.Future;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicLongArray;
 import java.util.function.Consumer;
@@ -70,6 +73,7 @@ import org.slf4j.event.Level;
 final class ClusterManager implements TopologyAdmin {
     private static final Logger LOG = LoggerFactory.getLogger(ClusterManager.class);
 
+    private static final long REMOVAL_TIMEOUT_SECONDS = 30;
     private static final long TICK_MILLIS = 50;
     private static final int TICKS_PER_RECONCILE = 4;
 
@@ -319,12 +323,32 @@ final class ClusterManager implements TopologyAdmin {
 
     @Override
     public void remove(int node) throws IOException {
-        var _ =
+        Future<Boolean> isRemoved =
                 call(() -> {
                     topology.apply(topologyWithout(node));
                     reconcile();
-                    return node;
+                    return topology.outcomeOfRemoval(node);
                 });
+        try {
+            if (!isRemoved.get(REMOVAL_TIMEOUT_SECONDS, TimeUnit.SECONDS)) {
+                throw new IOException(
+                        "node %d was not removed, because of a concurrent change of the cluster: repeat the command"
+                                .formatted(node));
+            }
+        } catch (ExecutionException | TimeoutException e) {
+            throw new IOException(
+                    "the removal of node %d is not confirmed, but may still take effect: check `sierradb cluster status`"
+                            .formatted(node),
+                    e);
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+            throw new IOException("interrupted", e);
+        }
+    }
+
+    @Override
+    public boolean isConfirmed(Capability capability) throws IOException {
+        return call(() -> protocols.includes(capability));
     }
 
     private Plan planOf(Topology planned) {
@@ -745,11 +769,19 @@ final class ClusterManager implements TopologyAdmin {
                         .mapToObj(
                                 id -> known.viewOf(id).voters().stream().map(Member::node).toList())
                         .toList();
-        return topology.planRemoval(
+        Topology planned = topology.planRemoval(
                 node,
                 Math.max(2, options.replicationFactor()),
                 voters,
                 id -> known.heardLeaderOf(id) != PartitionTable.NOBODY);
+        for (int other : planned.steps().getLast().zones().keySet()) {
+            if (!protocols.hasConfirmed(other, Topology.FIRST_PROTOCOL)) {
+                throw new IOException(
+                        "cannot remove node %d: node %d has not confirmed that it is upgraded. Start or replace that node"
+                                .formatted(node, other));
+            }
+        }
+        return planned;
     }
 
     private void checkResize(int nodeCount) throws IOException {

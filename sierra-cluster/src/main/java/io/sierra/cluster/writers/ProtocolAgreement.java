@@ -124,10 +124,16 @@ final class ProtocolAgreement {
             confirmed.putAll(live);
         }
         save();
-        deadlineRefusal =
-                new Release(/* version= */ "", protocol).has(Capability.DEADLINES)
-                        ? null
-                        : refusalBy(nodes);
+        deadlineRefusal = includes(Capability.DEADLINES) ? null : refusalBy(nodes);
+    }
+
+    boolean includes(Capability capability) {
+        return new Release(/* version= */ "", state.protocol).has(capability);
+    }
+
+    /** Returns true if a node has confirmed a version, by itself or as part of the agreement. */
+    boolean hasConfirmed(int node, int protocol) {
+        return Math.max(state.protocol, oldestOf(Set.of(node))) >= protocol;
     }
 
     private void change(State changed) {

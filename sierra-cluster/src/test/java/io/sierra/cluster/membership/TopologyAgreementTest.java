@@ -15,6 +15,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.UUID;
+import java.util.concurrent.Future;
 import org.junit.jupiter.api.Test;
 
 final class TopologyAgreementTest {
@@ -56,6 +57,11 @@ final class TopologyAgreementTest {
                     "",
                     protocol,
                     membership.knowledge());
+        }
+
+        Future<Boolean> remove(int node) throws IOException {
+            agreement.apply(agreement.planRemoval(node, 2, VOTERS, _ -> true));
+            return agreement.outcomeOfRemoval(node);
         }
 
         void receive(int node, byte[] hello) throws IOException {
@@ -125,6 +131,39 @@ final class TopologyAgreementTest {
         assertThat(restarted.protocol().fits(new Protocol(7, 1))).isFalse();
         assertThat(TestNode.start(5, "", new UUID(2, 2), disk).membership.topology())
                 .isEqualTo(Topology.NONE);
+    }
+
+    @Test
+    void concurrentRemovals_onlyTheOneThatTakesEffectSucceeds() throws IOException {
+        Future<Boolean> ofFour = start("abcabc").remove(4);
+        Future<Boolean> ofTwo = nodes.get(1).remove(2);
+        assertThat(nodes.getFirst().agreement.update()).isFalse();
+
+        for (int round = 0; round < 4; round++) {
+            gossip();
+        }
+
+        assertThat(ofFour.resultNow()).isFalse();
+        assertThat(ofTwo.resultNow()).isTrue();
+        assertThat(nodes)
+                .extracting(node -> node.membership.topology().nodesAt(5))
+                .containsOnly(List.of(0, 1, 3, 4, 5));
+    }
+
+    @Test
+    void confirmedRemoval_outlastsTheUnsentRemovalOfANodeThatWasDown() throws IOException {
+        TestNode first = start("abcabc");
+        TestNode crashed = nodes.removeLast();
+        var _ = crashed.remove(1);
+        nodes.forEach(node -> node.membership.onGone(5, 1));
+        Future<Boolean> isRemoved = first.remove(2);
+        gossip();
+        assertThat(isRemoved.resultNow()).isTrue();
+
+        nodes.add(crashed);
+        gossip();
+
+        assertThat(nodes).allMatch(node -> node.membership.topology().excludes(2));
     }
 
     @Test

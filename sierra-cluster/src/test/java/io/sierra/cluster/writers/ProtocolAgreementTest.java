@@ -2,6 +2,7 @@ package io.sierra.cluster.writers;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.sierra.cluster.membership.Capability;
 import io.sierra.cluster.membership.Release;
 import io.sierra.storage.io.MemoryDevice;
 import java.util.HashMap;
@@ -45,6 +46,18 @@ final class ProtocolAgreementTest {
         assertThat(see(node, 8, 8, 8, DOWN, 7)).contains("node 3");
         assertThat(see(node, 8, 8, 8, 7, DOWN)).isEmpty();
         assertThat(see(new ProtocolAgreement(disk), 8, DOWN, DOWN, DOWN, DOWN)).isEmpty();
+    }
+
+    @Test
+    void nodeThatIsDown_hasConfirmedOnlyTheAgreedVersion() {
+        assertThat(see(node, 8, 8, 7)).isEmpty();
+        ProtocolAgreement restarted = new ProtocolAgreement(disk);
+        assertThat(see(restarted, 8, 8, DOWN)).isEmpty();
+
+        assertThat(restarted.includes(Capability.SET_ASIDE)).isTrue();
+        assertThat(restarted.hasConfirmed(1, 8)).isTrue();
+        assertThat(restarted.hasConfirmed(2, 7)).isTrue();
+        assertThat(restarted.hasConfirmed(2, 8)).isFalse();
     }
 
     @Test

@@ -3,6 +3,7 @@ package io.sierra.server.groups;
 import io.sierra.cluster.ClusterStatus;
 import io.sierra.cluster.Node;
 import io.sierra.cluster.membership.Capability;
+import io.sierra.cluster.membership.internal.TopologyAdmin;
 import io.sierra.protocol.id.StreamId;
 import io.sierra.protocol.internal.Internal;
 import io.sierra.protocol.reply.Failure;
@@ -207,7 +208,8 @@ public final class Groups implements AutoCloseable {
 
     /** Sets the failed deliveries after which an event is parked. 0 parks no further events. */
     public void limitDeliveries(String name, int max) throws GroupException, IOException {
-        if (max > 0) {
+        TopologyAdmin cluster = node.topology();
+        if (max > 0 && (cluster == null || !cluster.isConfirmed(Capability.SET_ASIDE))) {
             requireOnAllNodes(node.clusterStatus());
         }
         existing(name).change(group -> group.withMaxDeliveries(max));

@@ -1,5 +1,6 @@
 package io.sierra.cluster.membership.internal;
 
+import io.sierra.cluster.membership.Capability;
 import java.io.IOException;
 import java.util.List;
 import java.util.Map;
@@ -20,12 +21,15 @@ public interface TopologyAdmin {
     /** Returns the zone of each node in the cluster status, which is empty if the node has none. */
     Map<Integer, String> zones();
 
+    /** Returns true if every node, even one that is down, has confirmed a capability. Blocks. */
+    boolean isConfirmed(Capability capability) throws IOException;
+
     /** Plans a resize without starting it. Blocks. */
     Plan planResize(int nodeCount) throws IOException;
 
     /** Plans the removal of a node without starting it. Blocks. */
     Plan planRemoval(int node) throws IOException;
 
-    /** Removes a node, whose replicas are then rebuilt on the other nodes. Blocks briefly. */
+    /** Removes a node, whose replicas are then rebuilt. Blocks until the live nodes agree. */
     void remove(int node) throws IOException;
 }

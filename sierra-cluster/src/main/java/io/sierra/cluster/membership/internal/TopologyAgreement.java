@@ -22,6 +22,8 @@ import java.util.Map;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.UUID;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Future;
 import java.util.function.IntPredicate;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -45,6 +47,9 @@ public final class TopologyAgreement {
     private final Device device;
     private final String zone;
     private final Map<Integer, Announcement> announcements = new HashMap<>();
+
+    /** By removed node, the outcomes that callers of {@link #outcomeOfRemoval} wait for. */
+    private final Map<Integer, CompletableFuture<Boolean>> removals = new HashMap<>();
 
     /** Follows the fields of a {@link Hello}, where older releases ignore it. */
     record Announcement(
@@ -133,6 +138,11 @@ public final class TopologyAgreement {
                                     .anyMatch(node -> !zoneOf(node).isEmpty());
             latest = isZoneMissing ? current : after(wanted, membership.resize().number());
         }
+        boolean isSettled = !removals.isEmpty() && latest.equals(current) && isAdoptedByLiveNodes();
+        if (isSettled) {
+            // Outranks a concurrent removal that a node stored just before it went down.
+            latest = new Topology(current.number() + 1, current.resizeNumber(), current.steps());
+        }
         if (latest.equals(current)) {
             return false;
         }
@@ -145,7 +155,18 @@ public final class TopologyAgreement {
                     e);
         }
         membership.onTopology(latest);
+        if (isSettled) {
+            removals.forEach((node, outcome) -> outcome.complete(current.excludes(node)));
+            removals.clear();
+        }
         return true;
+    }
+
+    private boolean isAdoptedByLiveNodes() {
+        return hasMajority(currentStep().zones().keySet())
+                && announcements.entrySet().stream()
+                        .filter(peer -> isLive(peer.getKey()))
+                        .allMatch(peer -> peer.getValue().topology.equals(membership.topology()));
     }
 
     /** Returns true if all target nodes are up, want the same size and have the same topology. */
@@ -291,6 +312,14 @@ public final class TopologyAgreement {
     public void apply(Topology topology) throws IOException {
         write(topology);
         membership.onTopology(topology);
+    }
+
+    /**
+     * Completes once all live nodes, which must be a majority, have the same topology. The result
+     * is false if a concurrent change has replaced the removal.
+     */
+    public Future<Boolean> outcomeOfRemoval(int node) {
+        return removals.computeIfAbsent(node, _ -> new CompletableFuture<>());
     }
 
     private void write(Topology topology) throws IOException {
