@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.sierra.cluster.internal.RecoveryOutcome;
 import io.sierra.cluster.internal.RecoveryOutcome.Action;
 import io.sierra.cluster.internal.RecoveryRequest;
+import io.sierra.cluster.membership.internal.TopologyAdmin;
 import io.sierra.protocol.reply.AppendResult;
 import io.sierra.protocol.version.ExpectedVersion;
 import io.sierra.testing.IntegrationTest;
@@ -67,6 +68,51 @@ final class DisasterRecoveryTest {
             awaitSettled(cluster, 0, 1, 2, 3, 4);
             append(cluster.node(4));
             awaitEvents(cluster, 4 * STREAMS, 0, 1, 2, 3, 4);
+        }
+    }
+
+    @Test
+    void disksLostInTwoZones_areRecoveredAndRemoved_leavingGapsInTheIndexes() throws Exception {
+        try (TestCluster cluster = new TestCluster(directory, 5, 3)) {
+            cluster.zones = node -> "zone-" + (node % 3);
+            growFrom(3, 5, cluster);
+            append(cluster.node(0));
+            awaitEvents(cluster, 2 * STREAMS, 0, 3, 4);
+            cluster.stop(1);
+            cluster.stop(2);
+            awaitMembers(cluster, 0, 3, 4);
+            TopologyAdmin admin = Objects.requireNonNull(cluster.node(4).topology());
+            assertThatThrownBy(() -> admin.remove(1)).hasMessageContaining("recover-partitions");
+
+            assertThat(recover(cluster, 1, 2)).noneMatch(it -> it.action() == Action.BLOCKED);
+            await(
+                    cluster,
+                    p -> List.of(0, 3, 4).contains(p.leader()) && !p.voters().contains(1),
+                    4);
+            admin.remove(1);
+            TestCluster.await("node 2 is removed", () -> tryRemove(admin, 2));
+            awaitSettled(cluster, 0, 3, 4);
+            append(cluster.node(3));
+            awaitEvents(cluster, 3 * STREAMS, 0, 3, 4);
+
+            cluster.stop(4);
+            try (SingleNodeRecovery recovery =
+                    SingleNodeRecovery.open(cluster.options(4).directory())) {
+                assertThat(recovery.heldElsewhere()).isEmpty();
+            }
+            append(cluster.start(4));
+            awaitEvents(cluster, 4 * STREAMS, 0, 3, 4);
+        }
+    }
+
+    /** Returns false while a partition of the node changes its leader. */
+    private static boolean tryRemove(TopologyAdmin admin, int node) {
+        try {
+            admin.remove(node);
+            return true;
+        } catch (IOException e) {
+            assertThat(e).hasMessageContaining("has no leader");
+            return false;
         }
     }
 

@@ -12,6 +12,7 @@ import io.sierra.storage.StoreOptions;
 import io.sierra.storage.TestPorts;
 import io.sierra.storage.agent.AppendRequest;
 import io.sierra.storage.agent.AppendSink;
+import io.sierra.storage.deadline.internal.DeadlineOptions;
 import io.sierra.storage.io.Device;
 import io.sierra.storage.io.FileDevice;
 import java.io.IOException;
@@ -20,6 +21,7 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
@@ -27,6 +29,7 @@ import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
+import java.util.function.IntFunction;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -42,6 +45,7 @@ public final class TestCluster implements AutoCloseable {
     int nodeCount;
 
     int copies;
+    IntFunction<String> zones = _ -> "";
     long moveBytesPerSecond = 1 << 30;
     StoreOptions store =
             StoreOptions.defaults().withPartitioning(8, 2).withSegmentSizeBytes(4 << 20);
@@ -86,7 +90,13 @@ public final class TestCluster implements AutoCloseable {
                         "127.0.0.1:" + (9090 + index),
                         "test",
                         Duration.ofSeconds(10));
-        LocalNode node = LocalNode.open(options(index).withCluster(cluster), device);
+        LocalNode node =
+                LocalNode.open(
+                        options(index).withCluster(cluster),
+                        device,
+                        InstantSource.system(),
+                        DeadlineOptions.DEFAULT,
+                        zones.apply(index));
         set(index, node);
         return node;
     }

@@ -769,11 +769,12 @@ final class ClusterManager implements TopologyAdmin {
                         .mapToObj(
                                 id -> known.viewOf(id).voters().stream().map(Member::node).toList())
                         .toList();
-        Topology planned = topology.planRemoval(
-                node,
-                Math.max(2, options.replicationFactor()),
-                voters,
-                id -> known.heardLeaderOf(id) != PartitionTable.NOBODY);
+        Topology planned =
+                topology.planRemoval(
+                        node,
+                        Math.max(2, options.replicationFactor()),
+                        voters,
+                        id -> known.heardLeaderOf(id) != PartitionTable.NOBODY);
         for (int other : planned.steps().getLast().zones().keySet()) {
             if (!protocols.hasConfirmed(other, Topology.FIRST_PROTOCOL)) {
                 throw new IOException(

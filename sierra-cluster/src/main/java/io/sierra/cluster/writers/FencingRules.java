@@ -47,8 +47,14 @@ final class FencingRules {
                 membership.size().isAgreed()
                         ? membership.size().nodeCount()
                         : membership.wanted().nodeCount();
-        if (2 * (1 + membership.known().stream().filter(membership::isMember).count())
-                > nodeCount) {
+        // A removed node that still runs must not give both sides a majority.
+        long members =
+                membership.topology().nodesAt(nodeCount).stream()
+                        .filter(node ->
+                                node == membership.identity().nodeIndex()
+                                        || membership.isMember(node))
+                        .count();
+        if (2 * members > nodeCount) {
             return null;
         }
         List<Integer> foreign =
