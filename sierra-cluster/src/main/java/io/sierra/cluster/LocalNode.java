@@ -1,5 +1,6 @@
 package io.sierra.cluster;
 
+import io.sierra.cluster.internal.Availability;
 import io.sierra.cluster.internal.RecoveryOutcome;
 import io.sierra.cluster.internal.RecoveryRequest;
 import io.sierra.cluster.membership.Hello;
@@ -347,6 +348,12 @@ public final class LocalNode implements Node {
     @Override
     public String stall() {
         return writers.stall();
+    }
+
+    @Internal
+    @Override
+    public Availability availability() {
+        return writers.availability();
     }
 
     @Override

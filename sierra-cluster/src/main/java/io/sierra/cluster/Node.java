@@ -1,5 +1,6 @@
 package io.sierra.cluster;
 
+import io.sierra.cluster.internal.Availability;
 import io.sierra.cluster.internal.LegacyAppendAdapter;
 import io.sierra.cluster.internal.RecoveryOutcome;
 import io.sierra.cluster.internal.RecoveryRequest;
@@ -244,6 +245,12 @@ public interface Node extends AutoCloseable {
     /** Returns why replication to this node is stalled, such as a full disk; empty if it is not. */
     default String stall() {
         return "";
+    }
+
+    /** Returns what keeps this node from giving complete answers. */
+    @Internal
+    default Availability availability() {
+        return Availability.STANDALONE;
     }
 
     /** Returns the durations of log syncs since startup. */

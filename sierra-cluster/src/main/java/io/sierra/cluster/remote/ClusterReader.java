@@ -6,6 +6,7 @@ import io.sierra.protocol.id.EventId;
 import io.sierra.protocol.id.PartitionKey;
 import io.sierra.protocol.id.Partitioning;
 import io.sierra.protocol.id.StreamId;
+import io.sierra.protocol.reply.Failure;
 import io.sierra.storage.internal.TrimTombstoneMetadata;
 import io.sierra.storage.read.ElsewhereException;
 import io.sierra.storage.read.EventCounts;
@@ -26,6 +27,7 @@ import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.function.IntFunction;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -36,6 +38,7 @@ import org.jspecify.annotations.Nullable;
 final class ClusterReader implements EventReader {
     private final Partitioning partitioning;
     private final EventReader store;
+    private final IntFunction<@Nullable Failure> storeFailures;
     private final KnownPartitions known;
     private final @Nullable RemoteReadClient others;
     private final Duration timeout;
@@ -46,11 +49,13 @@ final class ClusterReader implements EventReader {
     ClusterReader(
             Partitioning partitioning,
             EventReader store,
+            IntFunction<@Nullable Failure> storeFailures,
             KnownPartitions known,
             RemoteReadClient others,
             Duration timeout) {
         this.partitioning = partitioning;
         this.store = store;
+        this.storeFailures = storeFailures;
         this.known = known;
         this.others = others;
         this.timeout = timeout;
@@ -62,6 +67,7 @@ final class ClusterReader implements EventReader {
     private ClusterReader(ClusterReader parent, @Nullable RemoteReadClient others) {
         this.partitioning = parent.partitioning;
         this.store = parent.store;
+        this.storeFailures = parent.storeFailures;
         this.known = parent.known;
         this.others = others;
         this.timeout = Duration.ZERO;
@@ -88,7 +94,7 @@ final class ClusterReader implements EventReader {
 
     @Override
     public boolean isNear(int partitionId) {
-        return localEnd(partitionId) >= known.endOf(partitionId);
+        return isLocal(partitionId, known.endOf(partitionId));
     }
 
     @Override
@@ -104,7 +110,7 @@ final class ClusterReader implements EventReader {
     @Override
     public @Nullable EventReader cached(
             StreamId streamId, PartitionKey partitionKey, long watermark) {
-        return isHere(partitioning.partitionOf(partitionKey), watermark)
+        return isLocal(partitioning.partitionOf(partitionKey), watermark)
                 ? store.cached(streamId, partitionKey, watermark)
                 : null;
     }
@@ -120,8 +126,29 @@ final class ClusterReader implements EventReader {
         return store.readAhead();
     }
 
-    private boolean isHere(int partitionId, long watermark) {
-        return watermark <= localEnd(partitionId);
+    private boolean isLocal(int partitionId, long watermark) {
+        return watermark <= localEnd(partitionId)
+                && !isUnknown(partitionId)
+                && !known.isOutdated(partitionId);
+    }
+
+    /**
+     * Like {@link #isLocal}, but fails if the watermark cannot have come from a current replica.
+     */
+    private boolean isHere(int partitionId, long watermark) throws IOException {
+        requireKnown(partitionId);
+        return isLocal(partitionId, watermark);
+    }
+
+    /** Excludes partitions that are loading or offline, which the local store reports itself. */
+    private boolean isUnknown(int partitionId) {
+        return !known.isKnown(partitionId) && storeFailures.apply(partitionId) == null;
+    }
+
+    private void requireKnown(int partitionId) throws PartitionUnreachableException {
+        if (isUnknown(partitionId)) {
+            throw new PartitionUnreachableException(partitionId, "no current replica is known");
+        }
     }
 
     // ---- Scans
@@ -327,7 +354,11 @@ final class ClusterReader implements EventReader {
         List<ReadRequest.PartitionBound> remoteParts = new ArrayList<>();
         for (int partitionId = 0; partitionId < partitioning.partitionCount(); partitionId++) {
             if (partitionId != named && !isNear(partitionId)) {
-                remoteParts.add(wholeOf(partitionId));
+                try {
+                    remoteParts.add(wholeOf(partitionId));
+                } catch (PartitionUnreachableException e) {
+                    notServed = e;
+                }
             }
         }
         if (find(id, remoteParts, visitor)) {
@@ -339,7 +370,9 @@ final class ClusterReader implements EventReader {
         return false;
     }
 
-    private ReadRequest.PartitionBound wholeOf(int partitionId) {
+    private ReadRequest.PartitionBound wholeOf(int partitionId)
+            throws PartitionUnreachableException {
+        requireKnown(partitionId);
         return new ReadRequest.PartitionBound(partitionId, watermark(partitionId));
     }
 
@@ -445,10 +478,11 @@ final class ClusterReader implements EventReader {
      * Returns the partitions to list remotely, and zeroes their watermarks. Includes diverged
      * partitions, because a local listing would also return their divergent events.
      */
-    private List<ReadRequest.PartitionBound> extractRemote(long[] watermarks) {
+    private List<ReadRequest.PartitionBound> extractRemote(long[] watermarks) throws IOException {
         List<ReadRequest.PartitionBound> remoteParts = new ArrayList<>();
         for (int partitionId = 0; partitionId < watermarks.length; partitionId++) {
-            if (!isHere(partitionId, watermarks[partitionId]) || known.isInConflict(partitionId)) {
+            if ((watermarks[partitionId] > 0 && !isHere(partitionId, watermarks[partitionId]))
+                    || known.isInConflict(partitionId)) {
                 remoteParts.add(
                         new ReadRequest.PartitionBound(partitionId, watermarks[partitionId]));
                 watermarks[partitionId] = 0;

@@ -1,10 +1,13 @@
 package io.sierra.cluster.remote;
 
 import io.sierra.cluster.ClusterStatus.Conflict;
+import io.sierra.cluster.membership.RemovedReplicas;
+import io.sierra.cluster.membership.RemovedReplicas.Removal;
 import io.sierra.cluster.partition.Member;
 import io.sierra.cluster.partition.Terms;
 import io.sierra.cluster.replica.PartitionTable;
 import io.sierra.cluster.replica.PartitionView;
+import io.sierra.protocol.internal.Internal;
 import io.sierra.storage.concurrent.Published;
 import java.util.ArrayList;
 import java.util.List;
@@ -12,6 +15,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicIntegerArray;
 import java.util.concurrent.atomic.AtomicLongArray;
 import java.util.concurrent.atomic.AtomicReferenceArray;
+import java.util.function.IntPredicate;
 import org.jspecify.annotations.Nullable;
 
 /** This node's view of all partitions, from local replicas and leaders' metadata. Thread-safe. */
@@ -29,8 +33,19 @@ public final class KnownPartitions {
     /** By node index: 1 if the node is down, in which case its partitions have no leader. */
     private final AtomicIntegerArray downNodes;
 
-    /** The newest metadata of a partition, and when its leader was last heard from. */
-    private record ReceivedMetadata(PartitionMetadata metadata, long nanos) {
+    private final RemovedReplicas removed = new RemovedReplicas();
+    @Published private volatile IntPredicate isAssigned = _ -> true;
+
+    private enum Source {
+        LEADER,
+        /** A voter that hears no leader. */
+        VOTER,
+        /** No replica has sent metadata within the timeout. */
+        EXPIRED
+    }
+
+    /** The newest metadata of a partition, and when its source was last heard from. */
+    private record ReceivedMetadata(PartitionMetadata metadata, long nanos, Source source) {
         ReceivedMetadata with(PartitionMetadata reported, long nowNanos) {
             if (reported.term() < metadata.term()) {
                 return this;
@@ -38,7 +53,7 @@ public final class KnownPartitions {
             boolean isNewer =
                     reported.term() > metadata.term()
                             || reported.confirmedIndex() >= metadata.confirmedIndex();
-            return new ReceivedMetadata(isNewer ? reported : metadata, nowNanos);
+            return new ReceivedMetadata(isNewer ? reported : metadata, nowNanos, Source.LEADER);
         }
     }
 
@@ -57,8 +72,32 @@ public final class KnownPartitions {
     /** Returns true if this node is a voter of the partition, and so has a current replica. */
     public boolean isHere(int partitionId) {
         PartitionView view = table.viewOf(partitionId);
+        return mayBeHere(partitionId, view) && !isDoubtful(partitionId, view);
+    }
+
+    /**
+     * Returns true if the local replica may have been removed, and no other node has said so yet.
+     */
+    @Internal
+    public boolean isUnconfirmed(int partitionId) {
+        PartitionView view = table.viewOf(partitionId);
+        return mayBeHere(partitionId, view) && isDoubtful(partitionId, view);
+    }
+
+    /**
+     * Returns true if a replica was due to leave, and has had no leader since startup. Such a
+     * replica may have been removed without a record: by an older release, or just before a crash.
+     */
+    private boolean isDoubtful(int partitionId, PartitionView view) {
+        return view.leaderChanges() == 0
+                && !(view.voters().contains(self) && isAssigned.test(partitionId));
+    }
+
+    /** Returns false if the local replica is absent, diverged, or known to have been removed. */
+    private boolean mayBeHere(int partitionId, PartitionView view) {
         PartitionMetadata reported = metadataOf(partitionId);
-        long reportedIndex = reported == null ? 0 : reported.configurationIndex();
+        long reportedIndex =
+                reported == null ? removalIndex(partitionId, view) : reported.configurationIndex();
         if (view.conflict() != null) {
             return false;
         }
@@ -71,8 +110,69 @@ public final class KnownPartitions {
                 && reportedIndex < view.configurationIndex();
     }
 
+    /**
+     * Returns the index of the stored configuration that excludes this node; 0 if there is none.
+     */
+    private long removalIndex(int partitionId, PartitionView view) {
+        Removal removal = removed.of(partitionId);
+        if (removal == null) {
+            return 0;
+        }
+        // A recovery from data loss can continue a log from before the removal.
+        boolean isSuperseded =
+                view.leader() != null && view.term() > removal.term() && view.lag() == 0;
+        return isSuperseded ? 0 : removal.configurationIndex();
+    }
+
+    /** Returns the removals, which the caller loads at startup and saves after {@link #review}. */
+    @Internal
+    public RemovedReplicas removed() {
+        return removed;
+    }
+
+    /** Sets the test of whether the agreed placement assigns a partition to this node. */
+    @Internal
+    public void assignBy(IntPredicate placement) {
+        isAssigned = placement;
+    }
+
+    /** Expires old metadata and updates {@link #removed}. Call periodically, from one thread. */
+    @Internal
+    public void review(long nowNanos) {
+        for (int id = 0; id < received.length(); id++) {
+            ReceivedMetadata last = received.get(id);
+            if (last != null && nowNanos - last.nanos >= METADATA_TIMEOUT_NANOS) {
+                received.compareAndSet(
+                        id, last, new ReceivedMetadata(last.metadata, last.nanos, Source.EXPIRED));
+            }
+            PartitionView view = table.viewOf(id);
+            if (isHere(id)) {
+                removed.set(id, null);
+            } else if (last != null
+                    && view.voters().contains(self)
+                    && last.metadata.configurationIndex() > view.configurationIndex()) {
+                removed.set(
+                        id,
+                        new Removal(
+                                last.metadata.configurationIndex(),
+                                Math.max(last.metadata.term(), view.term())));
+            }
+        }
+    }
+
+    /** Returns true if this node has no replica, and no replica has reported the end recently. */
+    boolean isOutdated(int partitionId) {
+        ReceivedMetadata last = received.get(partitionId);
+        return last != null && last.source == Source.EXPIRED && !isHere(partitionId);
+    }
+
+    /**
+     * Returns true if a current replica, local or remote, has told this node the partition's end.
+     */
     public boolean isKnown(int partitionId) {
-        return metadataOf(partitionId) != null || isHere(partitionId) || isInConflict(partitionId);
+        return (metadataOf(partitionId) != null && !isUnconfirmed(partitionId))
+                || isHere(partitionId)
+                || isInConflict(partitionId);
     }
 
     /** Returns true if the local log has committed events that the other replicas lack. */
@@ -82,14 +182,24 @@ public final class KnownPartitions {
 
     /** Index of the node that leads a partition, or {@link PartitionTable#NOBODY}. */
     public int leaderOf(int partitionId) {
-        PartitionMetadata reported = metadataOf(partitionId);
+        ReceivedMetadata reported = received.get(partitionId);
         int leader = table.leaderOf(partitionId);
         if (reported == null
                 || leader == self.node()
                 || (leader != PartitionTable.NOBODY && isHere(partitionId))) {
             return leader;
         }
-        return downNodes.get(reported.leader()) == 0 ? reported.leader() : PartitionTable.NOBODY;
+        if (hasLeader(reported)) {
+            return reported.metadata.leader();
+        }
+        // Leaders send no metadata to a new voter, even if that voter is still copying the log.
+        boolean isFollowing =
+                reported.source == Source.EXPIRED && table.viewOf(partitionId).lag() > 0;
+        return isFollowing || isInConflict(partitionId) ? leader : PartitionTable.NOBODY;
+    }
+
+    private boolean hasLeader(ReceivedMetadata last) {
+        return last.source == Source.LEADER && !isGone(last.metadata.leader());
     }
 
     /** Like {@link #leaderOf}, but returns NOBODY if the leader was not heard from recently. */
@@ -170,9 +280,41 @@ public final class KnownPartitions {
                 partitionId,
                 last ->
                         last == null
-                                ? new ReceivedMetadata(reported, now)
+                                ? new ReceivedMetadata(reported, now, Source.LEADER)
                                 : last.with(reported, now));
         return leaderOf(partitionId) != before;
+    }
+
+    /** Records metadata from a voter that hears no leader, unless this node knows better. */
+    void onLeaderless(PartitionMetadata reported) {
+        int id = reported.partitionId();
+        PartitionView view = table.viewOf(id);
+        if (reported.configurationIndex()
+                < Math.max(view.configurationIndex(), removalIndex(id, view))) {
+            return;
+        }
+        long now = System.nanoTime();
+        received.updateAndGet(
+                id,
+                last -> {
+                    // A voter's promised term may exceed the term of the next leader, so it is not
+                    // recorded.
+                    if (last == null) {
+                        return new ReceivedMetadata(
+                                reported.withLeader(reported.leader(), 0), now, Source.VOTER);
+                    }
+                    PartitionMetadata before = last.metadata;
+                    boolean hasSteppedDown =
+                            reported.leader() == before.leader()
+                                    && reported.term() >= before.term();
+                    return (hasLeader(last) && !hasSteppedDown)
+                                    || reported.configurationIndex() < before.configurationIndex()
+                            ? last
+                            : new ReceivedMetadata(
+                                    reported.withLeader(before.leader(), before.term()),
+                                    now,
+                                    Source.VOTER);
+                });
     }
 
     private @Nullable PartitionMetadata metadataOf(int partitionId) {
@@ -182,7 +324,8 @@ public final class KnownPartitions {
 
     /** Returns true if the local replica has been removed but still believes that it is a voter. */
     boolean isLeftOut(int partitionId) {
-        return !isHere(partitionId) && table.viewOf(partitionId).voters().contains(self);
+        PartitionView view = table.viewOf(partitionId);
+        return !mayBeHere(partitionId, view) && view.voters().contains(self);
     }
 
     boolean isGone(int node) {

@@ -15,14 +15,15 @@ import java.util.Set;
 import java.util.TreeSet;
 
 /**
- * Sends the metadata of the partitions that this node leads, such as their ends, to nodes without a
- * replica. Confined to one thread, except for {@link #hasListeners}.
+ * Sends the metadata of the partitions that this node leads or holds without a leader, such as
+ * their ends, to nodes without a replica. Confined to one thread, except for {@link #hasListeners}.
  */
 final class MetadataBroadcaster {
     private static final int EXPECTED_BYTES = 1 << 10;
 
     private final int ownNode;
     private final PartitionTable table;
+    private final KnownPartitions known;
     private final EventReader store;
     private final Sender sender;
 
@@ -40,10 +41,12 @@ final class MetadataBroadcaster {
             int ownNode,
             int partitionCount,
             PartitionTable table,
+            KnownPartitions known,
             EventReader store,
             Sender sender) {
         this.ownNode = ownNode;
         this.table = table;
+        this.known = known;
         this.store = store;
         this.sender = sender;
         this.sentViews = new PartitionView[partitionCount];
@@ -70,22 +73,30 @@ final class MetadataBroadcaster {
         Map<Integer, MessageWriter> messages = new HashMap<>();
         for (int id = 0; id < sentEnds.length; id++) {
             PartitionView view = table.viewOf(id);
-            if (!isLedBy(view) || table.leaderOf(id) != ownNode || !hasListener(view)) {
+            boolean leads = isLedBy(view) && table.leaderOf(id) == ownNode;
+            if (!(leads || isHeldWithoutLeader(id, view)) || !hasListener(view)) {
                 continue;
             }
-            found = true;
+            found |= leads;
             long end = store.watermark(id);
             boolean isNew = end != sentEnds[id] || !view.equals(sentViews[id]);
             if (isNew || everything) {
                 sentEnds[id] = end;
                 sentViews[id] = view;
-                add(metadataOf(id, view, end), messages);
+                PartitionMetadata metadata = metadataOf(id, view, end);
+                add(leads ? metadata : metadata.withInvertedId(), messages);
             }
         }
         hasListeners = found;
         messages.forEach((node, message) -> {
             var _ = sender.send(node, message.toBytes());
         });
+    }
+
+    private boolean isHeldWithoutLeader(int id, PartitionView view) {
+        return view.leader() == null
+                && view.confirmedIndex() >= view.configurationIndex()
+                && known.isHere(id);
     }
 
     private boolean hasListener(PartitionView view) {

@@ -6,7 +6,8 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * The state of a partition that its leader sends to nodes that are not voters.
+ * The state of a partition that its leader sends to nodes that are not voters. While there is no
+ * leader, each voter sends the state.
  *
  * @param leader node index of the sender
  * @param configurationIndex index of the committed CONFIG entry that lists the voters
@@ -22,8 +23,22 @@ record PartitionMetadata(
         long confirmedIndex,
         long end,
         List<Integer> voters) {
+    /**
+     * Maps the partition id to a negative id, and back. A negative id marks a sender that hears no
+     * leader; older releases ignore such metadata.
+     */
+    PartitionMetadata withInvertedId() {
+        return new PartitionMetadata(
+                ~partitionId, leader, term, configurationIndex, confirmedIndex, end, voters);
+    }
+
+    PartitionMetadata withLeader(int node, long leaderTerm) {
+        return new PartitionMetadata(
+                partitionId, node, leaderTerm, configurationIndex, confirmedIndex, end, voters);
+    }
+
     void write(MessageWriter out) {
-        out.number(partitionId)
+        out.number(Integer.toUnsignedLong(partitionId))
                 .number(leader)
                 .number(term)
                 .number(configurationIndex)

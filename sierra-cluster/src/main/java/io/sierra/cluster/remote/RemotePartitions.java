@@ -125,7 +125,8 @@ public final class RemotePartitions implements AutoCloseable {
         this.ownNode = self.node();
         this.partitioning = partitioning;
         this.known = new KnownPartitions(self, table, partitionCount);
-        this.metadata = new MetadataBroadcaster(self.node(), partitionCount, table, store, sender);
+        this.metadata =
+                new MetadataBroadcaster(self.node(), partitionCount, table, known, store, sender);
         this.others = new RemoteReadClient(known, releases, sender, budget);
         this.service =
                 new RemoteReadService(
@@ -137,7 +138,7 @@ public final class RemotePartitions implements AutoCloseable {
                         erasures,
                         partitionCount,
                         sender);
-        this.reader = new ClusterReader(partitioning, store, known, others, timeout);
+        this.reader = new ClusterReader(partitioning, store, failures, known, others, timeout);
     }
 
     public void beginIncarnation(Member member) {
@@ -287,15 +288,21 @@ public final class RemotePartitions implements AutoCloseable {
         }
     }
 
-    private void onMetadata(PartitionMetadata reported) {
+    private void onMetadata(PartitionMetadata received) {
+        boolean isLeaderless = received.partitionId() < 0;
+        PartitionMetadata reported = isLeaderless ? received.withInvertedId() : received;
         int partitionId = reported.partitionId();
         if (!partitioning.hasPartition(partitionId)) {
             return;
         }
-        if (known.onMetadata(reported)) {
+        // Raise the end first, because readers trust the end as soon as the partition is known.
+        boolean hasAdvanced = known.raiseEnd(partitionId, reported.end());
+        if (isLeaderless) {
+            known.onLeaderless(reported);
+        } else if (known.onMetadata(reported)) {
             listener.onLeaderChanged(partitionId);
         }
-        if (known.raiseEnd(partitionId, reported.end())) {
+        if (hasAdvanced) {
             listener.onEnd(partitionId);
         } else if (known.isLeftOut(partitionId)) { // need not be reported with every message
             listener.onLeftOut(partitionId, reported.configurationIndex());

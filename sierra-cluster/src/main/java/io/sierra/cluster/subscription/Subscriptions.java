@@ -156,6 +156,9 @@ public final class Subscriptions implements AutoCloseable {
             if (!partitioning.hasPartition(partitionId)) {
                 return new Failure.NoSuchPartition(partitionId, partitioning.partitionCount());
             }
+            if (offlineReason.apply(partitionId) instanceof Failure.PartitionUnreachable unknown) {
+                return unknown; // without its end, the partition would look empty
+            }
         }
         return problemWithCount(partitionIds.length);
     }

@@ -35,7 +35,7 @@ final class ClusterConnectivity implements Connectivity {
     @Override
     public int firstUnheard(int[] partitionIds) {
         for (int id : partitionIds) {
-            if (!hears(known.heardLeaderOf(id)) && mayHaveLeader(id)) {
+            if (!hearsLeader(id) && mayHaveLeader(id)) {
                 return id;
             }
         }
@@ -46,6 +46,10 @@ final class ClusterConnectivity implements Connectivity {
     public boolean hearsMajority() {
         Set<Integer> all = nodes.get();
         return 2 * all.stream().filter(this::hears).count() > all.size();
+    }
+
+    boolean hearsLeader(int partitionId) {
+        return hears(known.heardLeaderOf(partitionId));
     }
 
     private boolean hears(int node) {

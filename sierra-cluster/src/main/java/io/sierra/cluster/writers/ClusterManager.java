@@ -77,6 +77,9 @@ final class ClusterManager implements TopologyAdmin {
     private static final long TICK_MILLIS = 50;
     private static final int TICKS_PER_RECONCILE = 4;
 
+    /** Interval at which old metadata expires and removed replicas are saved. */
+    private static final int TICKS_PER_REVIEW = 20;
+
     /** Interval at which all partition metadata is resent, because messages can be lost. */
     private static final int TICKS_PER_METADATA = 40;
 
@@ -165,6 +168,7 @@ final class ClusterManager implements TopologyAdmin {
             VisibilityWaiter visibility,
             ReadIndexClient readIndex,
             ClusterErasureReporter erasures,
+            ClusterAvailability availability,
             HeartbeatMonitor heartbeats,
             ReplicationLagTracker lags,
             ClockSkewEstimator clocks) {}
@@ -223,6 +227,13 @@ final class ClusterManager implements TopologyAdmin {
         }
         announce();
         this.nodes = snapshotNodes();
+        known.removed().load(device, identity.clusterId());
+        known.assignBy(this::isAssigned);
+    }
+
+    private boolean isAssigned(int partitionId) {
+        Placement placement = nodes.placement();
+        return placement == null || placement.replicasOf(partitionId).contains(options.nodeIndex());
     }
 
     /** Resumes an interrupted bootstrap of the partitions. Call before the transport starts. */
@@ -484,8 +495,13 @@ final class ClusterManager implements TopologyAdmin {
                                 || (isReconcile && ticks < metadataUntil));
             }
             ticks++;
+            if (ticks % TICKS_PER_REVIEW == 0) {
+                known.review(now);
+                known.removed().save(device, nodes.clusterId());
+            }
             if (ticks % TICKS_PER_RECONCILE == 0) {
                 reconcile();
+                components.availability.onTick(now);
                 // Diverged partitions are read remotely, so polling is the only way to see new
                 // events.
                 conflicts()

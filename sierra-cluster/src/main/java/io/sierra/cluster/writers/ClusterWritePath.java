@@ -7,6 +7,7 @@ import io.sierra.cluster.LatestEnd;
 import io.sierra.cluster.MessageKinds;
 import io.sierra.cluster.NodeErasures;
 import io.sierra.cluster.NodeOptions;
+import io.sierra.cluster.internal.Availability;
 import io.sierra.cluster.internal.RecoveryOutcome;
 import io.sierra.cluster.internal.RecoveryRequest;
 import io.sierra.cluster.membership.Capability;
@@ -91,6 +92,8 @@ final class ClusterWritePath implements Writers, PeerTransport.Listener {
     private final ReadBarrier barrier;
     private final HeartbeatMonitor heartbeats;
     private final ClusterConnectivity connectivity;
+    private final BrokenLinkDetector links;
+    private final ClusterAvailability availability;
     private final ReplicationLagTracker lags = new ReplicationLagTracker(Terms.MAX_NODES);
     private final ClockSkewEstimator clocks;
     private final ClusterManager manager;
@@ -172,6 +175,10 @@ final class ClusterWritePath implements Writers, PeerTransport.Listener {
         this.connectivity =
                 new ClusterConnectivity(
                         options.nodeIndex(), known, heartbeats, this::voters, options.patience());
+        this.links = new BrokenLinkDetector(known, heartbeats::isHeard, System.nanoTime());
+        this.availability =
+                new ClusterAvailability(
+                        store, known, connectivity, links, readIndex, () -> !stall().isEmpty());
         this.manager =
                 new ClusterManager(
                         options,
@@ -189,6 +196,7 @@ final class ClusterWritePath implements Writers, PeerTransport.Listener {
                                 visibility,
                                 readIndex,
                                 erasures,
+                                availability,
                                 heartbeats,
                                 lags,
                                 clocks));
@@ -236,7 +244,9 @@ final class ClusterWritePath implements Writers, PeerTransport.Listener {
 
     private boolean sendHeartbeat(int node, byte[] heartbeat) {
         return transport.send(
-                node, clocks.withTimes(node, lags.withLag(options.nodeIndex(), heartbeat)));
+                node,
+                clocks.withTimes(
+                        node, links.withReach(lags.withLag(options.nodeIndex(), heartbeat))));
     }
 
     /** See {@link DeadlineClock.Peers}. */
@@ -391,6 +401,7 @@ final class ClusterWritePath implements Writers, PeerTransport.Listener {
             case MessageKinds.HEARTBEAT -> {
                 clocks.onHeartbeat(node, message);
                 lags.onHeartbeat(node, message);
+                links.onHeartbeat(node, message, lags.of(node) != null);
             }
             case ProtocolAgreement.MESSAGE_KIND -> manager.onProtocolAgreement(message);
             case MessageKinds.FIND_END, MessageKinds.END ->
@@ -524,6 +535,11 @@ final class ClusterWritePath implements Writers, PeerTransport.Listener {
     @Override
     public Connectivity connectivity() {
         return connectivity;
+    }
+
+    @Override
+    public Availability availability() {
+        return availability;
     }
 
     @Override

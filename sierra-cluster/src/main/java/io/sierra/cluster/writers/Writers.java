@@ -7,6 +7,7 @@ import io.sierra.cluster.LatestEnd;
 import io.sierra.cluster.Node;
 import io.sierra.cluster.NodeErasures;
 import io.sierra.cluster.NodeOptions;
+import io.sierra.cluster.internal.Availability;
 import io.sierra.cluster.internal.RecoveryOutcome;
 import io.sierra.cluster.internal.RecoveryRequest;
 import io.sierra.cluster.membership.Hello;
@@ -139,6 +140,12 @@ public interface Writers extends AutoCloseable {
     }
 
     Connectivity connectivity();
+
+    /** See {@link Node#availability}. */
+    @Internal
+    default Availability availability() {
+        return Availability.STANDALONE;
+    }
 
     /** See {@link Node#stall}. */
     default String stall() {

@@ -5,9 +5,16 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.sierra.cluster.partition.Member;
 import io.sierra.cluster.replica.PartitionTable;
 import io.sierra.cluster.replica.PartitionView;
+import io.sierra.storage.io.Device;
+import io.sierra.storage.io.FileDevice;
+import java.io.IOException;
+import java.nio.file.Path;
 import java.util.List;
+import java.util.UUID;
+import java.util.concurrent.TimeUnit;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
 
 final class KnownPartitionsTest {
     private static final int PARTITION = 0;
@@ -49,5 +56,85 @@ final class KnownPartitionsTest {
         tell(8, 1, 2, 3);
         show(4, 3, 1, 2, 3);
         assertThat(known.isHere(PARTITION)).isFalse();
+    }
+
+    /** Shows the log of a voter after a restart, before any leader has been heard. */
+    private void showRestarted() {
+        table.setView(PARTITION, new PartitionView(null, 1025, 3, 5, 5, List.of(SELF), 0));
+    }
+
+    private static PartitionMetadata fromVoter(int node, long term, long configurationIndex) {
+        return new PartitionMetadata(
+                PARTITION, node, term, configurationIndex, 9, 5, List.of(1, 2, 3));
+    }
+
+    @Test
+    void removal_survivesRestart_untilTheNodeRejoinsOrLeavesTheCluster(@TempDir Path directory)
+            throws IOException {
+        UUID cluster = new UUID(1, 1);
+        try (Device device = FileDevice.open(directory)) {
+            show(3, 5, 0, 1, 2);
+            tell(8, 1, 2, 3);
+            known.review(System.nanoTime());
+            known.removed().save(device, cluster);
+
+            showRestarted();
+            KnownPartitions restarted = new KnownPartitions(SELF, table, 1);
+            restarted.removed().load(device, new UUID(2, 2));
+            assertThat(restarted.isHere(PARTITION)).as("in another cluster").isTrue();
+            restarted.removed().load(device, cluster);
+            restarted.onLeaderless(fromVoter(2, 1025, 6));
+            assertThat(restarted.isKnown(PARTITION)).isFalse();
+            assertThat(restarted.isUnconfirmed(PARTITION)).isFalse();
+
+            show(9, 9, 0, 1, 2, 3);
+            restarted.review(System.nanoTime());
+            assertThat(restarted.isHere(PARTITION)).isTrue();
+            assertThat(restarted.removed().of(PARTITION)).isNull();
+        }
+    }
+
+    @Test
+    void unassignedReplicaWithoutRemoval_isUnconfirmedUntilItHearsALeader() {
+        known.assignBy(_ -> false);
+        showRestarted();
+        known.review(System.nanoTime());
+        assertThat(known.isUnconfirmed(PARTITION)).isTrue();
+        assertThat(known.isKnown(PARTITION)).isFalse();
+        assertThat(known.isLeftOut(PARTITION)).as("the replica still votes").isFalse();
+        assertThat(known.removed().of(PARTITION)).isNull();
+
+        show(3, 5, 0, 1, 2);
+        assertThat(known.isHere(PARTITION)).isTrue();
+    }
+
+    @Test
+    void unconfirmedReplica_isGivenUpOnlyForALaterConfiguration() {
+        known.assignBy(_ -> false);
+        showRestarted();
+        known.onLeaderless(fromVoter(2, 1025, 2));
+        assertThat(known.isKnown(PARTITION)).isFalse();
+
+        known.onLeaderless(fromVoter(2, 9999, 8));
+        assertThat(known.isKnown(PARTITION)).isTrue();
+        assertThat(known.isLeftOut(PARTITION)).isTrue();
+        assertThat(known.leaderOf(PARTITION)).isEqualTo(PartitionTable.NOBODY);
+
+        tell(8, 1, 2, 3);
+        assertThat(known.leaderOf(PARTITION)).isEqualTo(1);
+    }
+
+    @Test
+    void remoteLeader_isForgottenWhenItStepsDownOrFallsSilent() {
+        tell(8, 1, 2, 3);
+        known.onLeaderless(fromVoter(2, 1025, 8));
+        assertThat(known.leaderOf(PARTITION)).isEqualTo(1);
+        known.onLeaderless(fromVoter(1, 1025, 8));
+        assertThat(known.leaderOf(PARTITION)).isEqualTo(PartitionTable.NOBODY);
+
+        tell(8, 1, 2, 3);
+        known.review(System.nanoTime() + TimeUnit.SECONDS.toNanos(5));
+        assertThat(known.leaderOf(PARTITION)).isEqualTo(PartitionTable.NOBODY);
+        assertThat(known.isOutdated(PARTITION)).isTrue();
     }
 }

@@ -100,8 +100,10 @@ final class RemotePartitionsTest {
             nodes.add(open(node, node == 0 ? empty : full));
         }
         MessageWriter metadata = new MessageWriter(1).code(MessageKinds.METADATA);
-        new PartitionMetadata(partitionId, 1, 1025, 1, EVENTS, EVENTS, List.of(1, 2))
-                .write(metadata);
+        for (int id = 0; id < OPTIONS.partitioning().partitionCount(); id++) {
+            long end = id == partitionId ? EVENTS : 0;
+            new PartitionMetadata(id, 1, 1025, 1, EVENTS, end, List.of(1, 2)).write(metadata);
+        }
         nodes.getFirst().onMessage(1, metadata.toBytes());
     }
 

@@ -1,12 +1,14 @@
 package io.sierra.server.admin;
 
 import io.prometheus.metrics.model.snapshots.Labels;
+import io.sierra.cluster.Node;
 import io.sierra.server.groups.Group;
 import io.sierra.server.groups.Group.Hang;
 import io.sierra.server.groups.Group.Member;
 import io.sierra.server.groups.Group.Timeout;
 import io.sierra.server.groups.Groups;
 import io.sierra.server.groups.Groups.Status;
+import io.sierra.server.internal.PartitionEnds;
 import java.io.IOException;
 import java.util.Map;
 import java.util.TreeMap;
@@ -38,7 +40,8 @@ final class GroupMetrics {
 
     private GroupMetrics() {}
 
-    static void addTo(MetricFamilyBuilder out, Groups groups) {
+    static void addTo(MetricFamilyBuilder out, Groups groups, Node node) {
+        boolean isLagKnown = PartitionEnds.areKnown(node);
         GroupMetrics all = new GroupMetrics();
         try {
             groups.forEachNearby(all::add);
@@ -50,7 +53,7 @@ final class GroupMetrics {
                 "group_lag_events",
                 "Consumer lag: events that the consumer group has not acknowledged.",
                 "group",
-                all.lags);
+                isLagKnown ? all.lags : Map.of());
         out.gauges(
                 "group_members",
                 "Number of members (subscriptions) in the consumer group.",

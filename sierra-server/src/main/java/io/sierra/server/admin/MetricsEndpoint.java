@@ -74,7 +74,7 @@ final class MetricsEndpoint {
         TrafficMetrics.addTo(families, status, node);
         StoreMetrics.addTo(families, node, events);
         DeadlineMetrics.addTo(families, node);
-        GroupMetrics.addTo(families, groups);
+        GroupMetrics.addTo(families, groups, node);
         PollerMetrics.addTo(families, status.metrics().pollers(), node);
         StreamGroupMetrics.addTo(families, workers.get());
         ClusterStatus cluster = node.clusterStatus();

@@ -2,6 +2,7 @@ package io.sierra.server.admin;
 
 import io.prometheus.metrics.model.snapshots.Labels;
 import io.sierra.cluster.Node;
+import io.sierra.server.internal.PartitionEnds;
 import io.sierra.server.internal.PollerRegistry;
 import java.util.Map;
 import java.util.Objects;
@@ -16,6 +17,7 @@ final class PollerMetrics {
 
     static void addTo(MetricFamilyBuilder out, PollerRegistry pollers, Node node) {
         long now = System.nanoTime();
+        boolean isLagKnown = PartitionEnds.areKnown(node);
         long[] ends = node.reader().nearby().watermarks(node.partitioning());
         Map<Labels, Number> lags = new TreeMap<>();
         Map<Labels, Number> idleTimes = new TreeMap<>();
@@ -24,7 +26,9 @@ final class PollerMetrics {
                 .forEach(poller -> {
                     String group = Objects.requireNonNullElse(poller.group(), "");
                     Labels labels = Labels.of("group", group, "name", poller.name());
-                    lags.put(labels, poller.progress(ends).lag());
+                    if (isLagKnown) {
+                        lags.put(labels, poller.progress(ends).lag());
+                    }
                     idleTimes.put(labels, poller.idleNanos(now) / 1e9);
                 });
         out.gauges(

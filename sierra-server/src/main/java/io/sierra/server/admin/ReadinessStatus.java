@@ -14,7 +14,7 @@ import java.util.stream.IntStream;
  * <p>A node is ready if it can read most partitions and forward their appends to a leader. A single
  * corrupt or leaderless partition affects all nodes alike, so it does not make a node unready. A
  * node is unready if its disk has failed, or if its disk is full or stalled while other nodes make
- * progress.
+ * progress, or if it misses a leader while another node reaches all leaders.
  *
  * @param reason why the node is not ready, or empty if it is
  */
@@ -54,6 +54,6 @@ record ReadinessStatus(String reason) {
         return new ReadinessStatus(
                 2 * led < known
                         ? "only %d of %d partitions have a reachable leader".formatted(led, known)
-                        : "");
+                        : node.availability().brokenLink());
     }
 }

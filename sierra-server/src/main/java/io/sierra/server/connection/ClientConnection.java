@@ -16,6 +16,7 @@ import io.sierra.protocol.reply.AppendResult.Appended;
 import io.sierra.protocol.reply.AppendResult.Refused;
 import io.sierra.protocol.reply.Failure;
 import io.sierra.server.info.LoopMetrics;
+import io.sierra.server.internal.PartitionEnds;
 import io.sierra.server.resp.Arguments;
 import io.sierra.server.resp.ErrorReplies;
 import io.sierra.server.resp.Frames;
@@ -283,6 +284,13 @@ public final class ClientConnection extends ChannelInboundHandlerAdapter {
         int partitionId = request.partitionIn(node);
         boolean isSinglePartition = partitionId != Read.ANY_PARTITION;
         Failure failure = isSinglePartition ? node.failureOf(partitionId) : null;
+        if (failure == null && request.isOfOneInstant()) {
+            failure =
+                    PartitionEnds.unknown(node)
+                            .mapToObj(Failure.PartitionUnreachable::new)
+                            .findFirst()
+                            .orElse(null);
+        }
         if (failure != null) {
             return failure;
         }

@@ -8,6 +8,7 @@ import io.sierra.protocol.id.StreamId;
 import io.sierra.protocol.internal.Internal;
 import io.sierra.protocol.reply.Failure;
 import io.sierra.server.groups.Group.Member;
+import io.sierra.server.internal.PartitionEnds;
 import io.sierra.server.internal.StateBudget;
 import io.sierra.storage.read.EventReader;
 import io.sierra.storage.read.ListedStream;
@@ -310,6 +311,7 @@ public final class Groups implements AutoCloseable {
      * an offline partition or are too large to load.
      */
     public void forEach(Consumer<Status> visitor) throws IOException {
+        PartitionEnds.requireKnown(node);
         forEach(node.reader(), _ -> true, visitor);
     }
 

@@ -132,7 +132,10 @@ public record ClusterHealth(ClusterStatus status) {
         List<Integer> assigned = ClusterNodes.assigned(status);
         Set<Integer> used =
                 status.partitions().stream()
-                        .flatMap(partition -> partition.voters().stream())
+                        .flatMap(partition ->
+                                partition.voters().isEmpty() // any node may hold it
+                                        ? nodesUp().stream()
+                                        : partition.voters().stream())
                         .collect(Collectors.toSet());
         return status.nodes().stream()
                 .filter(member ->

@@ -5,6 +5,7 @@ import io.sierra.cluster.ClusterStatus.Conflict;
 import io.sierra.cluster.ClusterStatus.Member;
 import io.sierra.cluster.ClusterStatus.Partition;
 import io.sierra.cluster.Node;
+import io.sierra.cluster.internal.Availability;
 import io.sierra.cluster.membership.internal.TopologyAdmin;
 import io.sierra.server.info.internal.ZoneTolerance;
 import java.util.ArrayList;
@@ -74,6 +75,7 @@ public final class ClusterInfo {
         TopologyAdmin topology = node.topology();
         Map<Integer, String> zones = topology == null ? Map.of() : topology.zones();
         out.field(ZoneTolerance.FIELD, ZoneTolerance.of(status, zones, health.nodesUp()));
+        warnings(out);
         health.wrongClocks().forEach((node, millis) -> out.field(WRONG_CLOCK + node, millis));
         status.conflicts()
                 .forEach(
@@ -87,6 +89,24 @@ public final class ClusterInfo {
         status.nodes().stream()
                 .filter(member -> !member.refusal().isEmpty())
                 .forEach(member -> out.field(REFUSAL + member.index(), member.refusal()));
+    }
+
+    private void warnings(InfoWriter out) {
+        Availability availability = node.availability();
+        List<Integer> unconfirmed = availability.unconfirmedReplicas();
+        String warning = availability.brokenLink();
+        if (!unconfirmed.isEmpty()) {
+            out.field("cluster_unconfirmed_replicas", indexes(unconfirmed));
+            warning +=
+                    (warning.isEmpty() ? "" : "; ")
+                            + "the replicas of partitions "
+                            + unconfirmed
+                            + " are unconfirmed: they may have moved to other nodes, so this node"
+                            + " does not serve them until it hears from a current replica";
+        }
+        if (!warning.isEmpty()) {
+            out.field("cluster_warning", warning);
+        }
     }
 
     /** Writes one line per partition, of which there may be thousands. */

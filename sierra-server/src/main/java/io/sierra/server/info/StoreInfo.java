@@ -7,6 +7,7 @@ import io.sierra.cluster.NodeStatus.IndexRebuild;
 import io.sierra.cluster.NodeStatus.Indexes;
 import io.sierra.cluster.ScrubStatus;
 import io.sierra.protocol.reply.Failure;
+import io.sierra.server.internal.PartitionEnds;
 import io.sierra.storage.Features;
 import io.sierra.storage.age.SegmentAges;
 import io.sierra.storage.archive.ArchiveStatus;
@@ -52,6 +53,7 @@ final class StoreInfo {
                 "events",
                 Math.max(0, status.events() - (mayHaveExpired() ? streams.lastAbsent() : 0)));
         out.field("partitions_failed", failedPartitions());
+        out.field("partitions_unreachable", PartitionEnds.unknown(node).count());
         scrub(out);
         out.field("last_backup_time", lastBackup(status));
         out.field("erase_delay_ms", node.eraseDelayMillis());

@@ -1,6 +1,7 @@
 package io.sierra.server.retention;
 
 import io.sierra.cluster.Node;
+import io.sierra.server.internal.PartitionEnds;
 import io.sierra.server.retention.internal.PolicyVisibility;
 import io.sierra.storage.read.EventReader;
 import io.sierra.storage.read.ListedStream;
@@ -32,6 +33,7 @@ final class RetentionEstimator {
 
     private static OptionalLong readOldest(
             Node node, PolicySet rules, Rule rule, PolicyVisibility visibility) throws IOException {
+        PartitionEnds.requireKnown(node);
         long oldest = Long.MAX_VALUE;
         StreamCursor pages = StreamCursor.of(node, rule, id -> node.failureOf(id) == null);
         int read = 0;

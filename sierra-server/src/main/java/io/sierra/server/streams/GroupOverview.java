@@ -7,6 +7,7 @@ import io.sierra.protocol.id.PendingStreams;
 import io.sierra.protocol.id.StreamId;
 import io.sierra.protocol.reply.Failure;
 import io.sierra.server.connection.RefusedException;
+import io.sierra.server.internal.PartitionEnds;
 import io.sierra.storage.read.EventReader;
 import io.sierra.storage.read.StreamRange;
 import java.io.IOException;
@@ -18,6 +19,7 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.Queue;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
 import java.util.function.IntPredicate;
 import java.util.function.Predicate;
 import org.slf4j.Logger;
@@ -55,6 +57,7 @@ public final class GroupOverview {
      * @param maxEntries the maximum number of parked entries to list per group
      */
     public List<Shown> all(Predicate<StreamId> isVisible, int maxEntries) throws IOException {
+        PartitionEnds.requireKnown(node);
         List<StreamId> streams =
                 streams(node.reader(), _ -> true).stream().filter(isVisible).toList();
         Queue<CompletableFuture<Optional<List<Shown>>>> answers = new ArrayDeque<>();
@@ -63,7 +66,7 @@ public final class GroupOverview {
         List<Shown> all = new ArrayList<>();
         long bytes = 0;
         for (StreamId stream : streams) {
-            for (Shown group : answers.remove().join().orElseGet(() -> load(stream, maxEntries))) {
+            for (Shown group : await(answers.remove()).orElseGet(() -> load(stream, maxEntries))) {
                 bytes += StateSizes.ofListed(group.status()) + (group.setAside().size() * ID_BYTES);
                 if (!all.isEmpty() && bytes > groups.maxListingBytes()) {
                     throw new RefusedException(
@@ -74,6 +77,14 @@ public final class GroupOverview {
             }
         }
         return all;
+    }
+
+    private static Optional<List<Shown>> await(CompletableFuture<Optional<List<Shown>>> answer) {
+        try {
+            return answer.join();
+        } catch (CompletionException e) {
+            throw e.getCause() instanceof RefusedException refusal ? refusal : e;
+        }
     }
 
     /** Describes a stream that fits only if others are evicted, one stream at a time. */
@@ -129,6 +140,10 @@ public final class GroupOverview {
 
                     @Override
                     public void fail(String error) {
+                        if (error.startsWith("TRYAGAIN")) {
+                            answer.completeExceptionally(new RefusedException(error));
+                            return;
+                        }
                         answer.complete(
                                 NoMemoryException.isReply(error)
                                         ? Optional.empty()

@@ -6,6 +6,7 @@ import io.sierra.protocol.id.PendingStreams;
 import io.sierra.protocol.id.StreamId;
 import io.sierra.protocol.reply.Failure;
 import io.sierra.server.connection.RefusedException;
+import io.sierra.server.internal.PartitionEnds;
 import io.sierra.server.streams.GroupRequest.Offer;
 import io.sierra.storage.read.EventReader;
 import io.sierra.storage.read.EventView;
@@ -50,6 +51,7 @@ public final class StoredStream {
         if (underDefaultKey.exists()) {
             return underDefaultKey;
         }
+        PartitionEnds.requireKnown(node);
         long[] ends = node.reader().watermarks(node.partitioning());
         for (StreamId name : List.of(underDefaultKey.logId, id)) {
             StreamRange range = new StreamRange(name.utf8(), new byte[0]);

@@ -76,7 +76,7 @@ final class ReplyComparator implements AutoCloseable {
     }
 
     /** Formats a reply as text, masking the values that legitimately differ. */
-    private static String comparable(RespReply reply) {
+    static String comparable(RespReply reply) {
         List<RespReply> elements = reply.elements();
         if (elements.isEmpty()) {
             return reply.type()

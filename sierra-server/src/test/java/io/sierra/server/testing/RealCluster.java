@@ -5,6 +5,7 @@ import io.sierra.cluster.ClusterStatus;
 import io.sierra.cluster.LocalNode;
 import io.sierra.cluster.NodeOptions;
 import io.sierra.server.SierraServer;
+import io.sierra.server.access.AccessOptions;
 import io.sierra.storage.StoreOptions;
 import io.sierra.storage.TestPorts;
 import io.sierra.storage.deadline.internal.DeadlineOptions;
@@ -33,6 +34,12 @@ public final class RealCluster implements AutoCloseable {
 
     /** The options for deadlines, by node index. */
     public IntFunction<DeadlineOptions> deadlines = _ -> DeadlineOptions.DEFAULT;
+
+    /** The append timeout of the nodes that start from now on. */
+    public Duration appendTimeout = Duration.ofSeconds(10);
+
+    /** The access options, by node index. */
+    public IntFunction<AccessOptions> access = _ -> AccessOptions.OPEN;
 
     private record Running(LocalNode node, SierraServer server) {}
 
@@ -73,7 +80,7 @@ public final class RealCluster implements AutoCloseable {
                         /* moveBytesPerSecond= */ 16_000_000,
                         "",
                         "test",
-                        Duration.ofSeconds(10));
+                        appendTimeout);
         LocalNode node =
                 LocalNode.open(
                         NodeOptions.in(data(index)).withStore(store).withCluster(cluster),
@@ -81,6 +88,8 @@ public final class RealCluster implements AutoCloseable {
                         clocks.get(index),
                         deadlines.apply(index));
         TestServer.Settings settings = new TestServer.Settings();
+        settings.maxConnections = 1_000;
+        settings.access = access.apply(index);
         running[index] =
                 new Running(
                         node,

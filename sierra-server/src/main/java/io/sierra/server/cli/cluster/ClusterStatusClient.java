@@ -36,8 +36,12 @@ final class ClusterStatusClient {
     private static final Pattern CLOCK_JUMP =
             Pattern.compile("^retention_clock_jump_ms:(-?[1-9]\\d{0,17})$", Pattern.MULTILINE);
 
+    private static final Pattern WARNING =
+            Pattern.compile("^cluster_warning:(.+)$", Pattern.MULTILINE);
+
     private final RemoteServer seed;
     private final Map<Integer, ZoneReport> zones = new TreeMap<>();
+    private final Map<Integer, String> warnings = new TreeMap<>();
     private final Set<Integer> unwritable = new HashSet<>();
     private final Map<Integer, ColdStorageUsage> archives = new TreeMap<>();
     private final Map<Integer, Long> clockJumps = new TreeMap<>();
@@ -135,6 +139,11 @@ final class ClusterStatusClient {
         return archives;
     }
 
+    /** Returns the warning that each node gave about itself in its last response. */
+    Map<Integer, String> warnings() {
+        return warnings;
+    }
+
     /**
      * Returns the clock jump in milliseconds of each node that is waiting for {@code ERETAIN
      * CLOCK}, as of its last response. A standalone server counts as node 0.
@@ -169,6 +178,10 @@ final class ClusterStatusClient {
                     archives.compute(
                             of.nodeIndex(), (_, _) -> ColdStorageUsage.in(info).orElse(null)));
             status.ifPresent(of -> zones.put(of.nodeIndex(), ZoneReport.parse(info)));
+            Matcher warning = WARNING.matcher(info);
+            status.ifPresent(of ->
+                    warnings.compute(
+                            of.nodeIndex(), (_, _) -> warning.find() ? warning.group(1) : null));
             Matcher jump = CLOCK_JUMP.matcher(info);
             clockJumps.compute(
                     status.map(ClusterStatus::nodeIndex).orElse(0),

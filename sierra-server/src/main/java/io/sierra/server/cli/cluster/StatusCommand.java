@@ -149,6 +149,8 @@ final class StatusCommand extends RemoteCommand {
         client.clockJumps()
                 .forEach((node, millis) ->
                         out().printf("%n%s%n", ClockWarning.of("node " + node, millis)));
+        client.warnings()
+                .forEach((node, text) -> out().printf("%nnode %d warns: %s%n", node, text));
         client.passwordWarning().ifPresent(warning -> out().printf("%n%s%n", warning));
         if (!client.archives().isEmpty()) {
             out().println();
@@ -282,6 +284,9 @@ final class StatusCommand extends RemoteCommand {
         ZoneReport zones = client.zonesOf(statuses.getFirst());
         report.set("nodesByZone", mapper.valueToTree(zones.nodesByZone()));
         report.put("survivesZoneLoss", zones.verdict());
+        if (!client.warnings().isEmpty()) {
+            report.set("warningByNode", mapper.valueToTree(client.warnings()));
+        }
         report.put("restart", next.answer().word());
         report.put("restartReason", next.reason());
         out().println(mapper.writeValueAsString(report));

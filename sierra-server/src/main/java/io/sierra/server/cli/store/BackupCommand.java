@@ -119,6 +119,7 @@ final class BackupCommand extends StoreCommand {
         Path directory = dataDirectory();
         try (StoreFiles store = StoreFiles.open(directory)) {
             BackupMethodValidator.checkForFiles(targetDirectory, store);
+            PartialStoreWarning.print(store, err());
             return runBackup(
                     targetDirectory,
                     store.meta().storeId(),

@@ -121,6 +121,7 @@ final class DumpCommand extends StoreCommand {
                     this::warnAboutIsolatedFile);
         } else {
             try (StoreFiles store = openStore()) {
+                PartialStoreWarning.print(store, err());
                 dumpStore(dump, store);
             }
         }

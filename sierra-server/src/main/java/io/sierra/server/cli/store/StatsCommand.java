@@ -53,6 +53,7 @@ final class StatsCommand extends StoreCommand {
             throw wrongUsage("--top must be 0 or more, not " + top);
         }
         try (StoreFiles store = openStore()) {
+            PartialStoreWarning.print(store, err());
             ReadProgress progress = new ReadProgress(progress(Progress.Unit.BYTES));
             progress.plan(StatsReader.plannedBytes(store));
             StoreStats stats = StatsReader.read(store, top, progress);

@@ -9,6 +9,7 @@ import io.sierra.server.commands.Words;
 import io.sierra.server.connection.Read;
 import io.sierra.server.connection.ReadContext;
 import io.sierra.server.connection.Request;
+import io.sierra.server.internal.PartitionEnds;
 import io.sierra.server.resp.RespWriter;
 import io.sierra.storage.deadline.internal.PendingDeadline;
 import io.sierra.storage.read.EventReader;
@@ -62,6 +63,7 @@ public final class LatersCommand implements ServerCommand {
 
         @Override
         public void answer(ReadContext context, RespWriter out) throws IOException {
+            PartitionEnds.requireKnown(context.node());
             Page page = new Page(this, context);
             PendingDeadline.forEachRecordStream(page.reader, page.ends, prefix, after, page::add);
             out.mapHeader(2);

@@ -4,6 +4,7 @@ import io.sierra.protocol.event.EventGrouping;
 import io.sierra.server.commands.internal.RecordStreams;
 import io.sierra.server.connection.ReadContext;
 import io.sierra.server.connection.RefusedException;
+import io.sierra.server.internal.PartitionEnds;
 import io.sierra.storage.read.CountRefusedException;
 import io.sierra.storage.read.ElsewhereException;
 import io.sierra.storage.read.EventCounts;
@@ -32,6 +33,7 @@ public final class StreamLists {
     /** Returns a page of streams, which is empty only if no more streams exist. */
     public static StreamPage page(StreamRange range, long count, ReadContext context)
             throws IOException {
+        PartitionEnds.requireKnown(context.node());
         long[] ends = context.reader().watermarks(context.node().partitioning());
         int limit = (int) Math.min(count, MAX_LISTED);
         StreamPage page = list(range, limit, ends, context);
@@ -83,6 +85,7 @@ public final class StreamLists {
     public static EventCounts count(String prefix, EventGrouping by, ReadContext context)
             throws IOException {
         byte[] utf8 = prefix.getBytes(StandardCharsets.UTF_8);
+        PartitionEnds.requireKnown(context.node());
         long[] ends = context.reader().watermarks(context.node().partitioning());
         List<byte[]> hidden = new ArrayList<>();
         for (byte[] candidate : hiddenWithin(utf8)) {

@@ -9,6 +9,7 @@ import io.sierra.server.internal.NamedPollers;
 import io.sierra.server.internal.PollerStatus;
 import io.sierra.storage.read.EventReader;
 import java.io.IOException;
+import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
 /** An EFEED without a group. While blocked, it holds only its token. */
@@ -42,6 +43,9 @@ final class FeedPoll extends FeedReply {
         }
         if (unavailable != null) {
             throw new RefusedException(unavailable);
+        }
+        if (awaitsCatchUp(IntStream.range(0, node.partitioning().partitionCount()), mayWait)) {
+            return Outcome.RETRY_SOON;
         }
         if (token == null) {
             Outcome outcome = start.resolve(reader, mayWait, resume);

@@ -13,12 +13,17 @@ import io.sierra.server.resp.Frames;
 import io.sierra.storage.read.EventReader;
 import java.io.IOException;
 import java.util.Objects;
+import java.util.concurrent.TimeUnit;
+import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
 /** An in-flight EFEED, which a subscription thread runs. Subclasses choose the page. */
 abstract class FeedReply extends PollReply implements RepeatedRead {
     /** Attempts to read a consistent cut before yielding the thread. */
     private static final int CUT_ATTEMPTS = 100;
+
+    /** How long even a poll without BLOCK waits for the node to catch up. */
+    private static final long CATCH_UP_NANOS = TimeUnit.SECONDS.toNanos(2);
 
     final FeedArguments arguments;
     final Node node;
@@ -28,6 +33,7 @@ abstract class FeedReply extends PollReply implements RepeatedRead {
 
     private @Nullable Frames result;
     private @Nullable String error;
+    private @Nullable Long catchingUpSinceNanos;
 
     FeedReply(FeedArguments arguments, Client client) {
         super(
@@ -65,6 +71,31 @@ abstract class FeedReply extends PollReply implements RepeatedRead {
             error = e.text();
             return Outcome.DONE;
         }
+    }
+
+    /**
+     * Returns true if the poll must be retried, because merging a partition that is far behind
+     * would break the order.
+     *
+     * @throws RefusedException if the poll can wait no longer
+     */
+    final boolean awaitsCatchUp(IntStream partitionIds, boolean mayWait) {
+        int[] behind = partitionIds.filter(node.availability()::isCatchingUp).toArray();
+        if (behind.length == 0) {
+            catchingUpSinceNanos = null;
+            return false;
+        }
+        long now = System.nanoTime();
+        if (catchingUpSinceNanos == null) {
+            catchingUpSinceNanos = now;
+        }
+        if (!mayWait && now - catchingUpSinceNanos > CATCH_UP_NANOS) {
+            throw new RefusedException(
+                    "TRYAGAIN this node is catching up on partition "
+                            + behind[0]
+                            + "; try again, or use another node");
+        }
+        return true;
     }
 
     /** Makes a page the reply. */

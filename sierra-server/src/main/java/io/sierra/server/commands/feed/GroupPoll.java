@@ -103,12 +103,18 @@ final class GroupPoll extends FeedReply {
     private Outcome readPage(Claim current, EventReader reader, boolean mayWait)
             throws IOException {
         MemberAssignment assignment = current.member().assignment(current.poller());
+        ReadProblems problems = current.member().readProblems();
+        List<Integer> readable = readableOf(assignment, problems, mayWait);
+        if (awaitsCatchUp(
+                assignment.partitionIds().stream().mapToInt(id -> id).filter(this::canCatchUp),
+                mayWait)) {
+            return Outcome.RETRY_SOON;
+        }
         long[] cut = consistentCut(reader);
         if (cut == null) {
             return Outcome.UNFINISHED;
         }
-        ReadProblems problems = current.member().readProblems();
-        List<Integer> readable = readableOf(assignment, problems, mayWait);
+
         FeedPage page;
         try {
             page = merge(reader, assignment, readable, cut);
@@ -145,6 +151,13 @@ final class GroupPoll extends FeedReply {
             return Outcome.UNFINISHED;
         }
         return areAllReadable ? Outcome.WAITING : Outcome.RETRY_SOON;
+    }
+
+    /** Returns false for a loading or offline partition, which must not stall the others. */
+    private boolean canCatchUp(int partitionId) {
+        Failure problem = node.subscriptions().problemOf(partitionId);
+        return !(problem instanceof Failure.PartitionLoading
+                || problem instanceof Failure.PartitionFailed);
     }
 
     private FeedPage merge(

@@ -9,6 +9,7 @@ import io.sierra.server.commands.ImmediateCommand;
 import io.sierra.server.commands.internal.PollReply;
 import io.sierra.server.connection.ClientConnection;
 import io.sierra.server.connection.RefusedException;
+import io.sierra.server.internal.PartitionEnds;
 import io.sierra.server.internal.PollerStatus;
 import io.sierra.server.resp.Arguments;
 import io.sierra.server.resp.ReplyKey;
@@ -108,6 +109,7 @@ public final class SubscriptionsCommand extends ImmediateCommand {
 
     private static void addPollers(int maxPositions, Client client, ListReply reply) {
         long now = System.nanoTime();
+        boolean isLagKnown = PartitionEnds.areKnown(client.node());
         long[] ends = client.node().reader().watermarks(client.node().partitioning());
         client.frontEnd()
                 .metrics()
@@ -115,14 +117,17 @@ public final class SubscriptionsCommand extends ImmediateCommand {
                 .statuses(now)
                 .forEachOrdered(poller ->
                         reply.add(out -> {
-                            write(poller, now, out);
-                            write(poller.progress(ends), maxPositions, out);
+                            write(poller, isLagKnown, now, out);
+                            if (isLagKnown) {
+                                write(poller.progress(ends), maxPositions, out);
+                            }
                         }));
     }
 
     /** Starts a poller's map, which has the fields of a subscription and {@code idle_ms}. */
-    private static void write(PollerStatus poller, long nowNanos, RespWriter out) {
-        out.mapHeader(poller.group() == null ? 12 : 13);
+    private static void write(
+            PollerStatus poller, boolean hasProgress, long nowNanos, RespWriter out) {
+        out.mapHeader((hasProgress ? 12 : 6) + (poller.group() == null ? 0 : 1));
         writeIdentity(poller.id(), poller.origin(), poller.name(), poller.group(), out);
         out.key(IDLE_MS);
         out.integer(TimeUnit.NANOSECONDS.toMillis(poller.idleNanos(nowNanos)));

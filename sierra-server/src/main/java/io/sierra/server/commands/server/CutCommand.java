@@ -2,6 +2,7 @@ package io.sierra.server.commands.server;
 
 import io.sierra.cluster.ConsistentSnapshot;
 import io.sierra.protocol.event.EventSelection;
+import io.sierra.protocol.reply.Failure;
 import io.sierra.server.access.User;
 import io.sierra.server.commands.Client;
 import io.sierra.server.commands.ImmediateCommand;
@@ -100,6 +101,11 @@ public final class CutCommand extends ImmediateCommand {
 
     /** Finds the sequence and fraction of each of the first events in a range. */
     private static Runnable findFractions(Client client, int partitionId, long first, long end) {
+        if (client.node().failureOf(partitionId) instanceof Failure.PartitionUnreachable unknown) {
+            return () -> {
+                throw new RefusedException(unknown);
+            };
+        }
         List<Long> pairs = new ArrayList<>();
         try {
             EventReader reader = client.node().reader();

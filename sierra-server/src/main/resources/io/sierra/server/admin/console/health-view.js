@@ -166,6 +166,12 @@ function notesOf(fields, number, nodes) {
     if (number('partitions_failed') > 0) {
         notes.push(`${counted(number('partitions_failed'), 'partition')} offline.`);
     }
+    if (number('partitions_unreachable') > 0) {
+        notes.push(`${counted(number('partitions_unreachable'), 'partition')} unreachable, so totals are incomplete.`);
+    }
+    if (fields.get('cluster_warning')) {
+        notes.push(`Warning: ${fields.get('cluster_warning')}.`);
+    }
     if (number('cluster_partitions_without_leader') > 0) {
         notes.push(`${counted(number('cluster_partitions_without_leader'), 'partition')} without a leader. Appends to these partitions fail.`);
     }

@@ -1,0 +1,24 @@
+package io.sierra.cluster.internal;
+
+import java.util.List;
+
+/** What keeps a running cluster node from giving complete answers. Thread-safe; never blocks. */
+public interface Availability {
+    /** The availability of a standalone node. */
+    Availability STANDALONE = new Availability() {};
+
+    /** Returns true until local readers are known to be close to the partition's leader. */
+    default boolean isCatchingUp(int partitionId) {
+        return false;
+    }
+
+    /** Describes the leaders that only other nodes can reach; empty if there are none. */
+    default String brokenLink() {
+        return "";
+    }
+
+    /** Returns the partitions whose local files are not served, because they may be outdated. */
+    default List<Integer> unconfirmedReplicas() {
+        return List.of();
+    }
+}

@@ -1,0 +1,95 @@
+package io.sierra.cluster.writers;
+
+import io.sierra.cluster.remote.KnownPartitions;
+import io.sierra.storage.concurrent.Published;
+import java.util.Arrays;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.TimeUnit;
+import java.util.function.IntPredicate;
+
+/**
+ * Detects that this node misses partition leaders while another node reaches all leaders. Every
+ * partition then has a connected quorum, and clients should use the other node. Thread-safe.
+ *
+ * <p>A heartbeat says whether its sender reaches all leaders, in one byte after the {@link
+ * ReplicationLagTracker lag}. Older releases ignore that byte.
+ */
+final class BrokenLinkDetector {
+    private static final int OFFSET = 1 + Long.BYTES;
+
+    /** Longer than the time by which nodes differ in learning of a new leader. */
+    private static final long GRACE_NANOS = TimeUnit.SECONDS.toNanos(3);
+
+    private enum Reach {
+        SOME_LEADERS,
+        /** An older release reports a lag only if all its own replicas hear a leader. */
+        LEADERS_OF_ITS_REPLICAS,
+        ALL_LEADERS
+    }
+
+    private final KnownPartitions known;
+    private final IntPredicate hearsNode;
+    private final Map<Integer, Reach> peers = new ConcurrentHashMap<>();
+    private long servingNanos;
+    @Published private volatile boolean servesAll;
+    @Published private volatile String problem = "";
+
+    BrokenLinkDetector(KnownPartitions known, IntPredicate hearsNode, long nowNanos) {
+        this.known = known;
+        this.hearsNode = hearsNode;
+        this.servingNanos = nowNanos;
+    }
+
+    byte[] withReach(byte[] heartbeat) {
+        byte[] extended = Arrays.copyOf(heartbeat, OFFSET + 1);
+        extended[OFFSET] = (byte) (servesAll ? 1 : 0);
+        return extended;
+    }
+
+    void onHeartbeat(int node, byte[] heartbeat, boolean reportsLag) {
+        if (heartbeat.length > OFFSET + ClockSkewEstimator.LENGTH) {
+            peers.put(node, heartbeat[OFFSET] == 1 ? Reach.ALL_LEADERS : Reach.SOME_LEADERS);
+        } else {
+            peers.put(node, reportsLag ? Reach.LEADERS_OF_ITS_REPLICAS : Reach.SOME_LEADERS);
+        }
+    }
+
+    /**
+     * Updates the result. Call from one thread.
+     *
+     * @param missed the partitions whose leader this node does not hear
+     * @param isHealthy whether the local store could serve the clients of other nodes
+     */
+    void onTick(long nowNanos, List<Integer> missed, boolean isHealthy) {
+        servesAll = isHealthy && missed.isEmpty();
+        if (missed.isEmpty() || !missed.stream().allMatch(this::isServedElsewhere)) {
+            servingNanos = nowNanos;
+            problem = "";
+        } else if (nowNanos - servingNanos >= GRACE_NANOS) {
+            problem =
+                    ("this node cannot reach the leader of partition %d (%d partitions in total),"
+                                    + " but another node can: check the network between the nodes")
+                            .formatted(missed.getFirst(), missed.size());
+        }
+    }
+
+    private boolean isServedElsewhere(int partitionId) {
+        return peers.entrySet().stream()
+                .filter(peer -> hearsNode.test(peer.getKey()))
+                .anyMatch(peer ->
+                        switch (peer.getValue()) {
+                            case SOME_LEADERS -> false;
+                            case LEADERS_OF_ITS_REPLICAS ->
+                                    known.viewOf(partitionId).voters().stream()
+                                            .anyMatch(voter -> voter.node() == peer.getKey());
+                            case ALL_LEADERS -> true;
+                        });
+    }
+
+    /** Returns why clients should use another node; empty if they need not. */
+    String problem() {
+        return problem;
+    }
+}

@@ -1,0 +1,43 @@
+package io.sierra.server.cli.store;
+
+import io.sierra.cluster.membership.ClusterSize;
+import io.sierra.cluster.membership.Identity;
+import io.sierra.cluster.membership.RemovedReplicas;
+import io.sierra.storage.check.StoreFiles;
+import java.io.IOException;
+import java.io.PrintWriter;
+import java.util.stream.IntStream;
+
+/** Warns when a tool reads the data directory of a cluster node that lacks partitions. */
+final class PartialStoreWarning {
+    private PartialStoreWarning() {}
+
+    static void print(StoreFiles store, PrintWriter err) {
+        if (mayLackPartitions(store)) {
+            err.println(
+                    "sierradb: warning: this cluster node may not hold every partition, so its data"
+                            + " directory can lack events. To read the whole cluster, use `sierradb"
+                            + " backup --address` or `sierradb export`");
+            err.flush();
+        }
+    }
+
+    private static boolean mayLackPartitions(StoreFiles store) {
+        try {
+            if (!store.device().exists(Identity.PATH)) {
+                return false;
+            }
+            Identity identity = Identity.read(store.device());
+            ClusterSize size =
+                    ClusterSize.read(store.device(), identity, new ClusterSize.Wanted(0, 0));
+            RemovedReplicas removed = new RemovedReplicas();
+            removed.load(store.device(), identity.clusterId());
+            return size.nodeCount() > size.replicationFactor()
+                    || (size.isAgreed() && identity.nodeIndex() >= size.nodeCount())
+                    || IntStream.range(0, store.meta().partitioning().partitionCount())
+                            .anyMatch(id -> removed.of(id) != null);
+        } catch (IOException _) {
+            return true; // a corrupt cluster file must not prevent a backup
+        }
+    }
+}

@@ -1,0 +1,32 @@
+package io.sierra.server.internal;
+
+import io.sierra.cluster.Node;
+import io.sierra.protocol.reply.Failure;
+import io.sierra.storage.read.PartitionUnreachableException;
+import java.util.stream.IntStream;
+
+/**
+ * Guards results that cover all partitions. Until a cluster node has heard from a current replica
+ * of a partition, the partition's watermark is too low, and a listing would omit its streams.
+ */
+public final class PartitionEnds {
+    private PartitionEnds() {}
+
+    /** Returns the ids of the partitions whose end the node does not know. */
+    public static IntStream unknown(Node node) {
+        return IntStream.range(0, node.partitioning().partitionCount())
+                .filter(id -> node.failureOf(id) instanceof Failure.PartitionUnreachable);
+    }
+
+    public static boolean areKnown(Node node) {
+        return unknown(node).findAny().isEmpty();
+    }
+
+    /** Fails unless the node knows the end of every partition. Call before reading watermarks. */
+    public static void requireKnown(Node node) throws PartitionUnreachableException {
+        int first = unknown(node).findFirst().orElse(-1);
+        if (first >= 0) {
+            throw new PartitionUnreachableException(first, "no current replica is known");
+        }
+    }
+}

@@ -1,0 +1,52 @@
+package io.sierra.server.cli.store;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.sierra.cluster.membership.ClusterSize;
+import io.sierra.cluster.membership.Identity;
+import io.sierra.storage.EventStore;
+import io.sierra.storage.StoreOptions;
+import io.sierra.storage.check.StoreFiles;
+import io.sierra.storage.io.Device;
+import io.sierra.storage.io.FileDevice;
+import java.io.IOException;
+import java.io.PrintWriter;
+import java.io.StringWriter;
+import java.nio.file.Path;
+import java.util.UUID;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+final class PartialStoreWarningTest {
+    @TempDir Path directory;
+
+    private String warning() throws IOException {
+        StringWriter text = new StringWriter();
+        try (StoreFiles store = StoreFiles.open(directory)) {
+            PartialStoreWarning.print(store, new PrintWriter(text));
+        }
+        return text.toString();
+    }
+
+    private String warningOf(int nodeIndex, int nodeCount) throws IOException {
+        try (Device device = FileDevice.open(directory)) {
+            new Identity(nodeIndex, 7, new UUID(1, 1), false).write(device);
+            new ClusterSize(1, nodeCount, 3).write(device);
+        }
+        return warning();
+    }
+
+    @Test
+    void warnsOnlyIfTheNodeLacksPartitions() throws IOException {
+        EventStore.open(
+                        directory,
+                        StoreOptions.defaults()
+                                .withPartitioning(1, 1)
+                                .withSegmentSizeBytes(1 << 20))
+                .close();
+        assertThat(warning()).isEmpty();
+        assertThat(warningOf(0, 3)).isEmpty();
+        assertThat(warningOf(0, 5)).contains("backup --address");
+        assertThat(warningOf(4, 3)).contains("backup --address");
+    }
+}
