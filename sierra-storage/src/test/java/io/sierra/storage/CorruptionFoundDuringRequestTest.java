@@ -32,6 +32,9 @@ final class CorruptionFoundDuringRequestTest {
     /** Block size of an index file. Startup reads only the first block. */
     private static final int BLOCK_BYTES = 64 << 10;
 
+    /** A lookup verifies only the pages that it reads. */
+    private static final int PAGE_BYTES = 4 << 10;
+
     /** The stream whose key sorts last in the index. */
     private static final String STREAM =
             IntStream.range(0, STREAMS)
@@ -76,8 +79,8 @@ final class CorruptionFoundDuringRequestTest {
         disk.flip(0, lost.start() + LENGTH_OFFSET);
         try (DeviceFile file = disk.disk().openForReading(index)) {
             assertThat(file.size()).as("more than one block").isGreaterThan(BLOCK_BYTES);
-            for (long block = BLOCK_BYTES; block < file.size(); block += BLOCK_BYTES) {
-                disk.disk().flipBits(index, block + 8, 1);
+            for (long page = BLOCK_BYTES; page < file.size(); page += PAGE_BYTES) {
+                disk.disk().flipBits(index, page + 8, 1);
             }
         }
         disk.start();
