@@ -3,7 +3,6 @@ package io.sierra.cluster.writers;
 import io.sierra.cluster.ClusterStatus;
 import io.sierra.cluster.internal.RecoveryOutcome;
 import io.sierra.cluster.internal.RecoveryRequest;
-import io.sierra.cluster.membership.Placement;
 import io.sierra.cluster.membership.internal.LostDisks;
 import io.sierra.cluster.partition.Member;
 import io.sierra.cluster.partition.internal.ForcedVoters;
@@ -212,14 +211,11 @@ final class PartitionRecovery {
         for (int id = 0; id < partitionCount; id++) {
             LogReport log = await(logs.get(id), "the disk").orElse(null);
             PartitionView seen = remote.known().viewOf(id);
-            Placement placement = manager.nodes().placement();
-            boolean isAssigned = placement == null || placement.replicasOf(id).contains(ownNode);
-            boolean isHere = remote.known().isHere(id) && (isAssigned || seen.leaderChanges() > 0);
             copies.add(
                     new Copy(
                             ownNode,
                             log,
-                            isHere,
+                            remote.known().isHere(id),
                             seen.term(),
                             remote.reader().watermark(id),
                             Math.min(seen.configurationIndex(), seen.confirmedIndex())));

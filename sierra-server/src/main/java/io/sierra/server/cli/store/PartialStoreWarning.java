@@ -3,9 +3,11 @@ package io.sierra.server.cli.store;
 import io.sierra.cluster.membership.ClusterSize;
 import io.sierra.cluster.membership.Identity;
 import io.sierra.cluster.membership.RemovedReplicas;
+import io.sierra.cluster.membership.internal.TopologyAgreement;
 import io.sierra.storage.check.StoreFiles;
 import java.io.IOException;
 import java.io.PrintWriter;
+import java.util.List;
 import java.util.stream.IntStream;
 
 /** Warns when a tool reads the data directory of a cluster node that lacks partitions. */
@@ -30,10 +32,13 @@ final class PartialStoreWarning {
             Identity identity = Identity.read(store.device());
             ClusterSize size =
                     ClusterSize.read(store.device(), identity, new ClusterSize.Wanted(0, 0));
+            List<Integer> nodes =
+                    TopologyAgreement.read(store.device(), identity.clusterId())
+                            .nodesAt(size.nodeCount());
             RemovedReplicas removed = new RemovedReplicas();
             removed.load(store.device(), identity.clusterId());
             return size.nodeCount() > size.replicationFactor()
-                    || (size.isAgreed() && identity.nodeIndex() >= size.nodeCount())
+                    || (size.isAgreed() && !nodes.contains(identity.nodeIndex()))
                     || IntStream.range(0, store.meta().partitioning().partitionCount())
                             .anyMatch(id -> removed.of(id) != null);
         } catch (IOException _) {

@@ -12,6 +12,7 @@ import io.sierra.storage.io.FileDevice;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.io.StringWriter;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.UUID;
 import org.junit.jupiter.api.Test;
@@ -48,5 +49,16 @@ final class PartialStoreWarningTest {
         assertThat(warningOf(0, 3)).isEmpty();
         assertThat(warningOf(0, 5)).contains("backup --address");
         assertThat(warningOf(4, 3)).contains("backup --address");
+
+        Files.writeString(
+                directory.resolve("cluster-topology.json"),
+                """
+                {"cluster_id": "%s", "topology": {"number": 2, "resize_number": 1, "steps": [
+                  {"replication_factor": 3, "zones": {"0": "", "1": "", "2": "", "3": ""}},
+                  {"replication_factor": 3, "zones": {"1": "", "2": "", "3": ""}}]}}
+                """
+                        .formatted(new UUID(1, 1)));
+        assertThat(warningOf(0, 3)).contains("backup --address");
+        assertThat(warningOf(3, 3)).isEmpty();
     }
 }
