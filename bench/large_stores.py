@@ -127,7 +127,7 @@ def measure_in_memory(_: Path, cleanup: ExitStack, options: argparse.Namespace) 
     kinds = selected(options, "sierra", "baseline")
     stores = [open_orders(kind, MemoryGroup(0, cleanup), cleanup, options) for kind in kinds]
     for orders in stores:
-        cache(files_in(orders.store.directory))
+        cache(files_in(orders.store.directory), cleanup)
     hot = row("Loads of 1,000 streams, 50 clients", lambda o: o.load(50, "-s", 1_000))
     appends = row("Appends with an expected version, 50 clients", lambda o: o.append(50), writes=True)
     compare_warm("In the page cache", stores, [*LOADS, hot, appends], options)
@@ -172,10 +172,10 @@ def slowest_ping_millis(kind: str, segments_hang: bool, options: argparse.Namesp
         group = DiskGroup(cleanup)
         orders = open_orders(kind, group, cleanup, options)
         orders.seconds = 1
-        orders.load(1, "-s", 1)  # loads the classes of the read path
+        orders.load(1, "-n", 50)  # loads classes and maps the segments, so that no read hangs while opening a file
         files = set(files_in(orders.store.directory / "node0"))
         hanging = {path for path in files if (path.suffix == ".evts") == segments_hang}
-        cache(files - hanging)
+        cache(files - hanging, cleanup)
         evict(hanging)
 
         def slowest_ping() -> float:

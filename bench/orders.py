@@ -1,12 +1,13 @@
 """The orders of a web shop (order-events.h) in a store that runs in a control group."""
 
 import argparse
+import mmap
 import os
 import signal
 import time
 from array import array
 from collections.abc import Callable, Iterable, Iterator
-from contextlib import contextmanager
+from contextlib import ExitStack, contextmanager
 from pathlib import Path
 from typing import NamedTuple
 
@@ -17,6 +18,7 @@ from stores import AggregateStore, PostgreSql, Sierra, run
 EVENTS_PER_ORDER = 20
 PAYLOAD_BYTES = 128
 SECTOR_BYTES = 512
+MAP_LOCKED = 0x2000
 
 # Statements of aggregate-client.c, by protocol.
 LOAD = {
@@ -66,11 +68,12 @@ def evict(files: Iterable[Path]) -> None:
             os.posix_fadvise(file.fileno(), 0, 0, os.POSIX_FADV_DONTNEED)
 
 
-def cache(files: Iterable[Path]) -> None:
+def cache(files: Iterable[Path], cleanup: ExitStack) -> None:
+    """Locks files in the page cache, because some hosts evict idle pages even while memory is free."""
     for path in files:
-        with path.open("rb", buffering=0) as file:
-            while file.read(1 << 20):
-                pass
+        if path.stat().st_size:
+            with path.open("rb") as file:
+                cleanup.enter_context(mmap.mmap(file.fileno(), 0, mmap.MAP_SHARED | MAP_LOCKED, mmap.PROT_READ))
 
 
 class Orders:

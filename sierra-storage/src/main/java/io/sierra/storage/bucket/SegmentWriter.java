@@ -25,8 +25,8 @@ final class SegmentWriter implements AutoCloseable {
      */
     private static final int PAGE_BYTES = 4_096;
 
-    /** Small batches pad to this unit in space that is only reserved, so later syncs overwrite. */
-    private static final int ZEROING_BYTES = 256 << 10;
+    /** Batches below a page pad to this unit in reserved space, so that later syncs overwrite. */
+    private static final int ZEROING_BYTES = 64 << 10;
 
     /** From this size on, writing a batch takes longer than updating the file's extents. */
     private static final int LARGE_BATCH_BYTES = 32 << 10;
@@ -261,7 +261,7 @@ final class SegmentWriter implements AutoCloseable {
 
     private void pad(long end) {
         long unit =
-                end > zeroedEnd && !writesLargeBatches() && !waitsForRoom
+                end > zeroedEnd && averageBatchBytes < PAGE_BYTES && !waitsForRoom
                         ? ZEROING_BYTES
                         : PAGE_BYTES;
         long padding = Math.min(Math.ceilDiv(end, unit) * unit, allocator.allocatedEnd()) - end;

@@ -6,6 +6,7 @@ import java.io.IOException;
 import java.lang.foreign.Arena;
 import java.lang.foreign.MemorySegment;
 import java.util.Objects;
+import java.util.concurrent.atomic.LongAdder;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -13,6 +14,8 @@ import org.jspecify.annotations.Nullable;
  * the cache and the loading thread, and cannot be revived once the count reaches zero.
  */
 final class FileMapping extends RefCounted {
+    private static final LongAdder TOTAL_BYTES = new LongAdder();
+
     private final String path;
     private final Arena arena = Arena.ofShared();
     @Published private volatile @Nullable MemorySegment segment;
@@ -30,6 +33,11 @@ final class FileMapping extends RefCounted {
     FileMapping(String path) {
         super(2);
         this.path = path;
+    }
+
+    /** Returns the length of all mappings in this JVM. */
+    static long totalBytes() {
+        return TOTAL_BYTES.sum();
     }
 
     String path() {
@@ -51,6 +59,7 @@ final class FileMapping extends RefCounted {
         }
         slowPages = new SlowPages(bytes);
         segment = bytes;
+        TOTAL_BYTES.add(bytes.byteSize());
         return true;
     }
 
@@ -77,6 +86,7 @@ final class FileMapping extends RefCounted {
 
     /** Unmaps the file. Only the thread that released the last reference may call this. */
     void unmap() {
+        TOTAL_BYTES.add(-lengthBytes());
         arena.close();
     }
 

@@ -14,7 +14,7 @@ import java.lang.foreign.MemorySegment;
  */
 final class PageCache {
     private static final int MADV_WILLNEED = 3;
-    private static final int MADV_COLD = 20;
+    private static final int MADV_PAGEOUT = 21;
     private static final int MADV_POPULATE_READ = 22;
 
     static final int PAGE_SHIFT =
@@ -54,11 +54,11 @@ final class PageCache {
         }
     }
 
-    /** Makes the kernel evict these pages before pages that are in regular use. */
-    static void deactivate(MemorySegment chunk, int pages) {
+    /** Removes pages from the page cache. */
+    static void evict(MemorySegment chunk, int pages) {
         for (int left = pages; left != 0; ) {
             int firstRun = left & ~(left + Integer.lowestOneBit(left));
-            advise(slice(chunk, firstRun), MADV_COLD);
+            advise(slice(chunk, firstRun), MADV_PAGEOUT);
             left &= ~firstRun;
         }
     }

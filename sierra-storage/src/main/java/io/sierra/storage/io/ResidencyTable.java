@@ -29,9 +29,15 @@ final class ResidencyTable {
     /** While reads go to the disk, the kernel may also be evicting pages quickly. */
     private static final long EPOCH_WITH_MISSES_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
 
+    /** Many updates without a miss mean a large working set that fits, and is costly to recheck. */
+    private static final long BUSY_EPOCH_NANOS = TimeUnit.SECONDS.toNanos(8);
+
+    private static final int BUSY_UPDATES = 4_096;
+
     private static final long[] ENTRIES = new long[1 << SLOT_BITS];
 
     private static int epoch;
+    private static int updates;
     private static long epochStartNanos = System.nanoTime();
     private static boolean hasMisses;
 
@@ -44,6 +50,9 @@ final class ResidencyTable {
 
     /** Adds flags and pages to the state of a chunk. */
     static void add(long key, long flags, int residentPages) {
+        if (updates < BUSY_UPDATES) {
+            updates++;
+        }
         ENTRIES[slotOf(key)] =
                 tagOf(key) | stateOf(key) | flags | Integer.toUnsignedLong(residentPages);
     }
@@ -58,12 +67,19 @@ final class ResidencyTable {
 
     /** Starts a new epoch if the current epoch is over. */
     static void expire(long nowNanos) {
-        if (Math.abs(nowNanos - epochStartNanos)
-                > (hasMisses ? EPOCH_WITH_MISSES_NANOS : EPOCH_NANOS)) {
+        if (Math.abs(nowNanos - epochStartNanos) > epochNanos()) {
             epochStartNanos = nowNanos;
             hasMisses = false;
+            updates = 0;
             epoch++;
         }
+    }
+
+    private static long epochNanos() {
+        if (hasMisses) {
+            return EPOCH_WITH_MISSES_NANOS;
+        }
+        return updates < BUSY_UPDATES ? EPOCH_NANOS : BUSY_EPOCH_NANOS;
     }
 
     static void recordMiss() {

@@ -2,8 +2,6 @@ package io.sierra.storage.io;
 
 import io.sierra.protocol.internal.Internal;
 import java.lang.foreign.MemorySegment;
-import java.util.Queue;
-import java.util.concurrent.ArrayBlockingQueue;
 import java.util.concurrent.ThreadLocalRandom;
 
 /**
@@ -22,13 +20,7 @@ public final class SlowPages {
     private static final int CHUNK_SHIFT = PageCache.PAGE_SHIFT + 5;
 
     private static final int ALL_PAGES = -1;
-    private static final int READ_AHEAD_CHUNKS = Math.max(1, (2 << 20) >> CHUNK_SHIFT);
-
-    /** The pages that scans have read from the disk most recently, and may still be using. */
-    private static final Queue<ScannedPages> SCANNED =
-            new ArrayBlockingQueue<>((32 << 20) >> CHUNK_SHIFT);
-
-    private record ScannedPages(MemorySegment chunk, int pages) {}
+    private static final int READ_AHEAD_CHUNKS = Math.max(1, (1 << 20) >> CHUNK_SHIFT);
 
     private final MemorySegment mapped;
 
@@ -63,8 +55,8 @@ public final class SlowPages {
     }
 
     /**
-     * Returns a loader for a scan of the same file. The loader reads ahead, and lets the kernel
-     * evict the pages that it has read before the working set of other readers.
+     * Returns a loader for a scan of the same file. The loader reads ahead, within the {@link
+     * ScanWindow}.
      */
     @Internal
     public SlowPages sequential(boolean isBackwards) {
@@ -126,10 +118,17 @@ public final class SlowPages {
                 || requestChunks(Math.max(0, start), Math.min(end, mapped.byteSize()));
     }
 
+    /** The fast path, for a range of at most two pages. */
     private boolean isKnownResident(long start, long end) {
-        long chunk = start >> CHUNK_SHIFT;
-        return chunk == (end - 1) >> CHUNK_SHIFT
-                && (pagesOf(chunk, start, end) & ~(int) stateOf(chunk)) == 0;
+        long first = start >> PageCache.PAGE_SHIFT;
+        long last = (end - 1) >> PageCache.PAGE_SHIFT;
+        return isKnownResident(first)
+                && (last == first || (last == first + 1 && isKnownResident(last)));
+    }
+
+    private boolean isKnownResident(long page) {
+        // An int shift uses only the low five bits, which are the page's index in its chunk.
+        return ((int) stateOf(page >> (CHUNK_SHIFT - PageCache.PAGE_SHIFT)) >> (int) page & 1) != 0;
     }
 
     private boolean requestChunks(long start, long end) {
@@ -149,7 +148,10 @@ public final class SlowPages {
             return true;
         }
         if (direction != 0 && (state & ResidencyTable.READ_AHEAD) != 0) {
-            readAhead(chunk, READ_AHEAD_CHUNKS);
+            // The window ends at a multiple of its size, so that requests reach the disk in bursts.
+            readAhead(
+                    chunk,
+                    2 * READ_AHEAD_CHUNKS - Math.floorMod(direction * chunk, READ_AHEAD_CHUNKS));
             return false;
         }
         MemorySegment bytes = bytesOf(chunk);
@@ -191,14 +193,7 @@ public final class SlowPages {
             return;
         }
         PageCache.request(chunk, missing);
-        ScannedPages scanned = new ScannedPages(chunk, missing);
-        while (!SCANNED.offer(scanned)) {
-            ScannedPages oldest = SCANNED.poll();
-            // A concurrent unmapping is harmless, because the advice never changes any contents.
-            if (oldest != null && oldest.chunk.scope().isAlive()) {
-                PageCache.deactivate(oldest.chunk, oldest.pages);
-            }
-        }
+        ScanWindow.add(chunk, missing);
     }
 
     private void await(long start, long end) {

@@ -51,6 +51,8 @@ public final class FrameCursor implements EventView, AutoCloseable {
     private MappingCache.@Nullable Lease lease;
     private @Nullable FrameReader frame;
 
+    private boolean isLarge;
+
     /** The directory of the current frame, once an event of a large frame has been selected. */
     private @Nullable FrameDirectory directory;
 
@@ -162,7 +164,8 @@ public final class FrameCursor implements EventView, AutoCloseable {
                     moveTo(
                             FrameLocation.segmentNumber(location),
                             FrameLocation.fileOffset(location));
-            if (reader != null && !LargeFrameCache.isLarge(reader)) {
+            isLarge = reader != null && LargeFrameCache.isLarge(reader);
+            if (reader != null && !isLarge) {
                 reader.verifyBody();
             }
             return reader == null || (pieces != null && reader.kind() == FrameKind.FILLER)
@@ -246,6 +249,9 @@ public final class FrameCursor implements EventView, AutoCloseable {
 
     /** Returns the current frame's directory. If there is none, verifies the whole frame. */
     private @Nullable FrameDirectory directoryOrVerify() throws IOException {
+        if (!isLarge) {
+            return null; // verified by the move to its header
+        }
         if (directory == null) {
             directory = LargeFrameCache.SHARED.directoryOf(frame());
         }

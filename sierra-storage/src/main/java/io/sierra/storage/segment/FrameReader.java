@@ -760,9 +760,12 @@ public final class FrameReader {
     private int bodyChecksum() {
         long body = frame + FrameLayout.HEADER_LENGTH;
         long end = Math.min(frame + lengthBytes(), data.byteSize());
-        fetch(body, end);
-        // The header's pages have already been checked.
-        requirePages(MappedPages.startOfPage(data, body), end);
+        // The header's pages have already been fetched and checked.
+        long nextPage = MappedPages.startOfPage(data, body);
+        if (nextPage < end) {
+            fetch(nextPage, end);
+            requirePages(nextPage, end);
+        }
         checksum.startAt(segment, fileOffset());
         addToChecksum(body, end - body);
         checksum.addZeros(frame + lengthBytes() - end);
