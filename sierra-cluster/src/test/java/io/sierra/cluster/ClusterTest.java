@@ -101,7 +101,7 @@ final class ClusterTest {
     @Test
     void standaloneNode_joinedByTwoEmptyNodes_growsIntoClusterWhileServing() throws Exception {
         try (TestCluster cluster = new TestCluster(directory, 3)) {
-            NodeOptions options = cluster.options(1);
+            NodeOptions options = cluster.options(0);
             try (EventStore old = EventStore.open(options.directory(), options.store())) {
                 old.setFeatures(Set.of()); // as if an old release had created it
             }
@@ -110,16 +110,16 @@ final class ClusterTest {
                     TestCluster.append(alone, "order-" + i, ANY, null);
                 }
             }
-            LocalNode first = cluster.start(1);
+            LocalNode first = cluster.start(0);
             assertThat(TestCluster.append(first, "order-0", new ExpectedVersion.Exactly(0), null))
                     .isInstanceOf(AppendResult.Appended.class);
-            cluster.start(0);
+            cluster.start(1);
             LocalNode last = cluster.start(2);
             assertThat(TestCluster.append(last, "order-0", new ExpectedVersion.Exactly(1), null))
                     .isInstanceOf(AppendResult.Appended.class);
             TestCluster.await("all have three voters", () -> hasVoters(last, 3));
             TestCluster.await("the last node has all", () -> eventsOf(last) == 52);
-            assertThat(List.of(first, cluster.node(0), last))
+            assertThat(List.of(first, cluster.node(1), last))
                     .as("it is the rule of the store that there was")
                     .allMatch(node -> node.keyRule() == KeyRule.NAME);
         }

@@ -326,6 +326,7 @@ class JdkInstallerTest {
     private static Optional<Path> find(String tool) {
         return Arrays.stream(System.getenv("PATH").split(":", -1))
                 .map(directory -> Path.of(directory, tool))
+                .filter(Files::isRegularFile)
                 .filter(Files::isExecutable)
                 .findFirst();
     }

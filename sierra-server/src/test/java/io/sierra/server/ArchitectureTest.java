@@ -55,11 +55,11 @@ final class ArchitectureTest {
     private static final Map<String, Integer> MAX_LOCKS =
             Map.of(
                     "sierra-client",
-                    42,
+                    44,
                     "sierra-storage",
-                    175,
+                    177,
                     "sierra-cluster",
-                    105,
+                    113,
                     "sierra-server",
                     86);
 

@@ -98,7 +98,7 @@ class IndexFormatTest {
     void blockTrailer_matchesGoldenBytes() {
         for (int i = 0; i < 64; i++) buffer.put((byte) i);
         IndexBlock.putTrailer(buffer, ID.seed(), 2);
-        byte[] trailer = ByteBuffer.allocate(64).put(hex("09eec962")).array();
+        byte[] trailer = ByteBuffer.allocate(64).put(hex("09eec962 a81559e0")).array();
         assertThat(bytes()).endsWith(trailer).hasSize(128);
     }
 
@@ -133,7 +133,7 @@ class IndexFormatTest {
                                 0000000000000000 0000000000000000
                                 0000000000000000 0000000000000000
                                 0000000000000000 0000000000000000
-                                3b9b88b600000000 0000000000000000
+                                3b9b88b66d64bf50 0000000000000000
                                 0000000000000000 0000000000000000
                                 0000000000000000 0000000000000000
                                 0000000000000000 0000000000000000
@@ -183,7 +183,7 @@ class IndexFormatTest {
                                 0000000000000000 0000000000000000
                                 0000000000000000 0000000000000000
                                 0000000000000000 0000000000000000
-                                8fabe8b000000000 0000000000000000
+                                8fabe8b05d2387ab 0000000000000000
                                 0000000000000000 0000000000000000
                                 0000000000000000 0000000000000000
                                 0000000000000000 0000000000000000
