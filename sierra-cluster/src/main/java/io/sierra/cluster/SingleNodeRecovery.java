@@ -3,6 +3,7 @@ package io.sierra.cluster;
 import io.sierra.cluster.membership.ClusterSize;
 import io.sierra.cluster.membership.Identity;
 import io.sierra.cluster.membership.Placement;
+import io.sierra.cluster.membership.RemovedReplicas;
 import io.sierra.cluster.membership.internal.Topology;
 import io.sierra.cluster.membership.internal.TopologyAgreement;
 import io.sierra.cluster.partition.Member;
@@ -115,6 +116,8 @@ public final class SingleNodeRecovery implements AutoCloseable {
                 topology.exists()
                         ? Placement.of(count, topology)
                         : Placement.of(count, size.nodeCount(), size.replicationFactor());
+        RemovedReplicas removed = new RemovedReplicas();
+        removed.load(device, identity.clusterId());
         for (int id = 0; id < count; id++) {
             byte[] configuration =
                     store.bucket(store.partitioning().bucketOf(id))
@@ -124,7 +127,9 @@ public final class SingleNodeRecovery implements AutoCloseable {
                     ConfigurationCodec.decode(ByteBuffer.wrap(configuration))
                             .voters()
                             .contains(new Member(nodeIndex(), identity.incarnation()));
-            if (!isVoter || !placement.replicasOf(id).contains(nodeIndex())) {
+            if (!isVoter
+                    || removed.of(id) != null
+                    || !placement.replicasOf(id).contains(nodeIndex())) {
                 elsewhere.put(id, placement.replicasOf(id));
             }
         }

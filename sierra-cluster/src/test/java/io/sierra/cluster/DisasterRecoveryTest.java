@@ -6,15 +6,20 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.sierra.cluster.internal.RecoveryOutcome;
 import io.sierra.cluster.internal.RecoveryOutcome.Action;
 import io.sierra.cluster.internal.RecoveryRequest;
+import io.sierra.cluster.membership.Identity;
+import io.sierra.cluster.membership.RemovedReplicas;
 import io.sierra.cluster.membership.internal.TopologyAdmin;
 import io.sierra.protocol.reply.AppendResult;
 import io.sierra.protocol.version.ExpectedVersion;
+import io.sierra.storage.io.Device;
+import io.sierra.storage.io.FileDevice;
 import io.sierra.testing.IntegrationTest;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Objects;
 import java.util.Set;
+import java.util.UUID;
 import java.util.function.Predicate;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
@@ -163,6 +168,35 @@ final class DisasterRecoveryTest {
             }
             append(cluster.start(1));
             awaitEvents(cluster, 2 * STREAMS, 1);
+        }
+    }
+
+    @Test
+    void storedRemoval_outdatesAnAssignedReplicaAndRaisesTheRecoveredTerm() throws Exception {
+        long term = 1 << 20;
+        try (TestCluster cluster = new TestCluster(directory, 2, 2)) {
+            cluster.startAll();
+            awaitSettled(cluster, 0, 1);
+            append(cluster.node(0));
+            cluster.stop(0);
+            cluster.stop(1);
+            Path data = cluster.options(0).directory();
+            try (Device device = FileDevice.open(data)) {
+                UUID clusterId = Identity.read(device).clusterId();
+                RemovedReplicas removed = new RemovedReplicas();
+                removed.set(0, new RemovedReplicas.Removal(/* configurationIndex= */ 1_000, term));
+                removed.save(device, clusterId);
+            }
+            try (SingleNodeRecovery recovery = SingleNodeRecovery.open(data)) {
+                assertThat(recovery.heldElsewhere()).containsOnlyKeys(0);
+            }
+
+            cluster.start(0);
+            await(cluster, p -> !p.voters().isEmpty(), 0);
+            assertThat(recover(cluster, 1).getFirst().detail()).contains("NO CURRENT REPLICA");
+            await(cluster, p -> p.leader() == 0 && (p.id() != 0 || p.term() > term), 0);
+            append(cluster.node(0));
+            awaitEvents(cluster, 2 * STREAMS, 0);
         }
     }
 

@@ -12,7 +12,7 @@ public interface Availability {
         return false;
     }
 
-    /** Describes the leaders that only other nodes can reach; empty if there are none. */
+    /** Describes a network fault that clients can avoid at another node; empty if there is none. */
     default String brokenLink() {
         return "";
     }

@@ -22,6 +22,9 @@ final class BrokenLinkDetector {
     /** Longer than the time by which nodes differ in learning of a new leader. */
     private static final long GRACE_NANOS = TimeUnit.SECONDS.toNanos(3);
 
+    /** Longer than one exclusion of a flapping node, during which the node hears no peer. */
+    private static final long AVOID_NANOS = TimeUnit.SECONDS.toNanos(10);
+
     private enum Reach {
         SOME_LEADERS,
         /** An older release reports a lag only if all its own replicas hear a leader. */
@@ -33,6 +36,8 @@ final class BrokenLinkDetector {
     private final IntPredicate hearsNode;
     private final Map<Integer, Reach> peers = new ConcurrentHashMap<>();
     private long servingNanos;
+    private boolean isFlapping;
+    private long avoidedUntilNanos;
     @Published private volatile boolean servesAll;
     @Published private volatile String problem = "";
 
@@ -56,6 +61,15 @@ final class BrokenLinkDetector {
         }
     }
 
+    /** Takes the result of the {@link FlappingDetector}. Call before {@link #onTick}. */
+    void setFlapping(long nowNanos, boolean flapping) {
+        if (flapping && !isFlapping) {
+            peers.clear(); // the peers may have been isolated too since their last heartbeat
+            avoidedUntilNanos = nowNanos;
+        }
+        isFlapping = flapping;
+    }
+
     /**
      * Updates the result. Call from one thread.
      *
@@ -63,8 +77,15 @@ final class BrokenLinkDetector {
      * @param isHealthy whether the local store could serve the clients of other nodes
      */
     void onTick(long nowNanos, List<Integer> missed, boolean isHealthy) {
-        servesAll = isHealthy && missed.isEmpty();
-        if (missed.isEmpty() || !missed.stream().allMatch(this::isServedElsewhere)) {
+        servesAll = isHealthy && missed.isEmpty() && !isFlapping;
+        if (isFlapping && hearsServingPeer()) {
+            avoidedUntilNanos = nowNanos + AVOID_NANOS;
+        }
+        if (isFlapping && nowNanos - avoidedUntilNanos < 0) {
+            problem =
+                    "this node recently lost contact with the cluster, and still cannot reach every"
+                            + " node: check the network between the nodes";
+        } else if (missed.isEmpty() || !missed.stream().allMatch(this::isServedElsewhere)) {
             servingNanos = nowNanos;
             problem = "";
         } else if (nowNanos - servingNanos >= GRACE_NANOS) {
@@ -73,6 +94,12 @@ final class BrokenLinkDetector {
                                     + " but another node can: check the network between the nodes")
                             .formatted(missed.getFirst(), missed.size());
         }
+    }
+
+    private boolean hearsServingPeer() {
+        return peers.entrySet().stream()
+                .anyMatch(peer ->
+                        peer.getValue() != Reach.SOME_LEADERS && hearsNode.test(peer.getKey()));
     }
 
     private boolean isServedElsewhere(int partitionId) {

@@ -16,6 +16,7 @@ final class ClusterAvailability implements Availability {
     private final BrokenLinkDetector links;
     private final BooleanSupplier isStalled;
     private final CatchUpTracker catchUp;
+    private final FlappingDetector flapping = new FlappingDetector();
 
     ClusterAvailability(
             EventStore store,
@@ -40,7 +41,10 @@ final class ClusterAvailability implements Availability {
 
     /** Must be called several times per second, from one thread. */
     void onTick(long nowNanos) {
-        catchUp.onTick(connectivity.hearsMajority());
+        boolean hearsMajority = connectivity.hearsMajority();
+        catchUp.onTick(hearsMajority);
+        links.setFlapping(
+                nowNanos, flapping.update(nowNanos, hearsMajority, connectivity.isNodeSilent()));
         // A replica that is loading or offline misses its leader regardless of the network.
         List<Integer> unheard =
                 partitions().filter(id -> !connectivity.hearsLeader(id)).boxed().toList();

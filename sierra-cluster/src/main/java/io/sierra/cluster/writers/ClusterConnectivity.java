@@ -48,6 +48,11 @@ final class ClusterConnectivity implements Connectivity {
         return 2 * all.stream().filter(this::hears).count() > all.size();
     }
 
+    /** Returns true if a node is unheard, although its process is not known to have exited. */
+    boolean isNodeSilent() {
+        return nodes.get().stream().anyMatch(node -> !hears(node) && !heartbeats.hasEnded(node));
+    }
+
     boolean hearsLeader(int partitionId) {
         return hears(known.heardLeaderOf(partitionId));
     }

@@ -277,7 +277,7 @@ final class ClusterManager implements TopologyAdmin {
             return null;
         }
         boolean isStarting =
-                nodes.clusterId() == null
+                refusal.equals(ProtocolAgreement.NOT_JOINED)
                         || System.nanoTime() - startedAtNanos < options.patience().toNanos();
         return refusal.isUnconfirmed() && isStarting
                 ? new Failure.NoLeader(partitionId)

@@ -3,6 +3,7 @@ package io.sierra.cluster.writers;
 import io.sierra.cluster.ClusterStatus;
 import io.sierra.cluster.internal.RecoveryOutcome;
 import io.sierra.cluster.internal.RecoveryRequest;
+import io.sierra.cluster.membership.RemovedReplicas.Removal;
 import io.sierra.cluster.membership.internal.LostDisks;
 import io.sierra.cluster.partition.Member;
 import io.sierra.cluster.partition.internal.ForcedVoters;
@@ -210,13 +211,14 @@ final class PartitionRecovery {
         List<Copy> copies = new ArrayList<>();
         for (int id = 0; id < partitionCount; id++) {
             LogReport log = await(logs.get(id), "the disk").orElse(null);
+            Removal removal = remote.known().removed().of(id);
             PartitionView seen = remote.known().viewOf(id);
             copies.add(
                     new Copy(
                             ownNode,
                             log,
                             remote.known().isHere(id),
-                            seen.term(),
+                            Math.max(seen.term(), removal == null ? 0 : removal.term()),
                             remote.reader().watermark(id),
                             Math.min(seen.configurationIndex(), seen.confirmedIndex())));
         }

@@ -39,6 +39,12 @@ final class ProtocolAgreement {
     /** First protocol version that has the message. */
     static final int FIRST_PROTOCOL = 8;
 
+    /** The refusal before the first {@link #update}. */
+    static final Refusal NOT_JOINED =
+            new Refusal(
+                    "ELATER cannot be used until this node has joined the cluster",
+                    /* isUnconfirmed= */ true);
+
     private static final String PATH = "cluster-protocol.json";
     private static final ObjectMapper JSON = new ObjectMapper();
 
@@ -51,11 +57,7 @@ final class ProtocolAgreement {
     private @Nullable State saved;
     private boolean hasWarned;
 
-    @Published
-    private volatile @Nullable Refusal deadlineRefusal =
-            new Refusal(
-                    "ELATER cannot be used until this node has joined the cluster",
-                    /* isUnconfirmed= */ true);
+    @Published private volatile @Nullable Refusal deadlineRefusal = NOT_JOINED;
 
     /** An error message; {@code isUnconfirmed} if no node is known to run an old release. */
     record Refusal(String message, boolean isUnconfirmed) {}

@@ -52,6 +52,25 @@ final class BrokenLinkDetectorTest {
     }
 
     @Test
+    void flappingNode_isAvoidedOnlyWhileAStableNodeServesEverything() {
+        hearPeer(List.of(), true);
+        detector.setFlapping(0, true);
+        detector.onTick(0, List.of(), true);
+        assertThat(detector.problem()).isEmpty();
+
+        receive(detector.withReach(new byte[9])); // a peer that is flapping too
+        detector.onTick(0, List.of(), true);
+        assertThat(detector.problem()).isEmpty();
+
+        hearPeer(List.of(), true);
+        detector.onTick(SECOND, List.of(), true);
+        assertThat(detector.problem()).contains("lost contact");
+        hearsPeer = false;
+        assertThat(problemAt(10)).contains("lost contact");
+        assertThat(problemAt(11)).isEmpty();
+    }
+
+    @Test
     void olderRelease_countsOnlyForItsOwnReplicas() {
         receive(new byte[9]);
         assertThat(problemAt(10)).isEmpty();

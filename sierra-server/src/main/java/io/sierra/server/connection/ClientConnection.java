@@ -284,7 +284,8 @@ public final class ClientConnection extends ChannelInboundHandlerAdapter {
         int partitionId = request.partitionIn(node);
         boolean isSinglePartition = partitionId != Read.ANY_PARTITION;
         Failure failure = isSinglePartition ? node.failureOf(partitionId) : null;
-        if (failure == null && request.isOfOneInstant()) {
+        if (failure == null
+                && (request.isOfOneInstant() || (!isSinglePartition && node.fence() != null))) {
             failure =
                     PartitionEnds.unknown(node)
                             .mapToObj(Failure.PartitionUnreachable::new)

@@ -4,6 +4,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
+import io.sierra.cluster.membership.Identity;
+import io.sierra.cluster.membership.internal.LostDisks;
+import io.sierra.cluster.partition.Member;
 import io.sierra.protocol.id.OwnStreams;
 import io.sierra.server.access.AccessOptions;
 import io.sierra.server.internal.PartitionEnds;
@@ -12,7 +15,9 @@ import io.sierra.server.testing.RealServer;
 import io.sierra.server.testing.RespClient;
 import io.sierra.server.testing.RespReply;
 import io.sierra.storage.StoreOptions;
-import io.sierra.testing.IntegrationTest;
+import io.sierra.storage.io.Device;
+import io.sierra.storage.io.FileDevice;
+import io.sierra.testing.SystemTest;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.file.Path;
@@ -39,15 +44,15 @@ import org.junit.jupiter.api.io.TempDir;
  */
 final class CompleteAnswersTest {
     private static final int PARTITIONS = 8;
-    private static final String OUTAGE_ERRORS =
-            "TRYAGAIN|CLUSTERDOWN|UNKNOWN|until this node has joined";
+    private static final String OUTAGE_ERROR =
+            "(?s)(.*[\\[ ])?-(EXECABORT )?(TRYAGAIN|CLUSTERDOWN|UNKNOWN) .*";
 
     /** Commands that describe or change only the node, the connection or the cluster's size. */
     private static final String WITHOUT_PARTITIONS =
             """
             eresize eack eunsub ping echo hello auth quit reset select client unsubscribe punsubscribe
             discard unwatch command config cluster readonly readwrite asking role wait time slowlog
-            latency module pubsub watch\
+            latency module pubsub watch erecover\
             """;
 
     /** Runs once for each partition. See {@link #expand} for the placeholders. */
@@ -97,6 +102,7 @@ final class CompleteAnswersTest {
             ACL USERS
             EXISTS k-#
             GET missing
+            GET k-#
             TYPE k-#
             TTL k-#
             SCAN 0 MATCH k-* COUNT 1000
@@ -137,7 +143,7 @@ final class CompleteAnswersTest {
     }
 
     @Test
-    @IntegrationTest
+    @SystemTest
     @Timeout(300)
     void everyCommand_givesTheStandaloneReplyOrAnError(@TempDir Path directory) throws Exception {
         StoreOptions store =
@@ -175,6 +181,8 @@ final class CompleteAnswersTest {
                     .containsPattern("partitions_unreachable:[1-7]");
             assertThat(run(cluster.connect(0), "EERASED").getFirst())
                     .containsAnyOf("no leader", "TRYAGAIN");
+            assertThat(run(cluster.connect(0), "GET __Booksleeve_TieBreak"))
+                    .isEqualTo(expected.get("GET missing"));
 
             cluster.start(1);
             cluster.start(2);
@@ -185,8 +193,24 @@ final class CompleteAnswersTest {
                                     .mapToObj(cluster::node)
                                     .allMatch(PartitionEnds::areKnown));
             check(cluster, 3, "restarted with two nodes down");
+
+            IntStream.range(0, 3).forEach(cluster::stop);
+            declareLost(cluster.data(0));
+            cluster.start(0);
+            assertThat(cluster.node(0).fence()).isNotNull();
+            // Only the commands that read no partition may succeed.
+            expected.keySet().removeIf(line -> !line.matches("ACL USERS|P?SUBSCRIBE .*"));
+            check(cluster, 1, "fenced");
         }
         assertThat(differences).isEmpty();
+    }
+
+    private static void declareLost(Path data) throws IOException {
+        try (Device device = FileDevice.open(data)) {
+            Identity identity = Identity.read(device);
+            new LostDisks(Set.of(new Member(identity.nodeIndex(), identity.incarnation())))
+                    .write(device);
+        }
     }
 
     /** Ends each partition with padding, because a restarted replica may miss its last event. */
@@ -224,8 +248,7 @@ final class CompleteAnswersTest {
         } catch (IOException e) {
             replies = List.of(e.toString());
         }
-        boolean hasFailed =
-                replies.getLast().matches("(?s)(.*[\\[ ])?-.*(" + OUTAGE_ERRORS + ").*");
+        boolean hasFailed = replies.getLast().matches(OUTAGE_ERROR);
         return replies.equals(expected.get(line)) || (mayFail && hasFailed)
                 ? ""
                 : "%s: %s gave %s, not %s%n".formatted(where, line, replies, expected.get(line));

@@ -4,6 +4,8 @@ import io.sierra.cluster.membership.ClusterSize;
 import io.sierra.cluster.membership.Identity;
 import io.sierra.cluster.membership.RemovedReplicas;
 import io.sierra.cluster.membership.internal.TopologyAgreement;
+import io.sierra.storage.Features;
+import io.sierra.storage.MetaFile;
 import io.sierra.storage.check.StoreFiles;
 import java.io.IOException;
 import java.io.PrintWriter;
@@ -20,6 +22,18 @@ final class PartialStoreWarning {
                     "sierradb: warning: this cluster node may not hold every partition, so its data"
                             + " directory can lack events. To read the whole cluster, use `sierradb"
                             + " backup --address` or `sierradb export`");
+            err.flush();
+        }
+    }
+
+    /** A manifest does not record the cluster's size, so the warning states the condition. */
+    static void printForBackup(MetaFile store, PrintWriter err) {
+        if (store.features().contains(Features.REPLICAS)) {
+            err.println(
+                    "sierradb: warning: this backup was made with --dir from the data of one"
+                            + " cluster node. If that cluster had more nodes than replicas, the"
+                            + " restored store lacks events: restore a backup made with --address"
+                            + " instead");
             err.flush();
         }
     }

@@ -88,6 +88,7 @@ final class RestoreCommand extends StoreCommand {
                         Restore.restore(backups, manifest, device, progress, skipLaterDeletions);
                 double seconds = progress.end();
                 BackupProgress.printConsistencyNote(manifest, out);
+                PartialStoreWarning.printForBackup(manifest.store(), err);
                 manifest.damages().forEach(reason -> err.println("corrupt: " + reason));
                 offlineReasons.forEach((partition, reason) ->
                         err.printf("partition %d is offline: %s%n", partition, reason));

@@ -111,7 +111,9 @@ public record StreamOrder(
                         return () -> reply.accept(stored, client.reply());
                     } catch (IOException e) {
                         return () -> {
-                            throw new RefusedException(ReadFailures.of(e));
+                            throw e.getCause() instanceof RefusedException refused
+                                    ? refused
+                                    : new RefusedException(ReadFailures.of(e));
                         };
                     } catch (RefusedException e) {
                         return () -> {

@@ -12,6 +12,7 @@ import io.sierra.server.connection.Read;
 import io.sierra.server.connection.ReadContext;
 import io.sierra.server.connection.RefusedException;
 import io.sierra.server.connection.Request;
+import io.sierra.server.internal.PartitionEnds;
 import io.sierra.server.resp.Arguments;
 import io.sierra.server.resp.RespWriter;
 import io.sierra.server.streams.StreamGroups;
@@ -38,16 +39,16 @@ public final class LookupCommand implements ServerCommand {
     /** Keys per step. A read of many steps moves to a dedicated thread. */
     private static final int KEYS_PER_STEP = 10;
 
-    /**
-     * Parses a request. Libraries send GET when they connect. GET never returns a value, so it
-     * replies nil instead of failing when an offline partition might hide a stream.
-     */
+    /** The key that StackExchange.Redis reads when it connects. */
+    private static final String TIE_BREAKER = "__Booksleeve_TieBreak";
+
     @Override
     public Request parse(Words words, Client client) {
         words.requireCount();
         String command = words.command();
         List<StreamId> streams = streamsIn(words.request());
-        return streams.isEmpty() || (command.equals("get") && hasOfflinePartition(client.node()))
+        return streams.isEmpty()
+                        || (command.equals("get") && skipsGet(streams.getFirst(), client.node()))
                 ? new Request.Now(() -> write(command, /* found= */ 0, client.reply()))
                 : new KeyLookup(command, streams);
     }
@@ -62,6 +63,16 @@ public final class LookupCommand implements ServerCommand {
             }
         }
         return streams;
+    }
+
+    /**
+     * Libraries send GET when they connect. GET never returns a value, so it replies nil instead of
+     * failing when an offline partition might hide a stream. If a partition is on unreachable
+     * nodes, only {@link #TIE_BREAKER} is exempt from the lookup.
+     */
+    private static boolean skipsGet(StreamId key, Node node) {
+        return hasOfflinePartition(node)
+                && (PartitionEnds.areKnown(node) || key.toString().equals(TIE_BREAKER));
     }
 
     private static boolean hasOfflinePartition(Node node) {

@@ -5,6 +5,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.sierra.cluster.membership.ClusterSize;
 import io.sierra.cluster.membership.Identity;
 import io.sierra.storage.EventStore;
+import io.sierra.storage.Features;
+import io.sierra.storage.MetaFile;
 import io.sierra.storage.StoreOptions;
 import io.sierra.storage.check.StoreFiles;
 import io.sierra.storage.io.Device;
@@ -14,6 +16,7 @@ import java.io.PrintWriter;
 import java.io.StringWriter;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.Set;
 import java.util.UUID;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -35,6 +38,17 @@ final class PartialStoreWarningTest {
             new ClusterSize(1, nodeCount, 3).write(device);
         }
         return warning();
+    }
+
+    @Test
+    void restore_warnsOnlyForTheFilesOfAClusterNode() {
+        MetaFile standalone = new MetaFile(1, new UUID(1, 1), 1, 1, 1 << 20, Set.of());
+        StringWriter text = new StringWriter();
+        PartialStoreWarning.printForBackup(standalone, new PrintWriter(text));
+        assertThat(text.toString()).isEmpty();
+        PartialStoreWarning.printForBackup(
+                standalone.withAlso(Features.REPLICAS), new PrintWriter(text));
+        assertThat(text.toString()).contains("lacks events");
     }
 
     @Test
