@@ -177,6 +177,7 @@ final class FeatureActivationScenario implements AutoCloseable {
         }
         restartWhileDown(current, old);
         requireText(awaitSuccess(current, "ELATER", "+1h", stream(0), "Due"), "due");
+        startAll();
         run.log("%s: sets deadlines together with this version", WITHOUT_AGREEMENT);
     }
 
