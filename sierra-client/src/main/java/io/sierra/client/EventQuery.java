@@ -1,8 +1,7 @@
 package io.sierra.client;
 
-import static java.nio.charset.StandardCharsets.UTF_8;
-
 import io.sierra.client.internal.aggregate.EventCursor;
+import io.sierra.client.internal.codec.SystemRecords;
 import io.sierra.client.internal.connection.RetryingDispatcher;
 import io.sierra.client.internal.history.Checkpoint;
 import io.sierra.client.internal.request.EventLookup;
@@ -11,7 +10,6 @@ import io.sierra.client.internal.request.ScanTarget;
 import io.sierra.client.resp.RespReader;
 import io.sierra.client.resp.RespValue;
 import io.sierra.client.resp.StoredEvent;
-import io.sierra.protocol.event.internal.Deadline;
 import java.io.IOException;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -285,14 +283,9 @@ public final class EventQuery<E> implements Iterable<Recorded<E>> {
         return new Page(events, hasGaps, last, end, count, hasMore ? next : null);
     }
 
-    /** Returns true for a deadline record, whose event name an application may also use. */
     private boolean isHidden(StoredEvent event) {
         return !range.isStream()
-                && event.stream().startsWith(Deadline.PREFIX)
-                && (event.name().equals(StoredEvent.ERASED_NAME)
-                        || (event.name().matches("Deadline(Set|Cancelled)")
-                                && new String(event.metadata(), UTF_8)
-                                        .matches("\\{\"stream_version\":\\d+}")));
+                && (SystemRecords.isDeadline(event) || types.skips(event, /* prefix= */ ""));
     }
 
     private static @Nullable String skipped(RespReader in) throws IOException {

@@ -1,6 +1,7 @@
 package io.sierra.client;
 
 import io.sierra.client.internal.codec.EventDecoder;
+import io.sierra.client.internal.codec.SystemRecords;
 import io.sierra.client.resp.StoredEvent;
 import java.time.Instant;
 import java.util.List;
@@ -97,6 +98,11 @@ public abstract sealed class EventTypes<E> permits SealedEventTypes, RawEventTyp
     /** Returns true if reads deliver the event. Only raw types deliver erased events. */
     boolean isVisible(StoredEvent stored) {
         return !stored.isErased() || names().isEmpty();
+    }
+
+    /** Returns true for a system record that a consumer of this stream prefix must not decode. */
+    boolean skips(StoredEvent stored, String prefix) {
+        return SystemRecords.isSkipped(stored, prefix) && !names().isEmpty();
     }
 
     Recorded<E> read(StoredEvent stored) {

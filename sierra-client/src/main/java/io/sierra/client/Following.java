@@ -150,7 +150,9 @@ public final class Following<E> {
                         types.names(),
                         positions,
                         stored -> {
-                            if (range == null || range.includes(stored)) {
+                            if ((range == null || range.includes(stored))
+                                    && (scope.stream() != null
+                                            || !types.skips(stored, scope.prefix()))) {
                                 handler.accept(types.read(stored));
                             }
                         },

@@ -20,6 +20,7 @@ import com.tngtech.archunit.junit.ArchTest;
 import com.tngtech.archunit.lang.ArchRule;
 import io.sierra.cluster.LocalNode;
 import io.sierra.protocol.internal.Internal;
+import io.sierra.protocol.internal.SystemStreamKind;
 import io.sierra.server.commands.Commands;
 import io.sierra.server.commands.follow.ClientSubscription;
 import io.sierra.storage.concurrent.OwnedBy;
@@ -297,7 +298,9 @@ final class ArchitectureTest {
         DescribedPredicate<JavaClass> forbidden =
                 resideInAPackage("io.sierra..")
                         .and(DescribedPredicate.not(resideInAnyPackage(allowed)))
-                        .and(DescribedPredicate.not(belongToAnyOf(Internal.class)));
+                        .and(
+                                DescribedPredicate.not(
+                                        belongToAnyOf(Internal.class, SystemStreamKind.class)));
         return noClasses()
                 .that()
                 .resideInAPackage("io.sierra." + part + "..")

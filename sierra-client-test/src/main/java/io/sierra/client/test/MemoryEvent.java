@@ -1,6 +1,7 @@
 package io.sierra.client.test;
 
 import io.sierra.protocol.id.PartitionKey;
+import io.sierra.protocol.internal.SystemStreamKind;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
@@ -63,7 +64,7 @@ record MemoryEvent(
 
     /** Returns true if this event holds the checkpoints of a processor. */
     boolean hasCheckpoints() {
-        return stream.startsWith("$processor-") && name.equals("ProcessorChanged");
+        return SystemStreamKind.ofRecord(stream, name) == SystemStreamKind.PROCESSOR;
     }
 
     /** Returns true if the events match. For an erased event, only stream and name are compared. */

@@ -3,6 +3,8 @@ package io.sierra.client.test;
 import io.sierra.client.test.MemoryStore.CommandException;
 import io.sierra.protocol.internal.EventHash;
 import io.sierra.protocol.internal.FeedToken;
+import io.sierra.protocol.internal.SystemStreamKind;
+import io.sierra.protocol.internal.SystemStreamKind.Reader;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -13,7 +15,6 @@ import java.util.concurrent.ExecutionException;
 import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
-import java.util.stream.Stream;
 
 /**
  * Executes {@code EFEED} with the options that the Java client sends. Partitions are merged in the
@@ -149,9 +150,10 @@ final class MemoryFeedCommand {
         String stream = event.stream();
         return stream.startsWith(prefix)
                 && (names.isEmpty() || names.contains(event.name()))
-                && Stream.of("$group-", "$processor-", "$pending-")
-                        .noneMatch(
-                                system -> stream.startsWith(system) && !prefix.startsWith(system));
+                && (!Reader.FEED.omits(stream)
+                        || Reader.FEED.omits(prefix)
+                        // This store has no deadline records.
+                        || SystemStreamKind.of(stream) == SystemStreamKind.DEADLINE);
     }
 
     private static int hashOf(MemoryEvent event) {

@@ -1,8 +1,6 @@
 package io.sierra.protocol.id;
 
-import static java.nio.charset.StandardCharsets.UTF_8;
-
-import java.util.Arrays;
+import io.sierra.protocol.internal.SystemStreamKind;
 
 /**
  * The system streams, which the server maintains, and their partition keys.
@@ -14,22 +12,20 @@ import java.util.Arrays;
  */
 public final class OwnStreams {
     /** The stream of tombstones; each partition has its own. */
-    public static final StreamId ERASED = StreamId.of("$erased");
+    public static final StreamId ERASED = StreamId.of(SystemStreamKind.ERASED.id());
 
     /** The stream that stores the users. */
-    public static final StreamId USERS = StreamId.of("$users");
+    public static final StreamId USERS = StreamId.of(SystemStreamKind.USERS.id());
 
     /** The stream that stores the retention policies, under {@link #KEY_OF_RULES}. */
-    public static final StreamId RETENTION = StreamId.of("$retention");
+    public static final StreamId RETENTION = StreamId.of(SystemStreamKind.RETENTION.id());
 
     /** Key of the retention policy stream, distinct from any client's stream of the same name. */
     public static final PartitionKey KEY_OF_RULES =
             new PartitionKey(0x7265_7461_696e_8000L, Long.MIN_VALUE);
 
     /** Prefix of the stream id of each partition consumer group. */
-    public static final String GROUP_PREFIX = "$group-";
-
-    private static final byte[] GROUP_PREFIX_UTF8 = GROUP_PREFIX.getBytes(UTF_8);
+    public static final String GROUP_PREFIX = SystemStreamKind.GROUP_PREFIX;
 
     /** Upper half of the tombstone keys: "erased" in ASCII, then UUID version 8. */
     private static final long TOMBSTONES_HIGH = 0x6572_6173_6564_8000L;
@@ -50,9 +46,9 @@ public final class OwnStreams {
 
     /** Returns true if the stream stores the state of a partition consumer group. */
     public static boolean isOfGroup(StreamId stream) {
-        int length = GROUP_PREFIX_UTF8.length;
-        return stream.lengthBytes() > length
-                && Arrays.equals(stream.utf8(), 0, length, GROUP_PREFIX_UTF8, 0, length);
+        return stream.lengthBytes() > GROUP_PREFIX.length()
+                && SystemStreamKind.of(stream.utf8(), stream.lengthBytes())
+                        == SystemStreamKind.GROUP;
     }
 
     /** Returns true if the stream is a system stream and the key is the server's key for it. */

@@ -1,15 +1,13 @@
 package io.sierra.protocol.id;
 
-import static java.nio.charset.StandardCharsets.UTF_8;
-
-import java.util.Arrays;
+import io.sierra.protocol.internal.SystemStreamKind;
 
 /**
  * The system streams {@code $pending-<stream>}, which store the consumer groups of a stream. Each
  * has the same partition key as the stream that it belongs to.
  */
 public final class PendingStreams {
-    public static final String PREFIX = "$pending-";
+    public static final String PREFIX = SystemStreamKind.PENDING_PREFIX;
 
     /** Name of the event that logs a batch of consumer group requests. */
     public static final String REQUESTS = "Requests";
@@ -19,8 +17,6 @@ public final class PendingStreams {
 
     /** Maximum id length of a stream that has consumer groups. */
     public static final int MAX_STREAM_LENGTH_BYTES = StreamId.MAX_LENGTH_BYTES - PREFIX.length();
-
-    private static final byte[] PREFIX_UTF8 = PREFIX.getBytes(UTF_8);
 
     private PendingStreams() {}
 
@@ -41,7 +37,6 @@ public final class PendingStreams {
 
     /** Returns true if the first {@code lengthBytes} of an id or pattern start with the prefix. */
     public static boolean hasPrefix(byte[] utf8, int lengthBytes) {
-        int length = PREFIX_UTF8.length;
-        return lengthBytes >= length && Arrays.equals(utf8, 0, length, PREFIX_UTF8, 0, length);
+        return SystemStreamKind.of(utf8, lengthBytes) == SystemStreamKind.PENDING;
     }
 }

@@ -2,6 +2,7 @@ package io.sierra.client.internal.projection;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import io.sierra.client.internal.codec.SystemRecords;
 import io.sierra.client.resp.StoredEvent;
 import java.net.URLDecoder;
 import java.net.URLEncoder;
@@ -17,7 +18,12 @@ import java.util.TreeMap;
  */
 public record EventSelection(String prefix, Map<String, Integer> versions) {
     boolean selects(StoredEvent event) {
-        return event.stream().startsWith(prefix) && selects(event.name());
+        return event.stream().startsWith(prefix) && selects(event.name()) && !skips(event);
+    }
+
+    /** Returns true for a system record, unless the processor is raw or names system streams. */
+    boolean skips(StoredEvent event) {
+        return !versions.isEmpty() && SystemRecords.isSkipped(event, prefix);
     }
 
     boolean selects(String name) {

@@ -182,6 +182,7 @@ public final class EventSelectionRegistrar {
                 event -> {
                     if (event.sequence() < ends.getOrDefault(event.partition(), 0L)
                             && !event.isErased()
+                            && !own.skips(event)
                             && !present.wasSelected(event)
                             && missed.size() < enough) {
                         missed.add(withoutContents(event));

@@ -10,6 +10,7 @@ import io.sierra.client.internal.history.Checkpoint;
 import io.sierra.client.internal.request.EventLookup;
 import io.sierra.client.internal.sql.SqlDatabase;
 import io.sierra.client.resp.StoredEvent;
+import io.sierra.protocol.internal.SystemStreamKind.Reader;
 import java.lang.System.Logger.Level;
 import java.time.Duration;
 import java.util.Collection;
@@ -24,16 +25,11 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.atomic.AtomicReference;
-import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /** Handles a processor's events, stores its checkpoints, and retries or parks failed events. */
 public abstract class ProcessorWorker<E> {
     private static final System.Logger LOG = System.getLogger("io.sierra.client");
-
-    /** The streams that a scan returns, although a subscription or a feed may omit them. */
-    private static final Pattern INTERNAL_STREAMS =
-            Pattern.compile("\\$(users|retention|(group|processor|pending|deadline)-.*)");
 
     /** The last checkpoints are retried this often, unless the attempts take too long. */
     private static final int LAST_SAVE_ATTEMPTS = 3;
@@ -631,8 +627,7 @@ public abstract class ProcessorWorker<E> {
     private static boolean isDelivered(StoredEvent event, SelectionRegistry selections) {
         return selections.select(event)
                 && !event.isErased()
-                && (selections.prefix().startsWith("$")
-                        || !INTERNAL_STREAMS.matcher(event.stream()).matches());
+                && (selections.prefix().startsWith("$") || !Reader.FEED.omits(event.stream()));
     }
 
     long position(int partition) throws Exception {
@@ -694,7 +689,7 @@ public abstract class ProcessorWorker<E> {
                 expired.requireSkippable("stream " + stream);
                 removeParked(entry);
                 expired.onSkipped("stream " + stream, /* events= */ 1);
-            } else if (!decoder.isVisible().test(event)) {
+            } else if (!decoder.isVisible().test(event) || selection.skips(event)) {
                 removeParked(entry);
             } else if (knows(event)) {
                 handleParked(queue, entry, read(event));

@@ -8,6 +8,7 @@ import io.sierra.client.Recorded;
 import io.sierra.client.SierraException;
 import io.sierra.client.internal.request.StreamTrimmer;
 import io.sierra.client.resp.StoredEvent;
+import io.sierra.protocol.internal.SystemStreamKind;
 import io.sierra.protocol.version.ExpectedVersion;
 import java.io.StringReader;
 import java.io.StringWriter;
@@ -28,8 +29,8 @@ import org.jspecify.annotations.Nullable;
  * <p>Exception messages are not stored, because they may contain personal data and events persist.
  */
 public final class StreamCheckpointStore implements CheckpointStore {
-    static final String PREFIX = "$processor-";
-    private static final String GROUP_PREFIX = "$group-";
+    static final String PREFIX = SystemStreamKind.PROCESSOR.id();
+    private static final String GROUP_PREFIX = SystemStreamKind.GROUP_PREFIX;
     private static final String NAME = "ProcessorChanged";
     public static final long SAVE_NANOS = TimeUnit.SECONDS.toNanos(10);
 

@@ -6,6 +6,7 @@ import io.sierra.protocol.event.NewEvent;
 import io.sierra.protocol.id.EventId;
 import io.sierra.protocol.id.PartitionKey;
 import io.sierra.protocol.id.StreamId;
+import io.sierra.protocol.internal.SystemStreamKind;
 import io.sierra.protocol.version.ExpectedVersion;
 import java.nio.BufferUnderflowException;
 import java.nio.ByteBuffer;
@@ -27,12 +28,11 @@ import org.jspecify.annotations.Nullable;
  */
 public record Deadline(
         boolean isRelative, long millis, byte[] name, byte[] metadata, byte[] payload) {
-    public static final String PREFIX = "$deadline-";
+    public static final String PREFIX = SystemStreamKind.DEADLINE_PREFIX;
 
     /** Maximum id length of a stream that has a deadline. */
     public static final int MAX_STREAM_LENGTH_BYTES = StreamId.MAX_LENGTH_BYTES - PREFIX.length();
 
-    private static final byte[] PREFIX_UTF8 = PREFIX.getBytes(UTF_8);
     private static final byte[] SET = "DeadlineSet".getBytes(UTF_8);
     private static final byte[] CANCELLED = "DeadlineCancelled".getBytes(UTF_8);
     private static final byte[] NONE = {};
@@ -48,10 +48,7 @@ public record Deadline(
 
     /** Returns true if the first {@code lengthBytes} of an id or pattern start with the prefix. */
     public static boolean hasPrefix(byte[] utf8, int lengthBytes) {
-        int length = PREFIX_UTF8.length;
-        return lengthBytes >= length
-                && utf8[0] == '$'
-                && Arrays.equals(utf8, 0, length, PREFIX_UTF8, 0, length);
+        return SystemStreamKind.of(utf8, lengthBytes) == SystemStreamKind.DEADLINE;
     }
 
     /** Returns true if a stream with this id may hold records. */
@@ -72,7 +69,7 @@ public record Deadline(
     public static StreamId streamOf(StreamId stream) {
         return isRecordStream(stream)
                 ? StreamId.ofUtf8(
-                        Arrays.copyOfRange(stream.utf8(), PREFIX_UTF8.length, stream.lengthBytes()))
+                        Arrays.copyOfRange(stream.utf8(), PREFIX.length(), stream.lengthBytes()))
                 : stream;
     }
 

@@ -4,7 +4,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.sierra.client.resp.RespValue;
 import io.sierra.protocol.id.OwnEvents;
-import io.sierra.server.access.Access;
+import io.sierra.protocol.internal.SystemStreamKind;
 import io.sierra.server.cli.tool.CommandFailedException;
 import io.sierra.server.groups.PositionStreams;
 import io.sierra.server.text.internal.ControlCharacters;
@@ -82,9 +82,7 @@ final class CheckpointImporter {
         if (event.isErased() && PositionStreams.isOne(event.stream())) {
             return true;
         }
-        if (!event.isErased()
-                && !ErasureImporter.isErasureTombstone(event)
-                && !Access.isStreamOfUsers(event.stream().getBytes(UTF_8))) {
+        if (!event.isErased() && !isSystemRecord(event)) {
             String streamPrefix =
                     ends.size() < MAX_CATEGORIES ? leadingLetters(event.stream()) : "";
             EventCategory category =
@@ -96,6 +94,12 @@ final class CheckpointImporter {
                     hasPosition ? Math::max : Long::sum);
         }
         return false;
+    }
+
+    /** Exports contain no deadline records, so events with that prefix are an application's. */
+    private static boolean isSystemRecord(EventLine event) {
+        SystemStreamKind kind = SystemStreamKind.ofRecord(event.stream(), event.name());
+        return kind != null && kind != SystemStreamKind.DEADLINE;
     }
 
     private static String leadingLetters(String stream) {

@@ -1,8 +1,8 @@
 package io.sierra.server.cli.transfer;
 
 import io.sierra.client.resp.RespValue;
-import io.sierra.protocol.id.PendingStreams;
-import io.sierra.server.access.Access;
+import io.sierra.protocol.internal.SystemStreamKind;
+import io.sierra.protocol.internal.SystemStreamKind.Reader;
 import java.io.IOException;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Option;
@@ -65,15 +65,17 @@ final class EventFilter {
                 firstMillis <= timestampMillis
                         && timestampMillis < endMillis
                         && (name == null || name.equals(event.text("event_name")))
-                        && event.text("stream_id").startsWith(prefix)
-                        && (hasStreamOption
-                                || prefix.startsWith(PendingStreams.PREFIX)
-                                || !event.text("stream_id").startsWith(PendingStreams.PREFIX));
-        if (isMatch && !withUsers && Access.isStreamOfUsers(event.bytes("stream_id"))) {
-            skippedUserEvents++;
-            return false;
+                        && event.text("stream_id").startsWith(prefix);
+        SystemStreamKind kind = SystemStreamKind.of(event.text("stream_id"));
+        // DeadlineExporter has already separated the records from an application's events.
+        if (!isMatch || !Reader.EXPORT.omits(kind) || kind == SystemStreamKind.DEADLINE) {
+            return isMatch;
         }
-        return isMatch;
+        if (kind == SystemStreamKind.USERS) {
+            skippedUserEvents += withUsers ? 0 : 1;
+            return withUsers;
+        }
+        return hasStreamOption || Reader.EXPORT.omits(prefix);
     }
 
     /** Returns the number of matching {@code $users} events that were omitted. */

@@ -4,11 +4,14 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.sierra.cluster.subscription.EventFilter;
 import io.sierra.protocol.event.internal.Deadline;
-import io.sierra.protocol.id.PendingStreams;
 import io.sierra.protocol.id.StreamId;
+import io.sierra.protocol.internal.SystemStreamKind;
+import io.sierra.protocol.internal.SystemStreamKind.Reader;
 import io.sierra.storage.read.EventView;
 import io.sierra.storage.read.internal.DeadlineStreamContents;
+import java.util.Arrays;
 import java.util.List;
+import java.util.stream.Stream;
 
 /**
  * The system streams that hold records about another stream: its consumer groups and its deadlines.
@@ -16,16 +19,17 @@ import java.util.List;
  */
 public final class RecordStreams {
     public static final List<byte[]> PREFIXES =
-            List.of(Deadline.PREFIX.getBytes(UTF_8), PendingStreams.PREFIX.getBytes(UTF_8));
+            Stream.of(SystemStreamKind.values())
+                    .filter(Reader.SUBSCRIPTION::omits)
+                    .map(kind -> kind.id().getBytes(UTF_8))
+                    .sorted(Arrays::compare)
+                    .toList();
 
     private RecordStreams() {}
 
     /** Returns true if the first {@code lengthBytes} of an id or pattern name such streams. */
     public static boolean hasPrefix(byte[] utf8, int lengthBytes) {
-        return lengthBytes > 0
-                && utf8[0] == '$'
-                && (PendingStreams.hasPrefix(utf8, lengthBytes)
-                        || Deadline.hasPrefix(utf8, lengthBytes));
+        return Reader.SUBSCRIPTION.omits(SystemStreamKind.of(utf8, lengthBytes));
     }
 
     /** Returns a filter that matches the records, for use by one thread at a time. */

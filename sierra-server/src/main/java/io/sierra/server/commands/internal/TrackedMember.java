@@ -6,11 +6,12 @@ import io.sierra.cluster.subscription.EventFilter;
 import io.sierra.cluster.subscription.Subscriptions;
 import io.sierra.protocol.command.Command.SubscribePartitions;
 import io.sierra.protocol.command.SubscriptionOptions;
+import io.sierra.protocol.id.StreamId;
+import io.sierra.protocol.internal.SystemStreamKind;
+import io.sierra.protocol.internal.SystemStreamKind.Reader;
 import io.sierra.protocol.reply.Failure;
-import io.sierra.server.access.Access;
 import io.sierra.server.commands.internal.InFlightTracker.GroupInstruction;
 import io.sierra.server.commands.internal.InFlightTracker.Snapshot;
-import io.sierra.server.commands.push.EventMatcher;
 import io.sierra.server.groups.Group.Filter;
 import io.sierra.server.groups.Group.Share;
 import io.sierra.server.groups.GroupException;
@@ -18,6 +19,7 @@ import io.sierra.server.groups.GroupMember;
 import io.sierra.server.groups.Groups;
 import io.sierra.server.groups.Unacknowledged;
 import io.sierra.server.resp.ErrorReplies;
+import io.sierra.storage.read.EventNames;
 import java.io.IOException;
 import java.util.HashMap;
 import java.util.List;
@@ -74,11 +76,19 @@ public abstract class TrackedMember implements GroupMember {
                 new String(options.streamPrefix(), UTF_8));
     }
 
-    /** Returns a filter minus the events of group states and of {@code $users}. */
+    /** Returns a filter minus the events that only groups omit, whatever their prefix. */
     public static EventFilter withoutServerState(EventFilter wanted) {
-        EventFilter states = EventMatcher.of(Groups.STATE_NAMES, Groups.STREAM_PREFIX);
-        EventFilter users = Access.eventsOfUsers();
-        return event -> wanted.matches(event) && !states.matches(event) && !users.matches(event);
+        EventNames states = new EventNames(Groups.STATE_NAMES);
+        byte[] streamId = new byte[StreamId.MAX_LENGTH_BYTES];
+        return event -> {
+            event.copyStreamId(streamId, 0);
+            SystemStreamKind kind = SystemStreamKind.of(streamId, event.streamIdLengthBytes());
+            boolean isOmitted =
+                    Reader.GROUP.omits(kind)
+                            && !Reader.SUBSCRIPTION.omits(kind)
+                            && (kind != SystemStreamKind.GROUP || states.contain(event));
+            return wanted.matches(event) && !isOmitted;
+        };
     }
 
     public final String groupName() {

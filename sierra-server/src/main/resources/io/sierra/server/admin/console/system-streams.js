@@ -2,7 +2,7 @@ import {element} from './dom.js';
 import {text} from './resp.js';
 
 /** The streams that docs/reference/protocol.md lists under "System streams". */
-const SYSTEM_STREAM = /^\$(?:(?:erased|users|retention)$|group-|pending-|deadline-)/;
+const SYSTEM_STREAM = /^\$(?:(?:erased|users|retention)$|group-|processor-|pending-|deadline-)/;
 
 /** An ACL rule that contains a password or its hash. */
 const PASSWORD_RULE = /(^|\s)([#!<>])[^ \t]+/g;

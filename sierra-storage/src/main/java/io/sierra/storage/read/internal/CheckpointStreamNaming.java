@@ -2,37 +2,30 @@ package io.sierra.storage.read.internal;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import io.sierra.protocol.id.OwnEvents;
-import io.sierra.protocol.id.OwnStreams;
 import io.sierra.protocol.id.PartitionKey;
 import io.sierra.protocol.id.StreamId;
+import io.sierra.protocol.internal.SystemStreamKind;
 import io.sierra.storage.read.EventReader;
 import io.sierra.storage.read.ScanRange;
 import java.io.IOException;
 
 /** Recognizes the streams that hold the checkpoints of consumer groups and client processors. */
 public final class CheckpointStreamNaming {
-    private static final String PROCESSOR_PREFIX = "$processor-";
-    private static final String PROCESSOR_EVENT = "ProcessorChanged";
 
     private CheckpointStreamNaming() {}
 
     /** Returns true if the name is that of a consumer group's or a processor's stream. */
     public static boolean contains(String stream) {
-        return isOfProcessor(stream) || stream.startsWith(OwnStreams.GROUP_PREFIX);
+        return isOfProcessor(stream) || SystemStreamKind.of(stream) == SystemStreamKind.GROUP;
     }
 
     public static boolean isOfProcessor(String stream) {
-        return stream.startsWith(PROCESSOR_PREFIX);
+        return SystemStreamKind.of(stream) == SystemStreamKind.PROCESSOR;
     }
 
     /** Returns true if an event with this name in this stream is a checkpoint. */
     public static boolean isCheckpoint(String stream, String eventName) {
-        return isOfProcessor(stream)
-                ? eventName.equals(PROCESSOR_EVENT)
-                : stream.startsWith(OwnStreams.GROUP_PREFIX)
-                        && (eventName.equals(OwnEvents.GROUP_CHANGED)
-                                || eventName.equals(OwnEvents.GROUP_DELETED));
+        return contains(stream) && SystemStreamKind.ofRecord(stream, eventName) != null;
     }
 
     /** Returns the version of a stream's newest checkpoint, or {@link Long#MAX_VALUE} if none. */
