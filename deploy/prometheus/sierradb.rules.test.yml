@@ -292,3 +292,19 @@ tests:
             exp_annotations:
               summary: "EFEED consumer slow lags by 20000 events"
               description: "The consumer is too slow or has stopped polling. ESUBS shows its idle time."
+
+  - interval: 1m
+    input_series:
+      - {series: 'sierradb_poller_idle_seconds{job="sierradb", instance="a", name="gone"}', values: "0+60x9 stale"}
+      - {series: 'sierradb_poller_idle_seconds{job="sierradb", instance="a", name="moved"}', values: "0+60x9 stale"}
+      - {series: 'sierradb_poller_idle_seconds{job="sierradb", instance="b", name="moved"}', values: "0x60"}
+      - {series: 'sierradb_poller_idle_seconds{job="sierradb", instance="a", group="g", name="pod"}', values: "0 stale"}
+    alert_rule_test:
+      - {eval_time: 8m, alertname: SierraDBFeedConsumerMissing}
+      - eval_time: 50m
+        alertname: SierraDBFeedConsumerMissing
+        exp_alerts:
+          - exp_labels: {severity: warning, job: sierradb, name: gone}
+            exp_annotations:
+              summary: "EFEED consumer gone has stopped polling"
+              description: "Restart the consumer. If you removed it on purpose, this alert ends after a day."

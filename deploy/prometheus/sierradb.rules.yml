@@ -281,6 +281,17 @@ groups:
           summary: "EFEED consumer {{ $labels.name }} lags by {{ $value }} events"
           description: "The consumer is too slow or has stopped polling. ESUBS shows its idle time."
 
+      - alert: SierraDBFeedConsumerMissing
+        # Nodes forget idle names, so look back a day. SierraDBGroupWithoutMembers covers groups.
+        expr: >-
+          min by (job, name) (last_over_time(sierradb_poller_idle_seconds{group=""}[1d]))
+          unless min by (job, name) (sierradb_poller_idle_seconds{group=""}) < 300
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "EFEED consumer {{ $labels.name }} has stopped polling"
+          description: "Restart the consumer. If you removed it on purpose, this alert ends after a day."
+
       - alert: SierraDBDeadlinesOverdue
         expr: sierradb_deadlines_overdue_seconds > 60
         for: 5m

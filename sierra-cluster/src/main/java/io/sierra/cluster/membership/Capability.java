@@ -1,5 +1,7 @@
 package io.sierra.cluster.membership;
 
+import io.sierra.protocol.internal.Internal;
+
 /** User-visible features that require a minimum {@link Protocol} version on the nodes involved. */
 public enum Capability {
     CUTS(Protocol.WITH_CUTS, "point-in-time backups"),
@@ -17,7 +19,9 @@ public enum Capability {
     STREAM_GROUPS(Protocol.WITH_STREAM_GROUPS, "consumer groups on a stream"),
     TRIM_TIMES(Protocol.WITH_TRIM_TIMES, "exact placement of the ids of trimmed entries"),
     CLOCK_JUMPS(Protocol.WITH_CLOCK_JUMPS, "clock warnings of other nodes in ERETAIN"),
-    DEADLINES(Protocol.WITH_DEADLINES, "ELATER");
+    DEADLINES(Protocol.WITH_DEADLINES, "ELATER"),
+    @Internal
+    GROUP_OPTIONS(Protocol.WITH_GROUP_OPTIONS, "the consumer group options of 0.5.0");
 
     private final int protocol;
     private final String title;

@@ -82,6 +82,9 @@ public record Protocol(int newest, int oldest) {
     /** First version in which leaders store and fire deadlines. */
     static final int WITH_DEADLINES = 7;
 
+    /** First version in which nodes preserve the options of a consumer group. */
+    static final int WITH_GROUP_OPTIONS = 8;
+
     /** The range that this release supports. */
     public static final Protocol OWN = new Protocol(8, 1);
 

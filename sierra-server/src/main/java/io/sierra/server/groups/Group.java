@@ -1,5 +1,6 @@
 package io.sierra.server.groups;
 
+import io.sierra.server.groups.internal.Receipt;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Collections;
@@ -145,11 +146,6 @@ public record Group(
         return members.stream().filter(known -> known.id().equals(id)).findAny().orElse(null);
     }
 
-    /** Returns true if a member with this filter may join. All members must share one filter. */
-    boolean admits(Filter wanted) {
-        return members.isEmpty() || filter.equals(wanted);
-    }
-
     /** Returns the number of unacknowledged events, given the end of each partition. */
     long lag(long[] ends) {
         long lag = 0;
@@ -260,7 +256,7 @@ public record Group(
         return counts;
     }
 
-    /** Adds a member whose filter the group {@link #admits}, and assigns unowned partitions. */
+    /** Adds a member with the group's filter, and assigns unowned partitions. */
     Group with(Member member, Filter wanted) {
         List<Member> more = new ArrayList<>(members);
         more.add(member);
@@ -323,6 +319,29 @@ public record Group(
         return with(members, moved);
     }
 
+    /** Applies a late acknowledgement, whoever owns the partition. Never shortens a later retry. */
+    Group moved(Receipt receipt) {
+        Share share = partitions.get(receipt.partitionId());
+        if (!receipt.skipsOnlyWithheld(share.aside())) {
+            return this;
+        }
+        List<Share> moved = new ArrayList<>(partitions);
+        moved.set(
+                receipt.partitionId(),
+                receipt.coversReturning(share.aside())
+                        ? share.movedTo(receipt.next())
+                        : new Share(
+                                Math.max(share.next(), receipt.next()),
+                                share.owner(),
+                                share.aside()));
+        return with(members, moved);
+    }
+
+    /** Removes all members, and starts a new generation at the same checkpoints. */
+    Group withFilter(Filter wanted) {
+        return new Group(wanted, generation + 1, List.of(), partitions, lastTimeout, maxDeliveries);
+    }
+
     /** Stores checkpoints and reassigns the member's partitions to the least loaded members. */
     Group handedOver(UUID member, Map<Integer, Long> positions) {
         List<Share> free = new ArrayList<>(moved(member, positions).partitions);
@@ -352,6 +371,13 @@ public record Group(
         return partitions.stream().flatMap(share -> share.aside().streams().stream());
     }
 
+    /** Returns the parking state of the member's partitions in which an event has failed. */
+    Stream<SetAside> blamedOf(UUID member) {
+        return partitions.stream()
+                .filter(share -> member.equals(share.owner()) && share.aside().deliveries() > 0)
+                .map(Share::aside);
+    }
+
     Group withMaxDeliveries(int max) {
         return new Group(filter, generation, members, partitions, lastTimeout, max);
     }
@@ -360,7 +386,7 @@ public record Group(
      * Marks a departing member's unacknowledged events as suspected poison events. A sole such
      * event is charged a failed delivery, and is parked at the delivery limit.
      */
-    Group suspecting(UUID member, Unacknowledged events, long nowMillis) {
+    Group suspecting(UUID member, Unacknowledged events, long nowMillis, long backoffMillis) {
         if (maxDeliveries == 0) {
             return this;
         }
@@ -369,22 +395,32 @@ public record Group(
         events.ends()
                 .forEach((id, end) -> {
                     Share share = changed.get(id);
-                    if (member.equals(share.owner())) {
+                    if (member.equals(share.owner()) && end > share.aside().start(share.next())) {
                         Share suspected = share.with(share.aside().suspecting(end));
                         changed.set(
-                                id, only == null ? suspected : blaming(suspected, only, nowMillis));
+                                id,
+                                only == null
+                                        ? suspected
+                                        : blaming(suspected, only, nowMillis, backoffMillis));
                     }
                 });
         return with(members, changed);
     }
 
-    private Share blaming(Share share, Unacknowledged.Event event, long nowMillis) {
+    private Share blaming(
+            Share share, Unacknowledged.Event event, long nowMillis, long backoffMillis) {
         SetAside aside = share.aside();
+        if (aside.withholds(event.stream())) {
+            return share; // parking it again would lose the events in between
+        }
         boolean canPark =
                 aside.has(event.stream()) || parkedStreams().count() < SetAside.MAX_STREAMS;
+        long delay =
+                RedeliveryBackoff.delayMillis(
+                        backoffMillis, aside.deliveriesWith(event), maxDeliveries);
         return canPark && aside.deliveriesWith(event) >= maxDeliveries
                 ? share.with(aside.with(event, nowMillis)).movedTo(event.sequence() + 1)
-                : share.with(aside.blaming(event));
+                : share.with(aside.blaming(event, nowMillis + delay));
     }
 
     /** Requests redelivery of the chosen parked streams; {@code skips} omits the poison event. */

@@ -1,7 +1,9 @@
 package io.sierra.server.groups;
 
+import io.sierra.protocol.internal.Internal;
 import io.sierra.server.groups.Group.Filter;
 import io.sierra.server.groups.Group.Share;
+import io.sierra.server.groups.internal.FilterOptions;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
@@ -62,6 +64,15 @@ public interface GroupMember {
     /** Returns this member's unacknowledged events; none if {@code generation} does not match. */
     default Unacknowledged unacknowledged(long generation) {
         return Unacknowledged.NONE;
+    }
+
+    /** Suspends or resumes all deliveries, which delays the redelivery of a failed event. */
+    @Internal
+    default void setPaused(boolean isPaused) {}
+
+    /** Returns the parts of the filter that only a polling member can have. */
+    default FilterOptions filterOptions() {
+        return FilterOptions.NONE;
     }
 
     /** Stops reading the given partitions, so that other members can take them over. */

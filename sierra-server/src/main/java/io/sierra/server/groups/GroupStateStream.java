@@ -50,6 +50,10 @@ final class GroupStateStream {
 
     private long version = NONE;
     private @Nullable Group group;
+    private GroupOptions storedOptions = GroupOptions.DEFAULT;
+
+    /** The options that the running change will store; null if the change has set none. */
+    private @Nullable GroupOptions stagedOptions;
 
     /** The stored length of the newest state. */
     private int stateBytes;
@@ -64,6 +68,10 @@ final class GroupStateStream {
                         streamId.defaultPartitionKey(),
                         RETRY_BACKOFF,
                         GroupStateStream::toException);
+    }
+
+    Node node() {
+        return node;
     }
 
     int partitionId() {
@@ -93,6 +101,15 @@ final class GroupStateStream {
      */
     @Nullable Group group() {
         return group;
+    }
+
+    GroupOptions options() {
+        return stagedOptions == null ? storedOptions : stagedOptions;
+    }
+
+    /** Sets the options that are stored with a change. Call only from within that change. */
+    void setOptions(GroupOptions options) {
+        stagedOptions = options;
     }
 
     /** Returns the stored length of {@link #group}. */
@@ -182,6 +199,8 @@ final class GroupStateStream {
         try {
             int partitions = node.partitioning().partitionCount();
             group = fits(event, partitions) ? stateIn(event, partitions) : null;
+            storedOptions =
+                    group == null ? GroupOptions.DEFAULT : GroupText.readOptions(payloadOf(event));
             stateBytes = event.payloadLengthBytes();
             return true;
         } catch (IOException e) {
@@ -211,9 +230,14 @@ final class GroupStateStream {
         }
     }
 
-    private static @Nullable Group stateIn(EventView event, int partitions) throws IOException {
+    private static byte[] payloadOf(EventView event) {
         byte[] payload = new byte[event.payloadLengthBytes()];
         event.copyPayload(payload, 0);
+        return payload;
+    }
+
+    private static @Nullable Group stateIn(EventView event, int partitions) throws IOException {
+        byte[] payload = payloadOf(event);
         Group state = payload.length == 0 ? null : GroupText.read(payload);
         if (state != null && state.partitions().size() != partitions) {
             throw new IOException(
@@ -224,15 +248,13 @@ final class GroupStateStream {
 
     /** Changes the group, if it exists. Stores nothing if the change returns an equal state. */
     void change(UnaryOperator<Group> change) throws GroupException, IOException {
-        var _ =
-                stream.compareAndAppend(() -> {
-                    refresh();
-                    Group known = group;
-                    Group next = known == null ? null : change.apply(known);
-                    return next == null || next.equals(known)
-                            ? null
-                            : changeTo(next, maxStateBytes());
-                });
+        update(() -> {
+            Group known = group;
+            Group next = known == null ? null : change.apply(known);
+            return next == null || (next.equals(known) && options().equals(storedOptions))
+                    ? null
+                    : changeTo(next, maxStateBytes());
+        });
     }
 
     /** Computes the next state of a group. Called again after a concurrent change. */
@@ -246,11 +268,22 @@ final class GroupStateStream {
      * half of the size limit, which leaves room for stalled members and parked streams.
      */
     void createOrChange(Transition transition) throws GroupException, IOException {
+        update(() -> {
+            requireLoaded();
+            return changeTo(transition.apply(group), maxStateBytes() / 2);
+        });
+    }
+
+    private void update(SystemStream.Update<GroupException> update)
+            throws GroupException, IOException {
         var _ =
                 stream.compareAndAppend(() -> {
-                    refresh();
-                    requireLoaded();
-                    return changeTo(transition.apply(group), maxStateBytes() / 2);
+                    try {
+                        refresh();
+                        return update.prepare();
+                    } finally {
+                        stagedOptions = null;
+                    }
                 });
     }
 
@@ -263,7 +296,8 @@ final class GroupStateStream {
 
     private SystemStream.Change changeTo(@Nullable Group next, int limitBytes)
             throws GroupException {
-        byte[] state = next == null ? new byte[0] : GroupText.write(next);
+        GroupOptions options = options();
+        byte[] state = next == null ? new byte[0] : GroupText.write(next, options);
         if (state.length > limitBytes) {
             throw tooLarge(limitBytes, "use fewer members, shorter client names or fewer NAMES");
         }
@@ -274,6 +308,7 @@ final class GroupStateStream {
                 appendedVersion -> {
                     version = appendedVersion;
                     group = next;
+                    storedOptions = options;
                     stateBytes = state.length;
                 });
     }

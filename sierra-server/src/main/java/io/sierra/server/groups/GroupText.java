@@ -5,15 +5,20 @@ import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import com.fasterxml.jackson.databind.node.ArrayNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.sierra.protocol.internal.Internal;
 import io.sierra.server.groups.Group.Filter;
 import io.sierra.server.groups.Group.Hang;
 import io.sierra.server.groups.Group.Member;
 import io.sierra.server.groups.Group.Share;
 import io.sierra.server.groups.Group.Timeout;
+import io.sierra.server.groups.GroupOptions.Extension;
+import io.sierra.server.groups.internal.FilterOptions;
 import java.io.IOException;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
 import java.util.UUID;
 
@@ -45,6 +50,8 @@ import java.util.UUID;
  *
  * This element then holds the checkpoint, and the top-level {@code next} stays at the first parked
  * event. A release without parking therefore redelivers events instead of losing them.
+ *
+ * <p>{@code "options"} holds the {@link GroupOptions}, unless they are the defaults.
  */
 public final class GroupText {
     private static final ObjectMapper MAPPER = new ObjectMapper();
@@ -52,7 +59,20 @@ public final class GroupText {
     private GroupText() {}
 
     public static byte[] write(Group group) {
+        return write(group, GroupOptions.DEFAULT);
+    }
+
+    /** Encodes a group with the options of another stored state. */
+    @Internal
+    public static byte[] write(Group group, byte[] original) throws IOException {
+        return write(group, readOptions(original));
+    }
+
+    static byte[] write(Group group, GroupOptions options) {
         ObjectNode root = MAPPER.createObjectNode();
+        if (!options.equals(GroupOptions.DEFAULT)) {
+            write(options, root.putObject("options"));
+        }
         ArrayNode names = root.putArray("names");
         group.filter().names().forEach(names::add);
         root.put("prefix", group.filter().streamPrefix());
@@ -87,6 +107,22 @@ public final class GroupText {
         } catch (JsonProcessingException e) {
             throw new IllegalStateException(e);
         }
+    }
+
+    private static void write(GroupOptions options, ObjectNode out) {
+        ArrayNode extensions =
+                out.put("filter_version", options.filter().version())
+                        .put("erasures", options.filter().hasErasures())
+                        .put("unstarted", options.isUnstarted())
+                        .put("backoff", options.backoffMillis())
+                        .putArray("extensions");
+        options.extensions()
+                .forEach((member, each) ->
+                        extensions
+                                .addObject()
+                                .put("member", member)
+                                .put("version", each.version())
+                                .put("ms", each.millis()));
     }
 
     private static void write(Share share, ObjectNode out) {
@@ -130,6 +166,23 @@ public final class GroupText {
         } catch (IllegalArgumentException | IndexOutOfBoundsException e) {
             throw new IOException("invalid consumer group state: " + e.getMessage(), e);
         }
+    }
+
+    static GroupOptions readOptions(byte[] payload) throws IOException {
+        JsonNode options = MAPPER.readTree(payload).path("options");
+        Map<String, Extension> extensions = new HashMap<>();
+        for (JsonNode each : options.path("extensions")) {
+            extensions.put(
+                    each.path("member").asText(),
+                    new Extension(each.path("version").asLong(), each.path("ms").asLong()));
+        }
+        return new GroupOptions(
+                new FilterOptions(
+                        options.path("filter_version").asLong(),
+                        options.path("erasures").asBoolean()),
+                options.path("unstarted").asBoolean(),
+                options.path("backoff").asLong(Groups.DEFAULT_BACKOFF_MILLIS),
+                extensions);
     }
 
     private static Group read(JsonNode root) throws IOException {

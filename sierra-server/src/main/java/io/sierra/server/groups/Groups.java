@@ -8,6 +8,8 @@ import io.sierra.protocol.id.StreamId;
 import io.sierra.protocol.internal.Internal;
 import io.sierra.protocol.reply.Failure;
 import io.sierra.server.groups.Group.Member;
+import io.sierra.server.groups.internal.FilterOptions;
+import io.sierra.server.groups.internal.NamedMember;
 import io.sierra.server.internal.PartitionEnds;
 import io.sierra.server.internal.StateBudget;
 import io.sierra.storage.read.EventReader;
@@ -52,6 +54,9 @@ public final class Groups implements AutoCloseable {
     /** Default timeout after which a silent member's unacknowledged events are reassigned. */
     public static final Duration DEFAULT_MEMBER_TIMEOUT = Duration.ofSeconds(45);
 
+    /** Default delay after the first failed delivery of an event. */
+    @Internal public static final long DEFAULT_BACKOFF_MILLIS = 1000;
+
     private static final int MAX_LISTED = 1000;
 
     private final Node node;
@@ -90,6 +95,12 @@ public final class Groups implements AutoCloseable {
         return node;
     }
 
+    /** Returns a positive number that changes when this server restarts. */
+    @Internal
+    public long incarnation() {
+        return liveness.incarnation();
+    }
+
     /** A group's state and lag: its unacknowledged events, including those it filters out. */
     public record Status(String name, Group group, long lag) {
         public int countOf(Member member) {
@@ -115,6 +126,9 @@ public final class Groups implements AutoCloseable {
     /** Adds a member, which gets its partitions soon. {@code start} applies only to new groups. */
     public void join(String name, GroupMember member, Start start)
             throws GroupException, IOException {
+        if (!member.filterOptions().equals(FilterOptions.NONE)) {
+            require(Capability.GROUP_OPTIONS, "FILTERVERSION or ERASURES");
+        }
         long bytes =
                 GroupMemory.memberBytes(member)
                         + (joined.containsKey(name) ? 0 : GroupMemory.groupBytes(partitions()));
@@ -204,36 +218,85 @@ public final class Groups implements AutoCloseable {
     public void set(String name, Start start) throws GroupException, IOException {
         GroupStateStream stream = existing(name);
         long[] positions = start.positions();
-        stream.change(group -> group.setTo(positions));
+        stream.change(group -> {
+            stream.setOptions(stream.options().startedWith(stream.options().filter()));
+            return group.setTo(positions);
+        });
     }
 
     /** Sets the failed deliveries after which an event is parked. 0 parks no further events. */
     public void limitDeliveries(String name, int max) throws GroupException, IOException {
-        TopologyAdmin cluster = node.topology();
-        if (max > 0 && (cluster == null || !cluster.isConfirmed(Capability.SET_ASIDE))) {
-            requireOnAllNodes(node.clusterStatus());
+        limitDeliveries(name, max, DEFAULT_BACKOFF_MILLIS);
+    }
+
+    /** Also sets the first delay. Creates a missing group, whose first member chooses the start. */
+    @Internal
+    public void limitDeliveries(String name, int max, long backoffMillis)
+            throws GroupException, IOException {
+        if (max > 0) {
+            require(Capability.SET_ASIDE, "MAXDELIVERIES");
         }
-        existing(name).change(group -> group.withMaxDeliveries(max));
+        GroupStateStream stream = new GroupStateStream(node, streamOf(name));
+        stream.awaitLatest();
+        stream.createOrChange(known -> {
+            if (known == null || backoffMillis != DEFAULT_BACKOFF_MILLIS) {
+                require(Capability.GROUP_OPTIONS, "BACKOFF or a group without a first member");
+            }
+            stream.setOptions(stream.options().withBackoff(backoffMillis, known == null));
+            Group.Filter all = new Group.Filter(List.of(), "");
+            Group group =
+                    known != null
+                            ? known
+                            : Group.startingAt(new long[partitions()], all, stream.nextVersion());
+            return group.withMaxDeliveries(max);
+        });
+    }
+
+    /** Lets a polling consumer on any node keep its page; returns false if it is not a member. */
+    @Internal
+    public boolean extend(String name, String consumer, long millis)
+            throws GroupException, IOException {
+        require(Capability.GROUP_OPTIONS, "EXTEND");
+        GroupStateStream stream = existing(name);
+        stream.change(group -> {
+            Member member = NamedMember.find(consumer, group);
+            if (member != null) {
+                var extension = new GroupOptions.Extension(stream.nextVersion(), millis);
+                stream.setOptions(stream.options().with(member.id(), extension, group));
+            }
+            return group;
+        });
+        Group live = withLiveMembers(stream);
+        return live != null && NamedMember.find(consumer, live) != null;
+    }
+
+    private void require(Capability capability, String option) throws GroupException, IOException {
+        TopologyAdmin cluster = node.topology();
+        if (cluster == null || !cluster.isConfirmed(capability)) {
+            requireOnAllNodes(node.clusterStatus(), capability, option);
+        }
     }
 
     /**
-     * Throws unless every node, even one that is down, supports parking. An older server version
-     * would drop the parking fields from a group's state.
+     * Throws unless every node, even one that is down, has a capability. An older server version
+     * would drop the unknown fields from a group's state.
      */
-    static void requireOnAllNodes(@Nullable ClusterStatus cluster) throws GroupException {
+    static void requireOnAllNodes(
+            @Nullable ClusterStatus cluster, Capability capability, String option)
+            throws GroupException {
         if (cluster == null) {
             return;
         }
         for (ClusterStatus.Member other : cluster.nodes()) {
             if (other.protocol() == 0) {
                 throw new GroupException(
-                        "TRYAGAIN MAXDELIVERIES needs support from every node, but the software version of node %d is unknown: start that node"
-                                .formatted(other.index()));
+                        "TRYAGAIN %s needs support from every node, but the software version of node %d is unknown: start that node"
+                                .formatted(option, other.index()));
             }
-            if (!other.release().has(Capability.SET_ASIDE)) {
+            if (!other.release().has(capability)) {
                 throw new GroupException(
                         new Failure.InvalidArgument(
-                                other.release().refusalOf(Capability.SET_ASIDE, other.index())));
+                                other.release().refusalOf(capability, other.index())));
             }
         }
     }
@@ -337,7 +400,8 @@ public final class Groups implements AutoCloseable {
             Group group = withLiveMembers(state);
             if (group != null) {
                 String name = GroupStateStream.nameOf(stream.streamId());
-                visitor.accept(new Status(name, group, group.lag(ends)));
+                long lag = state.options().isUnstarted() ? 0 : group.lag(ends);
+                visitor.accept(new Status(name, group, lag));
             }
         }
     }

@@ -4,7 +4,10 @@ import io.sierra.protocol.reply.Failure;
 import io.sierra.server.groups.Group.Member;
 import io.sierra.server.groups.Group.Timeout;
 import io.sierra.server.groups.GroupMember.Wait;
+import io.sierra.server.groups.internal.FilterOptions;
 import io.sierra.server.groups.internal.NamedMember;
+import io.sierra.server.groups.internal.NamedMember.Acknowledgement;
+import io.sierra.server.groups.internal.Receipt;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -47,7 +50,14 @@ final class LocalGroupCoordinator {
     /** How long a node may be unreachable before its members are removed. */
     private static final long NODE_TIMEOUT_NANOS = TimeUnit.SECONDS.toNanos(1);
 
+    /**
+     * Time for another node to store the failure of a consumer that has moved here, and for this
+     * node to see it.
+     */
+    private static final long FAILURE_REPORT_MILLIS = 3 * POLL_INTERVAL_MILLIS;
+
     private final GroupStateStream stream;
+    private final GroupAdmission admission;
     private final MemberLivenessChecker liveness;
     private final MemberTimeoutDetector timeout;
     private final GroupMemory memory;
@@ -73,6 +83,14 @@ final class LocalGroupCoordinator {
     private final Set<AsideStream> unlogged = new HashSet<>();
 
     private long savedAt = System.nanoTime();
+
+    /**
+     * The member that the last join replaced, and whether another node may still report its
+     * failure.
+     */
+    private @Nullable Member predecessor;
+
+    private boolean awaitsFailureReport;
     private boolean hasWarned;
     private boolean isClosing;
 
@@ -84,6 +102,7 @@ final class LocalGroupCoordinator {
         this.memory = memory;
         this.timeout = new MemberTimeoutDetector(memberTimeout, System.nanoTime());
         this.stream = stream;
+        this.admission = new GroupAdmission(stream, liveness);
         this.liveness = liveness;
     }
 
@@ -134,7 +153,13 @@ final class LocalGroupCoordinator {
                     } finally {
                         updateMemory(); // before the caller releases its reservation
                     }
-                    done.complete(null);
+                    if (awaitsFailureReport) {
+                        var _ =
+                                done.completeOnTimeout(
+                                        null, FAILURE_REPORT_MILLIS, TimeUnit.MILLISECONDS);
+                    } else {
+                        done.complete(null);
+                    }
                 } catch (GroupException | IOException | RuntimeException | Error e) {
                     done.completeExceptionally(e);
                 }
@@ -178,8 +203,15 @@ final class LocalGroupCoordinator {
                             ? Group.startingAt(
                                     start.positions(), member.filter(), stream.nextVersion())
                             : known.without(this::isDeparted);
-            return withJoinOf(member, group);
+            return withJoinOf(
+                    member,
+                    stream.options().isUnstarted() ? group.setTo(start.positions()) : group);
         });
+        GroupMember replaced = predecessor == null ? null : members.remove(predecessor.id());
+        if (replaced != null) {
+            leaving.remove(replaced.id());
+            replaced.exclude();
+        }
         members.put(member.id(), member);
         leaving.remove(member.id());
         if (member instanceof NamedMember) {
@@ -188,40 +220,37 @@ final class LocalGroupCoordinator {
     }
 
     private Group withJoinOf(GroupMember member, Group group) throws GroupException {
-        if (member instanceof NamedMember named) {
-            for (Member other : group.members()) {
-                if (named.replaces(other)) {
-                    return withReplacementOf(other, named, group);
-                }
+        FilterOptions filter = stream.options().filter();
+        if (!admission.admits(member, group)) {
+            throw new GroupException(
+                    "ERR all members of a consumer group must use the same NAMES and STREAMPREFIX; this group uses %s%s. To replace the filter, poll with a FILTERVERSION above %d"
+                            .formatted(
+                                    group.filter(),
+                                    filter.hasErasures() ? " with ERASURES" : "",
+                                    filter.version()));
+        }
+        Acknowledgement ack =
+                member instanceof NamedMember named
+                        ? named.acknowledgementFor(group, filter)
+                        : null;
+        Group next = ack == null ? group : admission.with(ack, group);
+        Member previous = GroupAdmission.namesakeOf(member, group);
+        for (GroupMember local : members.values()) {
+            if (previous != null && previous.id().equals(local.id())) {
+                next = withDepartureOf(local, next);
+            } else if (!admission.hasFilterOf(member, group)) {
+                next = withPositionsOf(local, next);
             }
         }
-        requireAdmitted(member, group);
-        return group.with(liveness.stateOf(member), member.filter());
-    }
-
-    /**
-     * Replaces a consumer's previous member. Acknowledgements for that member count only if its
-     * node has run without interruption, which proves that the store was not restored meanwhile.
-     */
-    private Group withReplacementOf(Member predecessor, NamedMember member, Group group)
-            throws GroupException {
-        UUID id = predecessor.id();
-        requireAdmitted(member, group.without(predecessor::equals));
-        GroupMember local = members.get(id);
-        Group next = local == null ? group : withDepartureOf(local, group);
-        if (liveness.isUp(predecessor)) {
-            next = next.moved(id, member.acknowledgedFor(id, next));
-        }
-        return next.replaced(id, liveness.stateOf(member), member.filter());
-    }
-
-    private static void requireAdmitted(GroupMember member, Group group) throws GroupException {
-        if (!group.admits(member.filter())) {
-            throw new GroupException(
-                    "ERR all members of a consumer group must use the same NAMES and"
-                            + " STREAMPREFIX; this group uses "
-                            + group.filter());
-        }
+        predecessor = previous;
+        awaitsFailureReport =
+                previous != null
+                        && !liveness.isHere(previous)
+                        && next.maxDeliveries() > 0
+                        && (ack == null
+                                || !ack.member().equals(previous.id())
+                                || next.blamedOf(previous.id()).findAny().isPresent());
+        return admission.with(member, next);
     }
 
     /** Returns true if there are no local members, unstored departures or queued messages. */
@@ -248,7 +277,17 @@ final class LocalGroupCoordinator {
             logParked(stream.group());
             notifyMembers(stream.group());
         }
+        members.values().forEach(member -> member.setPaused(isPaused(member, stream.group())));
         updateMemory();
+    }
+
+    private boolean isPaused(GroupMember member, @Nullable Group group) {
+        return group != null
+                && RedeliveryBackoff.pauses(
+                        member.id(),
+                        group,
+                        stream.options().backoffMillis(),
+                        System.currentTimeMillis());
     }
 
     private void dismissAbandoned() {
@@ -290,7 +329,6 @@ final class LocalGroupCoordinator {
     }
 
     private Group changed(Group group, List<GroupMember> ended) {
-        long generation = group.generation();
         Group next = group;
         timedOut.clear();
         for (GroupMember member : ended) {
@@ -298,12 +336,19 @@ final class LocalGroupCoordinator {
         }
         next = next.without(this::isDeparted);
         for (GroupMember member : members.values()) {
-            // Rejoin if other nodes removed the member while this node was unreachable.
-            if (!next.has(member.id())
-                    && !(member instanceof NamedMember)
-                    && next.admits(member.filter())) {
-                next = next.with(liveness.stateOf(member), member.filter());
+            if (member instanceof NamedMember named) {
+                next = next.has(member.id()) ? next : withMoveOf(named, next);
+                GroupOptions.Extension extension =
+                        stream.options().extensions().get(member.id().toString());
+                if (extension != null) {
+                    named.extend(extension.version(), extension.millis());
+                }
+            } else if (!next.has(member.id())
+                    && (next.members().isEmpty() || admission.hasFilterOf(member, next))) {
+                // Other nodes removed the member while this node was unreachable.
+                next = admission.with(member, next);
             }
+            long generation = next.generation();
             if (moved.contains(member)) {
                 next = withPositionsOf(member, next);
             }
@@ -328,7 +373,44 @@ final class LocalGroupCoordinator {
         Unacknowledged events = member.unacknowledged(group.generation());
         Unacknowledged current =
                 new Unacknowledged(ofRounds(rounds, group, events.ends()), events.only());
-        next = next.suspecting(member.id(), current, System.currentTimeMillis());
+        return withFailureOf(member.id(), current, next);
+    }
+
+    /**
+     * Records the departure of a member whose consumer has moved to another node. Only this node
+     * knows the member's last page, which has failed unless the move acknowledged it.
+     */
+    private Group withMoveOf(NamedMember member, Group group) {
+        boolean hasSuccessor = NamedMember.find(member.name(), group) != null;
+        Unacknowledged events = member.unacknowledged(group.generation());
+        Group next = group;
+        for (Receipt receipt : member.receipts(group.generation())) {
+            int id = receipt.partitionId();
+            Group.Share share = next.partitions().get(id);
+            Long end = events.ends().get(id);
+            next = next.moved(receipt);
+            if (hasSuccessor
+                    && end != null
+                    && share.owner() != null
+                    && receipt.skipsOnlyWithheld(share.aside())
+                    && receipt.coversReturning(share.aside())) {
+                next =
+                        withFailureOf(
+                                share.owner(),
+                                new Unacknowledged(Map.of(id, end), events.only()),
+                                next);
+            }
+        }
+        return next;
+    }
+
+    private Group withFailureOf(UUID owner, Unacknowledged events, Group group) {
+        Group next =
+                group.suspecting(
+                        owner,
+                        events,
+                        System.currentTimeMillis(),
+                        stream.options().backoffMillis());
         List<AsideStream> before = group.waiting();
         next.waiting().stream().filter(parked -> !before.contains(parked)).forEach(unlogged::add);
         return next;
@@ -356,8 +438,8 @@ final class LocalGroupCoordinator {
 
     /**
      * Records a member's stall or read failures, or removes the member after a timeout. The last
-     * member is never removed, because no other could take over. Two nodes cannot remove the last
-     * two members concurrently, because only one of their changes is stored.
+     * subscriber is never removed, because no other could take over. Two nodes cannot remove the
+     * last two subscribers concurrently, because only one of their changes is stored.
      */
     private Group withHealthOf(GroupMember member, Group group) {
         Member known = group.memberOf(member.id());
@@ -365,7 +447,9 @@ final class LocalGroupCoordinator {
             return group;
         }
         Wait wait = member.currentWait();
-        if (wait != null && timeout.hasExpired(wait) && group.members().size() > 1) {
+        if (wait != null
+                && timeout.hasExpired(wait)
+                && (member instanceof NamedMember || group.members().size() > 1)) {
             timedOut.put(member, wait.client());
             return withDepartureOf(member, group)
                     .timedOut(member.id(), new Timeout(wait.client(), System.currentTimeMillis()));
@@ -394,7 +478,10 @@ final class LocalGroupCoordinator {
         unreachableSince.keySet().removeIf(member -> group == null || !group.has(member));
     }
 
-    private static void sendAssignment(GroupMember member, Group group) {
+    private void sendAssignment(GroupMember member, Group group) {
+        if (isPaused(member, group)) {
+            member.setPaused(true); // resuming must wait until the member has the assignment
+        }
         member.assign(group.partitionsOf(member.id()), group.generation(), group.partitions());
         member.giveUp(group.partitionsToRelease(member.id()));
         if (member instanceof NamedMember named) {

@@ -5,6 +5,7 @@ import io.sierra.cluster.Node;
 import io.sierra.server.groups.Group.Member;
 import io.sierra.server.info.internal.ClusterNodes;
 import java.lang.management.ManagementFactory;
+import java.util.concurrent.ThreadLocalRandom;
 
 /** Checks whether a member's node still runs the process in which the member joined. */
 final class MemberLivenessChecker {
@@ -12,6 +13,8 @@ final class MemberLivenessChecker {
 
     /** Start time of this process; used on a single-node server. */
     private final long startMillis = ManagementFactory.getRuntimeMXBean().getStartTime();
+
+    private final long singleIncarnation = ThreadLocalRandom.current().nextLong(1, Long.MAX_VALUE);
 
     MemberLivenessChecker(Node node) {
         this.node = node;
@@ -23,6 +26,23 @@ final class MemberLivenessChecker {
         long since =
                 cluster == null ? startMillis : ClusterNodes.get(cluster, index).upSinceMillis();
         return new Member(member.id(), member.name(), index, since);
+    }
+
+    /** Returns a positive number that changes when this server restarts. */
+    long incarnation() {
+        ClusterStatus cluster = node.clusterStatus();
+        return cluster == null
+                ? singleIncarnation
+                : ClusterNodes.get(cluster, cluster.nodeIndex()).upSinceMillis();
+    }
+
+    /** Returns true if a server still runs, which proves that the store has not been restored. */
+    boolean isRunning(long incarnation) {
+        ClusterStatus cluster = node.clusterStatus();
+        return cluster == null
+                ? incarnation == singleIncarnation
+                : cluster.nodes().stream()
+                        .anyMatch(other -> other.isUp() && other.upSinceMillis() == incarnation);
     }
 
     /** Returns true if the member joined on this node, possibly before a restart. */

@@ -18,8 +18,8 @@ import java.util.function.UnaryOperator;
  * partition is reread from the stream's sequence, delivering only that stream up to the checkpoint.
  * The stream's events thus keep their order, and none is held in memory.
  *
- * @param round the parking epoch, incremented by each change that requires a handover. Checkpoints
- *     of an earlier epoch are ignored, because they skipped different streams
+ * @param round the parking epoch, raised by each change that requires a handover. Checkpoints of an
+ *     earlier epoch are ignored, because they skipped different streams
  * @param suspectsEnd events before this sequence are delivered one at a time; 0 for none
  * @param blamed the sequence of the event to which {@code deliveries} refers
  * @param deliveries the failed deliveries of that event; 0 if no event is blamed
@@ -49,6 +49,11 @@ public record SetAside(
         return streams.stream().mapToLong(AsideStream::sequence).reduce(next, Math::min);
     }
 
+    boolean withholds(String stream) {
+        return streams.stream()
+                .anyMatch(known -> known.id().equals(stream) && known.state() != State.RETURNING);
+    }
+
     boolean has(String stream) {
         return streams.stream().anyMatch(known -> known.id().equals(stream));
     }
@@ -68,9 +73,14 @@ public record SetAside(
         return new SetAside(round + 1, Math.max(suspectsEnd, end), blamed, deliveries, streams);
     }
 
-    /** Counts a failed delivery against an event. */
-    SetAside blaming(Event event) {
-        return new SetAside(round, suspectsEnd, event.sequence(), deliveriesWith(event), streams);
+    /** Counts a failed delivery against an event; see {@link RedeliveryBackoff}. */
+    SetAside blaming(Event event, long retryAtMillis) {
+        return new SetAside(
+                Math.max(round, retryAtMillis),
+                suspectsEnd,
+                event.sequence(),
+                deliveriesWith(event),
+                streams);
     }
 
     /** Parks an event and the rest of its stream. */

@@ -156,22 +156,26 @@ final class MaintenanceStatusTest {
         }
     }
 
-    @Test
-    @SystemTest
-    void parkedStream_isCountedAndCanBeRetriedFromTheConsole() throws Exception {
-        String metric = "\nsierradb_group_set_aside_streams{group=\"" + GROUP + "\"} ";
-        client.callWithText("EAPPEND", "<i>客户", "E");
+    private void parkStream(String metric) throws Exception {
         while (!metrics().contains(metric + "1.0")) {
             try (RespClient member = server.client()) {
                 member.call("HELLO", "3");
                 member.callWithText("EPSUB", "*", "FROM", "0", "WITH", "GROUP", GROUP);
-                client.callWithText("EGROUP", GROUP, "MAXDELIVERIES", "2");
+                client.callWithText("EGROUP", GROUP, "MAXDELIVERIES", "2", "BACKOFF", "0");
                 while (!member.readFrame().contains("stream_version")) {}
             }
             RealCluster.await(
                     "it has left",
                     () -> metrics().contains("group_members{group=\"" + GROUP + "\"} 0"));
         }
+    }
+
+    @Test
+    @SystemTest
+    void parkedStream_isCountedAndCanBeRetriedOrSkippedFromTheConsole() throws Exception {
+        String metric = "\nsierradb_group_set_aside_streams{group=\"" + GROUP + "\"} ";
+        client.callWithText("EAPPEND", "<i>客户", "E");
+        parkStream(metric);
 
         ProgramAssumptions.assumeInstalled(HeadlessBrowser.PROGRAM, "the console");
         try (HeadlessBrowser browser = new HeadlessBrowser()) {
@@ -181,6 +185,14 @@ final class MaintenanceStatusTest {
                     .contains("1 stream parked.");
             browser.click("[aria-label='Parked streams'] button");
             RealCluster.await("it is given out", () -> metrics().contains(metric + "0.0"));
+
+            parkStream(metric);
+            browser.await("[aria-label='Parked streams']", "Skip");
+            browser.click("[aria-label='Parked streams'] button.skip");
+            browser.await("dialog", "never receive version 0");
+            browser.click("dialog button.main");
+            RealCluster.await("the event is skipped", () -> metrics().contains(metric + "0.0"));
+            assertThat(client.callWithText("EFEED", "GROUP", GROUP, "w")).doesNotContain("<i>");
         }
     }
 

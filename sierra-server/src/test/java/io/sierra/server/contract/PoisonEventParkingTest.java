@@ -69,7 +69,16 @@ class PoisonEventParkingTest {
     private static void create(Connector connector, int maxDeliveries) throws Exception {
         new TestGroupMember(connector.connect(), "first").close();
         awaitNoMembers(connector);
-        assertThat(call(connector, "EGROUP", "g", "MAXDELIVERIES", "" + maxDeliveries).text())
+        assertThat(
+                        call(
+                                        connector,
+                                        "EGROUP",
+                                        "g",
+                                        "MAXDELIVERIES",
+                                        "" + maxDeliveries,
+                                        "BACKOFF",
+                                        "10")
+                                .text())
                 .isEqualTo("OK");
     }
 
@@ -203,6 +212,22 @@ class PoisonEventParkingTest {
     }
 
     @Test
+    void subscriber_receivesAFailedEventOnlyAfterTheBackoff() throws Exception {
+        try (RealServer server = new RealServer()) {
+            call(server::connect, "EGROUP", "g", "MAXDELIVERIES", "2", "BACKOFF", "100");
+            append(server::connect, "a@0");
+            List<Long> times = new ArrayList<>();
+
+            work(
+                    server::connect,
+                    _ -> times.add(System.currentTimeMillis()) && times.size() == 1,
+                    "a@0");
+
+            assertThat(times.getLast() - times.getFirst()).isGreaterThanOrEqualTo(500);
+        }
+    }
+
+    @Test
     void groupWithoutDeliveryLimit_parksNothing() throws Exception {
         try (RealServer server = new RealServer()) {
             append(server::connect, "a@0");
@@ -262,7 +287,9 @@ class PoisonEventParkingTest {
                 "MAXDELIVERIES 1 | INVALIDARG MAXDELIVERIES must be 2 to 1000, or 0 for no limit,"
                         + " but got 1",
                 "MAXDELIVERIES 1001 | INVALIDARG MAXDELIVERIES must be 2 to 1000",
-                "MAXDELIVERIES 5 | NOTFOUND there is no group 'größe'",
+                "MAXDELIVERIES 5 BACKOFF 3600001 | INVALIDARG BACKOFF must be 0 to 3600000",
+                "EXTEND a | INVALIDARG unexpected end of input: expected milliseconds after EXTEND",
+                "EXTEND a 5 | NOTFOUND there is no group 'größe'",
                 "SKIP | INVALIDARG unexpected end of input: expected stream id",
                 "RETRY a b | INVALIDARG unexpected string: expected end of input",
                 "RETRY | NOTFOUND there is no group 'größe'"

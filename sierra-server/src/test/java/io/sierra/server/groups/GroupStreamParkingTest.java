@@ -5,12 +5,15 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.sierra.cluster.ClusterStatus;
+import io.sierra.cluster.membership.Capability;
 import io.sierra.server.groups.Group.Filter;
 import io.sierra.server.groups.Group.Member;
+import io.sierra.server.groups.internal.Receipt;
 import java.io.IOException;
 import java.util.List;
 import java.util.Map;
 import java.util.UUID;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 
 /** Tests how a consumer group parks and redelivers poison events. */
@@ -26,7 +29,7 @@ final class GroupStreamParkingTest {
                 new Unacknowledged.Event(0, sequence, stream, /* version= */ 0);
         group =
                 group.suspecting(
-                        MEMBER.id(), new Unacknowledged(Map.of(0, sequence + 1), event), 1);
+                        MEMBER.id(), new Unacknowledged(Map.of(0, sequence + 1), event), 1, 1000);
     }
 
     private void park(long sequence, String stream) {
@@ -37,7 +40,7 @@ final class GroupStreamParkingTest {
     @Test
     void failureWithSeveralUnacknowledgedEvents_marksThemSuspectWithoutParking() {
         for (int i = 0; i < 5; i++) {
-            group = group.suspecting(MEMBER.id(), new Unacknowledged(Map.of(0, 7L), null), 1);
+            group = group.suspecting(MEMBER.id(), new Unacknowledged(Map.of(0, 7L), null), 1, 1000);
         }
 
         assertThat(group.waiting()).isEmpty();
@@ -110,15 +113,63 @@ final class GroupStreamParkingTest {
 
     @Test
     void parking_cannotBeEnabled_whileANodeHasAnOlderOrUnknownVersion() throws GroupException {
-        Groups.requireOnAllNodes(clusterWith(downWith(6)));
+        requireParking(clusterWith(downWith(6)));
 
-        assertThatThrownBy(() -> Groups.requireOnAllNodes(clusterWith(downWith(5))))
+        assertThatThrownBy(() -> requireParking(clusterWith(downWith(5))))
                 .hasMessageContaining(
                         "EGROUP MAXDELIVERIES cannot be used until node 1, which has version"
                                 + " 0.2.0");
-        assertThatThrownBy(
-                        () -> Groups.requireOnAllNodes(clusterWith(ClusterStatus.Member.unseen(1))))
+        assertThatThrownBy(() -> requireParking(clusterWith(ClusterStatus.Member.unseen(1))))
                 .hasMessageContaining("the software version of node 1 is unknown");
+    }
+
+    @Test
+    void backoff_doublesUpToALimit_andIsLongBeforeTheLastDelivery() {
+        assertThat(IntStream.range(1, 8).mapToLong(n -> RedeliveryBackoff.delayMillis(1, n, 8)))
+                .containsExactly(1L, 2L, 4L, 8L, 16L, 16L, 16L);
+        endWithOnly(0, "a");
+
+        assertThat(RedeliveryBackoff.pauses(MEMBER.id(), group, 1000, 5000)).isTrue();
+        assertThat(RedeliveryBackoff.pauses(MEMBER.id(), group, 1000, 5001)).isFalse();
+        assertThat(RedeliveryBackoff.pauses(MEMBER.id(), group, 1000, -60_000))
+                .as("after a clock step")
+                .isFalse();
+        assertThat(RedeliveryBackoff.pauses(MEMBER.id(), group.moved(receipt(1)), 1000, 2))
+                .as("after a late ACK")
+                .isFalse();
+    }
+
+    private Receipt receipt(long next) {
+        return new Receipt(0, next, Receipt.parkingOf(group.partitions().getFirst().aside()));
+    }
+
+    @Test
+    void lateAck_neitherCancelsARetry_norPassesEventsThatItsPageOmitted() {
+        Receipt beforeParking = receipt(10);
+        park(4, "a");
+        Receipt whileParked = receipt(20);
+        assertThat(group.moved(whileParked).partitionsOf(MEMBER.id())).containsEntry(0, 20L);
+        group = group.redelivering(_ -> true, false).handedOver(MEMBER.id(), Map.of(0, 5L));
+
+        group = group.moved(beforeParking).moved(whileParked);
+        assertThat(group.partitionsOf(MEMBER.id())).containsEntry(0, 4L);
+        assertThat(group.partitions().getFirst().next()).isEqualTo(10);
+
+        group = group.moved(receipt(12)).moved(whileParked);
+        assertThat(group.partitionsOf(MEMBER.id())).containsEntry(0, 12L);
+    }
+
+    @Test
+    void lateFailure_ofAnAcknowledgedOrWithheldEvent_doesNotCount() {
+        park(4, "a");
+        park(2, "b");
+        park(6, "a");
+
+        assertThat(group.waiting()).extracting(AsideStream::sequence).containsExactly(4L);
+    }
+
+    private static void requireParking(ClusterStatus cluster) throws GroupException {
+        Groups.requireOnAllNodes(cluster, Capability.SET_ASIDE, "MAXDELIVERIES");
     }
 
     private static ClusterStatus.Member downWith(int protocol) {

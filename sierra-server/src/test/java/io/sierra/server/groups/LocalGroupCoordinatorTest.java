@@ -11,7 +11,9 @@ import io.sierra.cluster.NodeOptions;
 import io.sierra.protocol.command.Command;
 import io.sierra.protocol.reply.Failure;
 import io.sierra.server.groups.Group.Filter;
+import io.sierra.server.groups.internal.FilterOptions;
 import io.sierra.server.groups.internal.NamedMember;
+import io.sierra.server.groups.internal.Receipt;
 import io.sierra.server.internal.StateBudget;
 import io.sierra.server.testing.ClusterStatusFixture;
 import io.sierra.storage.agent.AppendRequest;
@@ -29,6 +31,7 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Predicate;
 import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterEach;
@@ -43,6 +46,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 /** Tests how a node updates a consumer group despite failed appends and concurrent changes. */
 final class LocalGroupCoordinatorTest {
     private static final Filter ALL = new Filter(List.of(), "");
+    private static final UUID POLLER = new UUID(NamedMember.idPrefixOf(""), 1);
 
     private @TempDir Path directory;
     private LocalNode store;
@@ -270,18 +274,50 @@ final class LocalGroupCoordinatorTest {
     }
 
     /** A polling member whose joining request acknowledges seven events of partition 0. */
-    private static final class Successor extends TestMember implements NamedMember {
+    private static final class Successor extends TestMember
+            implements NamedMember, NamedMember.Acknowledgement {
+        List<Receipt> receipts = List.of();
+        Unacknowledged events = Unacknowledged.NONE;
+
         Successor() {
             super(ALL);
         }
 
         @Override
-        public boolean replaces(Group.Member other) {
-            return true;
+        public Acknowledgement acknowledgementFor(Group state, FilterOptions options) {
+            return this;
         }
 
         @Override
-        public Map<Integer, Long> acknowledgedFor(UUID predecessor, Group state) {
+        public List<Receipt> receipts(long ofGeneration) {
+            return receipts;
+        }
+
+        @Override
+        public Unacknowledged unacknowledged(long ofGeneration) {
+            return events;
+        }
+
+        @Override
+        public void extend(long request, long millis) {}
+
+        @Override
+        public UUID member() {
+            return POLLER;
+        }
+
+        @Override
+        public long incarnation() {
+            return 0;
+        }
+
+        @Override
+        public List<Receipt> verifiedReceipts(Node source, Predicate<Receipt> isUseful) {
+            return List.of(new Receipt(0, 7, 0));
+        }
+
+        @Override
+        public Map<Integer, Long> positionsIn(Group state) {
             return Map.of(0, 7L);
         }
 
@@ -309,10 +345,7 @@ final class LocalGroupCoordinatorTest {
         join(creator);
         Group.Member remote =
                 new Group.Member(
-                        UUID.randomUUID(),
-                        "a",
-                        1,
-                        ClusterStatusFixture.START_MILLIS - earlierStartMillis);
+                        POLLER, "", 1, ClusterStatusFixture.START_MILLIS - earlierStartMillis);
         change(known -> known.replaced(creator.id, remote, ALL));
         Successor successor = new Successor();
 
@@ -322,6 +355,40 @@ final class LocalGroupCoordinatorTest {
         assertThat(successor.partitions)
                 .hasSize(store.partitioning().partitionCount())
                 .containsEntry(0, checkpoint);
+    }
+
+    @ParameterizedTest
+    @CsvSource({"3, 1", "4, 0"})
+    void moveToAnotherNode_countsOneFailure_unlessItAcknowledgesThePage(
+            long acknowledged, int failures) throws Exception {
+        cluster = new ClusterStatusFixture().status();
+        Successor member = new Successor();
+        join(member);
+        member.receipts = List.of(new Receipt(0, 3, 0));
+        member.events = new Unacknowledged(Map.of(0, 4L), new Unacknowledged.Event(0, 3, "s", 0));
+        Group.Member remote = new Group.Member(POLLER, "", 1, ClusterStatusFixture.START_MILLIS);
+        change(known ->
+                known.withMaxDeliveries(3)
+                        .moved(member.id, Map.of(0, acknowledged))
+                        .replaced(member.id, remote, ALL));
+
+        group.reconcile();
+        group.reconcile();
+
+        assertThat(state().partitions().getFirst().aside().deliveries()).isEqualTo(failures);
+    }
+
+    @Test
+    void memberOfARestartedNode_doesNotBlockAnotherFilter() throws Exception {
+        cluster = new ClusterStatusFixture().status();
+        TestMember creator = new TestMember(ALL);
+        join(creator);
+        change(known -> known.replaced(creator.id, new Group.Member(POLLER, "", 1, 0), ALL));
+        TestMember member = new TestMember(new Filter(List.of("A"), ""));
+
+        join(member);
+
+        assertThat(state().members()).extracting(Group.Member::id).containsExactly(member.id);
     }
 
     @Test

@@ -67,6 +67,7 @@ class DeadlineRecordCleanerTest extends AbstractSingleNodeTest {
                 .isZero();
         start();
         assertThat(recordStreams()).containsExactly("$deadline-{a}old");
+        assertThat(calls.ok("EFEED FORMAT JSON").text()).endsWith("\"expired\":false}");
         calls.ok("ELATER +100d {a}paid Archived");
         assertThat(pending()).isEqualTo(2);
     }

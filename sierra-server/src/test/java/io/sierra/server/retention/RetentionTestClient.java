@@ -79,7 +79,7 @@ record RetentionTestClient(RespClient client) implements AutoCloseable {
                 member.nextEvent();
             }
             RealCluster.await("it has left", () -> group().get("members").elements().isEmpty());
-            ok("EGROUP g MAXDELIVERIES 2");
+            ok("EGROUP g MAXDELIVERIES 2 BACKOFF 0");
         }
     }
 

@@ -41,6 +41,9 @@ public final class RealCluster implements AutoCloseable {
     /** The access options, by node index. */
     public IntFunction<AccessOptions> access = _ -> AccessOptions.OPEN;
 
+    /** The member timeout of consumer groups. */
+    public int memberTimeoutMillis = 45_000;
+
     private record Running(LocalNode node, SierraServer server) {}
 
     /** Prepares {@code count} nodes under {@code directory}, without starting them. */
@@ -89,6 +92,7 @@ public final class RealCluster implements AutoCloseable {
                         deadlines.apply(index));
         TestServer.Settings settings = new TestServer.Settings();
         settings.maxConnections = 1_000;
+        settings.memberTimeoutMillis = memberTimeoutMillis;
         settings.access = access.apply(index);
         running[index] =
                 new Running(

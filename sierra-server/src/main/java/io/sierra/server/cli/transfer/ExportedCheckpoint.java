@@ -30,7 +30,7 @@ sealed interface ExportedCheckpoint {
         }
         return line.payload().length == 0
                 ? null
-                : new GroupCheckpoint(GroupText.read(line.payload()));
+                : new GroupCheckpoint(GroupText.read(line.payload()), line.payload());
     }
 
     /** Returns the first sequence of the partition that the consumer has not processed. */
@@ -49,7 +49,7 @@ sealed interface ExportedCheckpoint {
     }
 
     /** The checkpoint of a consumer group. The imported group starts without members. */
-    record GroupCheckpoint(Group group) implements ExportedCheckpoint {
+    record GroupCheckpoint(Group group, byte[] payload) implements ExportedCheckpoint {
         @Override
         public long next(int partition) {
             return partition >= 0 && partition < group.partitions().size()
@@ -66,7 +66,7 @@ sealed interface ExportedCheckpoint {
         }
 
         @Override
-        public byte[] at(long[] positions, EventLocator locator) {
+        public byte[] at(long[] positions, EventLocator locator) throws IOException {
             return GroupText.write(
                     new Group(
                             group.filter(),
@@ -76,7 +76,8 @@ sealed interface ExportedCheckpoint {
                                     .mapToObj(next -> new Group.Share(next, /* owner= */ null))
                                     .toList(),
                             /* lastTimeout= */ null,
-                            group.maxDeliveries()));
+                            group.maxDeliveries()),
+                    payload);
         }
     }
 

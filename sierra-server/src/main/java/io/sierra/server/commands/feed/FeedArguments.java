@@ -9,20 +9,27 @@ import io.sierra.protocol.command.Command.Start;
 import io.sierra.protocol.command.Command.SubscribePartitions;
 import io.sierra.protocol.command.SubscriptionOptions;
 import io.sierra.protocol.internal.FeedToken;
+import io.sierra.server.commands.Client;
 import io.sierra.server.commands.Words;
 import io.sierra.server.commands.internal.FieldsArgument;
 import io.sierra.server.commands.internal.FilterArguments;
 import io.sierra.server.commands.internal.GroupRequests;
+import io.sierra.server.groups.internal.FilterOptions;
 import io.sierra.server.internal.PollerRegistry.MemberKey;
 import io.sierra.server.resp.internal.EventFields;
+import java.util.List;
 import java.util.Map;
 import java.util.function.Function;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /** The parsed options of EFEED, which may appear in any order. */
 final class FeedArguments {
     private static final long DEFAULT_COUNT = 1_000;
     private static final int MAX_NAME_BYTES = 255;
+    private static final Pattern VERSIONED_TOKEN = Pattern.compile("([^.]+)\\.(\\d{1,18})");
+    private static final long MAX_FILTER_VERSION = 999_999_999_999_999_999L;
     private static final Start START = new Start.At(0);
 
     private final FilterArguments filter;
@@ -38,6 +45,11 @@ final class FeedArguments {
     private boolean hasAck;
     private @Nullable GroupToken ack;
     private boolean leaves;
+    private boolean hasErasures;
+    private long filterVersion;
+
+    /** The filter version of the poll that returned the token. */
+    private long tokenFilterVersion;
 
     FeedArguments(Words words) {
         filter = new FilterArguments(words);
@@ -48,10 +60,19 @@ final class FeedArguments {
         if (isJson && !fields.isMap()) {
             throw Words.invalidArgument("FIELDS cannot be combined with FORMAT JSON");
         }
-        if (token != null && token.filterHash() != filterHash()) {
+        if (hasErasures && filter.streamPrefix().length == 0) {
             throw Words.invalidArgument(
-                    "the token after AFTER was returned for another filter: pass the same"
-                        + " STREAMPREFIX and NAMES as before, or start again with an empty token");
+                    "ERASURES needs STREAMPREFIX; without a prefix, add StreamErased to NAMES");
+        }
+        if (token != null && token.filterHash() != filterHash()) {
+            if (filterVersion <= tokenFilterVersion) {
+                throw Words.invalidArgument(
+                        "the token after AFTER was returned for another filter: pass the same"
+                                + " STREAMPREFIX and NAMES as before, or start again with an empty"
+                                + " token. To keep the position, pass a FILTERVERSION above "
+                                + tokenFilterVersion);
+            }
+            token = new FeedToken(filterHash(), token.next(), token.hashes());
         }
     }
 
@@ -64,7 +85,9 @@ final class FeedArguments {
         } else if (hasAfter || name != null) {
             throw Words.invalidArgument(
                     "a group cannot be combined with AFTER or NAME: pass the token after ACK");
-        } else if (ack != null && ack.scope() != GroupToken.scopeOf(member, filterHash())) {
+        } else if (ack != null
+                && filterVersion <= tokenFilterVersion
+                && ack.scope() != GroupToken.scopeOf(member, filterHash())) {
             throw Words.invalidArgument(
                     "the token after ACK was returned for another group, consumer or filter: pass"
                             + " the same arguments as before, or an empty token");
@@ -107,10 +130,25 @@ final class FeedArguments {
             }
         } else if (words.takeKeyword("FIELDS")) {
             fields = FieldsArgument.take(words, fields);
+        } else {
+            takeFilterOption(words);
+        }
+    }
+
+    private void takeFilterOption(Words words) {
+        if (words.takeKeyword("ERASURES")) {
+            Words.requireFirst(!hasErasures, "ERASURES");
+            hasErasures = true;
+        } else if (words.takeKeyword("FILTERVERSION")) {
+            Words.requireFirst(filterVersion == 0, "FILTERVERSION");
+            filterVersion = words.takeNumber("number after FILTERVERSION");
+            if (filterVersion < 1 || filterVersion > MAX_FILTER_VERSION) {
+                throw Words.invalidArgument("FILTERVERSION must be 1 to " + MAX_FILTER_VERSION);
+            }
         } else if (!filter.takeStreamPrefix() && !filter.takeNames()) {
             throw words.unexpected(
-                    "AFTER, NAME, GROUP, ACK, LEAVE, FROM, STREAMPREFIX, NAMES, COUNT, BLOCK,"
-                            + " FIELDS or FORMAT");
+                    "AFTER, NAME, GROUP, ACK, LEAVE, FROM, STREAMPREFIX, NAMES, ERASURES,"
+                            + " FILTERVERSION, COUNT, BLOCK, FIELDS or FORMAT");
         }
     }
 
@@ -126,11 +164,15 @@ final class FeedArguments {
         return text;
     }
 
-    private static <T> @Nullable T takeToken(
-            Words words, String option, Function<byte[], T> decoder) {
+    private <T> @Nullable T takeToken(Words words, String option, Function<byte[], T> decoder) {
         byte[] text = words.takeData();
         if (text == null) {
             throw words.unexpected("a token or an empty string after " + option);
+        }
+        Matcher versioned = VERSIONED_TOKEN.matcher(new String(text, UTF_8));
+        if (versioned.matches()) {
+            text = versioned.group(1).getBytes(UTF_8);
+            tokenFilterVersion = Long.parseLong(versioned.group(2));
         }
         try {
             return text.length == 0 ? null : decoder.apply(text);
@@ -210,8 +252,34 @@ final class FeedArguments {
         return event -> requested.matches(event) && applicationStreams.matches(event);
     }
 
+    /** Adds the tombstones that ERASURES selects to a filter. */
+    EventFilter withErasures(EventFilter events, Client client) {
+        return hasErasures
+                ? new ErasureFilter(events, filter.streamPrefix(), client.access().limits())
+                : events;
+    }
+
+    /** Returns true for FROM LATEST with an explicitly empty AFTER. */
+    boolean asksForLatestToken() {
+        return hasAfter && startsAtLatest();
+    }
+
+    FilterOptions filterOptions() {
+        return new FilterOptions(filterVersion, hasErasures);
+    }
+
+    /** Returns the text of a token in a reply. */
+    String withFilterVersion(String text) {
+        return filterVersion == 0 ? text : text + "." + filterVersion;
+    }
+
     int filterHash() {
-        return FeedToken.filterHashOf(filter.names(), filter.streamPrefix());
+        return filterHashOf(filter.names(), filter.streamPrefix(), hasErasures);
+    }
+
+    static int filterHashOf(List<byte[]> names, byte[] streamPrefix, boolean hasErasures) {
+        int hash = FeedToken.filterHashOf(names, streamPrefix);
+        return hasErasures ? ~hash : hash;
     }
 
     long count() {

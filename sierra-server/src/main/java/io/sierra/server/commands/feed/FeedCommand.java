@@ -12,7 +12,7 @@ import java.util.stream.IntStream;
 /**
  * {@code EFEED [[AFTER <token>] [NAME <name>] | GROUP <group> <consumer> [ACK <token>] [LEAVE]]
  * [FROM START | FROM LATEST | FROM TIME <time>] [STREAMPREFIX <prefix>] [NAMES <n> <name> …] [COUNT
- * <n>] [BLOCK <ms>] [FORMAT JSON]}.
+ * <n>] [BLOCK <ms>] [ERASURES] [FILTERVERSION <n>] [FORMAT JSON]}.
  */
 public final class FeedCommand implements ServerCommand {
     @Override

@@ -43,7 +43,11 @@ final class FeedMerger {
     private long bytes;
     private int skippedEvents;
     private long skippedBytes;
-    private boolean skipsExpired;
+
+    /** By partition id, the half-open range from the first gap of the page to its last gap. */
+    private final Map<Integer, Gaps> gaps = new HashMap<>();
+
+    private record Gaps(long first, long end) {}
 
     FeedMerger(EventReader reader, EventFilter filter, PageLimit limit, FeedSession session) {
         this.reader = reader;
@@ -78,7 +82,18 @@ final class FeedMerger {
             token.next()[partitionId] = last.sequence() + 1;
             token.hashes()[partitionId] = last.hash();
         });
-        return new FeedPage(events, token, heads.isEmpty(), skipsExpired);
+        return new FeedPage(events, token, heads.isEmpty(), skipsExpired());
+    }
+
+    private boolean skipsExpired() throws IOException {
+        for (Map.Entry<Integer, Gaps> entry : gaps.entrySet()) {
+            Gaps range = entry.getValue();
+            if (session.detector(entry.getKey())
+                    .isMissingEvents(reader, range.first(), range.end())) {
+                return true;
+            }
+        }
+        return false;
     }
 
     private PriorityQueue<PartitionCursor> open(FeedToken start, long[] ends) throws IOException {
@@ -112,7 +127,7 @@ final class FeedMerger {
     private boolean takeTransaction(PartitionCursor cursor) throws IOException {
         int countBefore = events.size();
         EventHeader first = Objects.requireNonNull(cursor.peek());
-        boolean hasGap = false;
+        Gaps found = gaps.get(cursor.partitionId());
         boolean fits = true;
         for (EventHeader next = first;
                 next != null && next.isInTransactionOf(first);
@@ -121,14 +136,20 @@ final class FeedMerger {
             if (!fits) {
                 break;
             }
-            hasGap |= next.sequence() != cursor.position();
+            if (next.sequence() != cursor.position()) {
+                found =
+                        new Gaps(
+                                found == null ? cursor.position() : found.first(), next.sequence());
+            }
             cursor.advance();
         }
         if (!fits && countBefore > 0) {
             events.subList(countBefore, events.size()).clear();
         } else {
             passed.put(cursor.partitionId(), Objects.requireNonNull(cursor.last()));
-            skipsExpired |= hasGap;
+            if (found != null) {
+                gaps.put(cursor.partitionId(), found);
+            }
         }
         return fits;
     }

@@ -10,7 +10,7 @@ import org.jspecify.annotations.Nullable;
  * @param events the events to deliver, in order
  * @param token the positions after the page, which also pass the events that were filtered out
  * @param isCaughtUp true if the page reaches the end of all partitions
- * @param skipsExpired true if the page passes a sequence whose event has expired
+ * @param skipsExpired true if the page passes a sequence whose application event has expired
  */
 record FeedPage(List<Entry> events, FeedToken token, boolean isCaughtUp, boolean skipsExpired) {
     /** An event of the page, with its copy if the page has had room for that. */

@@ -30,7 +30,7 @@ final class FeedPoll extends FeedReply {
     FeedPoll(FeedArguments arguments, Client client) {
         super(arguments, client);
         this.start = new FeedStart(arguments, node, session);
-        this.filter = client.access().seen(arguments.filter());
+        this.filter = arguments.withErasures(client.access().seen(arguments.filter()), client);
         this.pollers = client.frontEnd().metrics().pollers().named();
         this.origin = arguments.name() == null ? null : originOf(client.connection());
     }
@@ -52,6 +52,10 @@ final class FeedPoll extends FeedReply {
             if (outcome != Outcome.DONE) {
                 return outcome;
             }
+            hasSkippedExpired =
+                    arguments.token() == null
+                            && ExpiredEventDetector.precede(
+                                    arguments.from(), start.token().next(), reader);
             token = start.token();
         }
         return readPage(token, reader, mayWait);
@@ -71,7 +75,9 @@ final class FeedPoll extends FeedReply {
 
     private Outcome readPage(FeedToken after, EventReader reader, boolean mayWait)
             throws IOException {
-        long[] ends = consistentCut(reader);
+        // A consumer that failed on a first page with events would start again from a later end.
+        boolean isStartOnly = arguments.asksForLatestToken();
+        long[] ends = isStartOnly ? after.next() : consistentCut(reader);
         if (ends == null) {
             return Outcome.UNFINISHED;
         }
@@ -80,13 +86,13 @@ final class FeedPoll extends FeedReply {
         if (page.events().isEmpty()) {
             token = page.token();
             hasSkippedExpired = skipsExpired;
-            if (mayWait) {
+            if (mayWait && !isStartOnly) {
                 reportStatus(/* isPolling= */ true);
                 return page.isCaughtUp() ? Outcome.WAITING : Outcome.UNFINISHED;
             }
         }
         FeedPage whole = new FeedPage(page.events(), page.token(), page.isCaughtUp(), skipsExpired);
-        encode(reader, filter, whole, ends, page.token().encode());
+        encode(reader, filter, whole, ends, arguments.withFilterVersion(page.token().encode()));
         session.onReply(page.token());
         sentEvents = page.events().size();
         return Outcome.DONE;

@@ -19,6 +19,9 @@ final class FeedSession implements ClientState {
     /** By partition id; only partitions with a backlog have an entry. */
     private final Map<Integer, PartitionLookahead> lookaheads = new HashMap<>();
 
+    /** By partition id; only partitions in which a page had a gap have an entry. */
+    private final Map<Integer, ExpiredEventDetector> detectors = new HashMap<>();
+
     private @Nullable FeedToken lastToken;
 
     /** Confined to the event loop. */
@@ -51,6 +54,10 @@ final class FeedSession implements ClientState {
         return lookaheads.computeIfAbsent(partitionId, PartitionLookahead::new);
     }
 
+    ExpiredEventDetector detector(int partitionId) {
+        return detectors.computeIfAbsent(partitionId, ExpiredEventDetector::new);
+    }
+
     void onCaughtUp(int partitionId) {
         lookaheads.remove(partitionId);
     }
@@ -59,7 +66,7 @@ final class FeedSession implements ClientState {
     void measure() {
         FeedToken last = lastToken;
         heldBytes =
-                (long) LOOKAHEAD_BYTES * lookaheads.size()
+                (long) LOOKAHEAD_BYTES * (lookaheads.size() + detectors.size())
                         + (last == null ? 0 : sizeOfToken(last.partitionCount()));
     }
 

@@ -49,7 +49,9 @@ final class GroupPoll extends FeedReply {
         this.groups = client.commands().groups();
         this.registry = client.frontEnd().metrics().pollers();
         this.origin = originOf(client.connection());
-        this.wanted = TrackedMember.withoutServerState(arguments.filter());
+        this.wanted =
+                arguments.withErasures(
+                        TrackedMember.withoutServerState(arguments.filter()), client);
     }
 
     @Override
@@ -72,6 +74,7 @@ final class GroupPoll extends FeedReply {
         if (registry.members().get(key) instanceof PollingMember known
                 && known.filter()
                         .equals(TrackedMember.filterOf(arguments.asSubscription().options()))
+                && known.filterOptions().equals(arguments.filterOptions())
                 && known.tryAttach(poller, arguments.ack())) {
             join.complete(null);
             return new Claim(known, poller, join);
@@ -131,14 +134,22 @@ final class GroupPoll extends FeedReply {
             return Outcome.UNFINISHED;
         }
         // Expired events end the wait, because the member does not remember that it skipped them.
-        boolean replies = !mayWait || !page.events().isEmpty() || page.skipsExpired();
+        boolean skipsExpired = page.skipsExpired() || assignment.startsAfterExpired();
+        boolean replies = !mayWait || !page.events().isEmpty() || skipsExpired;
         if (replies) {
             boolean isCaughtUp = page.isCaughtUp() && areAllReadable && assignment.isComplete();
             GroupToken token =
-                    assignment.tokenOf(page, GroupToken.scopeOf(key, arguments.filterHash()));
-            FeedPage whole =
-                    new FeedPage(page.events(), page.token(), isCaughtUp, page.skipsExpired());
-            encode(reader, filterOf(assignment), whole, cut, token.encode());
+                    assignment.tokenOf(
+                            page,
+                            GroupToken.scopeOf(key, arguments.filterHash()),
+                            groups.incarnation());
+            FeedPage whole = new FeedPage(page.events(), page.token(), isCaughtUp, skipsExpired);
+            encode(
+                    reader,
+                    filterOf(assignment),
+                    whole,
+                    cut,
+                    arguments.withFilterVersion(token.encode()));
         }
         if (!current.member().tryRecord(current.poller(), assignment, page, only)) {
             discardPage();

@@ -2,15 +2,23 @@ package io.sierra.server.commands.feed;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import io.sierra.cluster.Node;
+import io.sierra.protocol.internal.EventHash;
 import io.sierra.server.groups.Group;
+import io.sierra.server.groups.internal.NamedMember;
+import io.sierra.server.groups.internal.Receipt;
 import io.sierra.server.internal.PollerRegistry.MemberKey;
+import io.sierra.storage.read.EventReader;
+import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.Base64;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.UUID;
+import java.util.function.Predicate;
 import java.util.zip.CRC32C;
 
 /**
@@ -23,32 +31,44 @@ import java.util.zip.CRC32C;
  * u128  member id
  * u64   group generation
  * u64   cursor
- * for each partition of the member: u16 id, u64 next sequence, u32 parking epoch
+ * u16 0, u64 ~incarnation, u32 0
+ * for each partition of the member:
+ *   u16 id, u64 ~parking digest, u32 event hash; absent if digest and hash are 0
+ *   u16 id, u64 next sequence, u32 parking epoch
  * u32   CRC32C of the preceding bytes
  * </pre>
  *
+ * Release 0.4.0 omits the complemented entries, and reads them as negative checkpoints without an
+ * effect.
+ *
  * @param scope identifies the group, the consumer and the filter; see {@link #scopeOf}
- * @param member the membership that delivered the page. No membership survives a restore
+ * @param member the membership that delivered the page
  * @param cursor the number of events that this member has delivered, including the page
  * @param checkpoints the positions after the page, for a member that replaces this member
  */
 record GroupToken(
-        int scope, UUID member, long generation, long cursor, List<Checkpoint> checkpoints) {
+        int scope,
+        UUID member,
+        long generation,
+        long cursor,
+        long incarnation,
+        List<Checkpoint> checkpoints)
+        implements NamedMember.Acknowledgement {
     private static final byte VERSION = 0x41;
     private static final int HEADER_BYTES = 1 + Integer.BYTES + 4 * Long.BYTES;
     private static final int CHECKPOINT_BYTES = Character.BYTES + Long.BYTES + Integer.BYTES;
     private static final String MALFORMED = "is truncated, altered or not from EFEED GROUP";
 
-    /** A position, and the low bits of the parking epoch in which it was reached. */
-    record Checkpoint(int partitionId, long next, int round) {}
+    /** A position, the low bits of its parking epoch, and what a late acknowledgement needs. */
+    record Checkpoint(int partitionId, long next, int round, long parking, int hash) {}
 
     static int scopeOf(MemberKey key, int filterHash) {
         byte[] text = (filterHash + "\n" + key.consumer() + "\n" + key.group()).getBytes(UTF_8);
         return checksumOf(text, text.length);
     }
 
-    /** Returns the positions that no reset of the group and no parking has invalidated. */
-    Map<Integer, Long> positionsIn(Group group) {
+    @Override
+    public Map<Integer, Long> positionsIn(Group group) {
         Map<Integer, Long> positions = new HashMap<>();
         for (Checkpoint checkpoint : checkpoints) {
             int id = checkpoint.partitionId();
@@ -61,18 +81,60 @@ record GroupToken(
         return positions;
     }
 
+    @Override
+    public List<Receipt> verifiedReceipts(Node node, Predicate<Receipt> isUseful) {
+        List<Receipt> receipts = new ArrayList<>();
+        EventReader reader = node.reader().withoutRetries();
+        for (Checkpoint each : checkpoints) {
+            int id = each.partitionId();
+            Receipt receipt = new Receipt(id, each.next(), each.parking());
+            if (id >= node.partitioning().partitionCount()
+                    || !isUseful.test(receipt)
+                    || (each.next() > reader.watermark(id) && node.awaitLatestEnd(id) != null)) {
+                continue;
+            }
+            try {
+                if (!isInLog(each, reader)) {
+                    return List.of();
+                }
+                receipts.add(receipt);
+            } catch (IOException _) {
+                // An unreadable partition keeps its checkpoint, and must not stall the others.
+            }
+        }
+        return receipts;
+    }
+
+    private static boolean isInLog(Checkpoint checkpoint, EventReader reader) throws IOException {
+        if (checkpoint.next() > reader.watermark(checkpoint.partitionId())) {
+            return false;
+        }
+        int actual = EventHeader.hashBefore(reader, checkpoint.partitionId(), checkpoint.next());
+        return actual == checkpoint.hash()
+                || actual == EventHash.UNKNOWN
+                || checkpoint.hash() == EventHash.UNKNOWN;
+    }
+
     String encode() {
         ByteBuffer out =
                 ByteBuffer.allocate(
-                        HEADER_BYTES + CHECKPOINT_BYTES * checkpoints.size() + Integer.BYTES);
+                        HEADER_BYTES
+                                + CHECKPOINT_BYTES * (2 * checkpoints.size() + 1)
+                                + Integer.BYTES);
         out.put(VERSION).putInt(scope);
         out.putLong(member.getMostSignificantBits()).putLong(member.getLeastSignificantBits());
         out.putLong(generation).putLong(cursor);
+        out.putChar((char) 0).putLong(~incarnation).putInt(0);
         for (Checkpoint each : checkpoints) {
+            if (each.parking() != 0 || each.hash() != EventHash.UNKNOWN) {
+                out.putChar((char) each.partitionId()).putLong(~each.parking()).putInt(each.hash());
+            }
             out.putChar((char) each.partitionId()).putLong(each.next()).putInt(each.round());
         }
         out.putInt(checksumOf(out.array(), out.position()));
-        return Base64.getUrlEncoder().withoutPadding().encodeToString(out.array());
+        return Base64.getUrlEncoder()
+                .withoutPadding()
+                .encodeToString(Arrays.copyOf(out.array(), out.position()));
     }
 
     /**
@@ -99,10 +161,25 @@ record GroupToken(
         long generation = in.getLong();
         long cursor = in.getLong();
         List<Checkpoint> checkpoints = new ArrayList<>();
+        long incarnation = 0;
+        long parking = 0;
+        int hash = EventHash.UNKNOWN;
         while (in.position() < length) {
-            checkpoints.add(new Checkpoint(in.getChar(), in.getLong(), in.getInt()));
+            int id = in.getChar();
+            long value = in.getLong();
+            int detail = in.getInt();
+            if (value >= 0) {
+                checkpoints.add(new Checkpoint(id, value, detail, parking, hash));
+                parking = 0;
+                hash = EventHash.UNKNOWN;
+            } else if (in.position() == HEADER_BYTES + CHECKPOINT_BYTES) {
+                incarnation = ~value;
+            } else {
+                parking = ~value;
+                hash = detail;
+            }
         }
-        return new GroupToken(scope, member, generation, cursor, checkpoints);
+        return new GroupToken(scope, member, generation, cursor, incarnation, checkpoints);
     }
 
     private static int checksumOf(byte[] bytes, int length) {

@@ -15,16 +15,18 @@ import java.util.UUID;
  *
  * @param cursor the number of events that the member has delivered
  * @param isBalanced false while partitions are moving between members
+ * @param startsAfterExpired true if the page must report expired events before its start
  */
-record MemberAssignment(UUID member, Snapshot state, long cursor, boolean isBalanced) {
+record MemberAssignment(
+        UUID member, Snapshot state, long cursor, boolean isBalanced, boolean startsAfterExpired) {
     /** Returns the ids of the partitions to read, which exclude the revoked partitions. */
     Set<Integer> partitionIds() {
-        return state.reading().keySet();
+        return state.isPaused() ? Set.of() : state.reading().keySet();
     }
 
-    /** Returns true unless the member is about to gain or lose partitions. */
+    /** Returns true unless the member is paused, or is about to gain or lose partitions. */
     boolean isComplete() {
-        return isBalanced && state.reading().size() == state.positions().size();
+        return isBalanced && partitionIds().size() == state.positions().size();
     }
 
     /** Returns the acknowledged positions; 0 for the partitions of other members. */
@@ -50,14 +52,23 @@ record MemberAssignment(UUID member, Snapshot state, long cursor, boolean isBala
     }
 
     /** Returns the token that acknowledges a page. */
-    GroupToken tokenOf(FeedPage page, int scope) {
+    GroupToken tokenOf(FeedPage page, int scope, long incarnation) {
         List<GroupToken.Checkpoint> checkpoints = new ArrayList<>();
         state.reading()
                 .forEach((id, filter) ->
                         checkpoints.add(
                                 new GroupToken.Checkpoint(
-                                        id, page.token().next()[id], (int) filter.round())));
+                                        id,
+                                        page.token().next()[id],
+                                        (int) filter.round(),
+                                        filter.parking(),
+                                        page.token().hashes()[id])));
         return new GroupToken(
-                scope, member, state.generation(), cursor + page.events().size(), checkpoints);
+                scope,
+                member,
+                state.generation(),
+                cursor + page.events().size(),
+                incarnation,
+                checkpoints);
     }
 }

@@ -2,6 +2,8 @@ package io.sierra.server.commands.feed;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import io.sierra.cluster.Node;
+import io.sierra.protocol.command.Command.Start;
 import io.sierra.protocol.reply.Failure;
 import io.sierra.server.commands.internal.InFlightTracker;
 import io.sierra.server.commands.internal.InFlightTracker.GroupInstruction;
@@ -9,19 +11,25 @@ import io.sierra.server.commands.internal.InFlightTracker.Snapshot;
 import io.sierra.server.commands.internal.TrackedMember;
 import io.sierra.server.connection.RefusedException;
 import io.sierra.server.groups.Group;
-import io.sierra.server.groups.Group.Member;
+import io.sierra.server.groups.GroupException;
 import io.sierra.server.groups.Groups;
 import io.sierra.server.groups.Unacknowledged;
+import io.sierra.server.groups.internal.FilterOptions;
 import io.sierra.server.groups.internal.NamedMember;
+import io.sierra.server.groups.internal.Receipt;
 import io.sierra.server.internal.PollerRegistry;
 import io.sierra.server.internal.PollerRegistry.MemberKey;
 import io.sierra.server.internal.PollerStatus;
 import io.sierra.server.resp.ErrorReplies;
 import io.sierra.storage.concurrent.Published;
+import java.io.IOException;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.SortedMap;
 import java.util.UUID;
 import org.jspecify.annotations.Nullable;
 
@@ -40,12 +48,17 @@ final class PollingMember extends TrackedMember implements NamedMember, PollerRe
     private final MemberKey key;
     private final UUID id;
     private final PollerRegistry registry;
-    private final int partitionCount;
+    private final Node node;
+    private final Start from;
+    private final FilterOptions filterOptions;
     private final long maxPageEvents;
     private final ReadProblems readProblems = new ReadProblems(System::nanoTime);
 
     /** The token of the joining poll. Confined to the group's thread. */
     private @Nullable GroupToken inherited;
+
+    /** The last request for more time. Confined to the group's thread. */
+    private long lastExtension = -1;
 
     // ---- Guarded by this
 
@@ -57,6 +70,9 @@ final class PollingMember extends TrackedMember implements NamedMember, PollerRe
     private long cursor;
     private int lastPageEvents;
     private boolean hasEnded;
+
+    /** Set during the join, before any poll reads it, and cleared by the first page. */
+    private boolean startsAfterExpired;
 
     @Published private volatile boolean isBalanced;
 
@@ -72,22 +88,17 @@ final class PollingMember extends TrackedMember implements NamedMember, PollerRe
                 groups,
                 arguments.asSubscription());
         this.key = Objects.requireNonNull(arguments.member());
-        this.id = newId(key.consumer());
+        this.id =
+                new UUID(
+                        NamedMember.idPrefixOf(key.consumer()),
+                        UUID.randomUUID().getLeastSignificantBits());
         this.registry = registry;
-        this.partitionCount = groups.node().partitioning().partitionCount();
+        this.node = groups.node();
+        this.from = arguments.from();
+        this.filterOptions = arguments.filterOptions();
         this.maxPageEvents = limit.bytes() / EventHeader.FIXED_BYTES;
         this.inherited = arguments.ack();
         this.poller = poller;
-    }
-
-    /**
-     * Returns an id whose high bits derive from the name. They distinguish the consumer from a
-     * subscriber of the same name, without a field that an older release would drop from the state.
-     */
-    private static UUID newId(String consumer) {
-        return new UUID(
-                UUID.nameUUIDFromBytes(consumer.getBytes(UTF_8)).getMostSignificantBits(),
-                UUID.randomUUID().getLeastSignificantBits());
     }
 
     // ---- Called by polls
@@ -98,15 +109,23 @@ final class PollingMember extends TrackedMember implements NamedMember, PollerRe
 
     /**
      * Applies an acknowledgement, and makes a poll the member's only poll. Returns false if the
-     * poll needs a new member: a page is unacknowledged, or the consumer has had another member
-     * since.
+     * poll needs a new member: a page is unacknowledged, the page's partitions have moved, or the
+     * consumer has had another member since.
      */
     synchronized boolean tryAttach(Poller next, @Nullable GroupToken ack) {
         if (hasEnded || (ack != null && !ack.member().equals(id))) {
             return false;
         }
         if (ack != null && ack.cursor() == cursor) {
+            boolean hasPage = tracker.snapshot().waiting() != null;
             tracker.acknowledge(cursor - 1);
+            Map<Integer, Long> positions = tracker.snapshot().positions();
+            if (hasPage
+                    && ack.checkpoints().stream()
+                            .anyMatch(each ->
+                                    positions.getOrDefault(each.partitionId(), 0L) < each.next())) {
+                return false;
+            }
         }
         lastPollNanos = System.nanoTime();
         if (tracker.snapshot().waiting() != null) {
@@ -125,7 +144,7 @@ final class PollingMember extends TrackedMember implements NamedMember, PollerRe
      */
     synchronized MemberAssignment assignment(Poller caller) {
         requireAttached(caller);
-        return new MemberAssignment(id, tracker.snapshot(), cursor, isBalanced);
+        return new MemberAssignment(id, tracker.snapshot(), cursor, isBalanced, startsAfterExpired);
     }
 
     /**
@@ -152,6 +171,7 @@ final class PollingMember extends TrackedMember implements NamedMember, PollerRe
         }
         read.partitionIds().forEach(each -> tracker.onRead(each, page.token().next()[each]));
         lastPageEvents = page.events().size();
+        startsAfterExpired = false;
         return true;
     }
 
@@ -186,7 +206,7 @@ final class PollingMember extends TrackedMember implements NamedMember, PollerRe
     @Override
     public synchronized PollerStatus status() {
         Snapshot state = tracker.snapshot();
-        long[] next = new long[partitionCount];
+        long[] next = new long[node.partitioning().partitionCount()];
         Arrays.setAll(next, each -> state.positions().getOrDefault(each, PollerStatus.NOT_OWNED));
         return new PollerStatus(
                 key.consumer(),
@@ -212,17 +232,62 @@ final class PollingMember extends TrackedMember implements NamedMember, PollerRe
     }
 
     @Override
-    public boolean replaces(Member other) {
-        return other.id().getMostSignificantBits() == id.getMostSignificantBits()
-                && other.name().equals(name());
+    public FilterOptions filterOptions() {
+        return filterOptions;
     }
 
     @Override
-    public Map<Integer, Long> acknowledgedFor(UUID predecessor, Group group) {
+    protected long[] firstPositions() throws GroupException, IOException {
+        long[] positions = super.firstPositions();
+        startsAfterExpired = ExpiredEventDetector.precede(from, positions, node.reader());
+        return positions;
+    }
+
+    @Override
+    public @Nullable Acknowledgement acknowledgementFor(Group group, FilterOptions options) {
+        int filterHash =
+                FeedArguments.filterHashOf(
+                        group.filter().names().stream().map(name -> name.getBytes(UTF_8)).toList(),
+                        group.filter().streamPrefix().getBytes(UTF_8),
+                        options.hasErasures());
         GroupToken token = inherited;
-        return token != null && token.member().equals(predecessor)
-                ? token.positionsIn(group)
-                : Map.of();
+        return token != null
+                        && token.generation() == group.generation()
+                        && token.scope() == GroupToken.scopeOf(key, filterHash)
+                ? token
+                : null;
+    }
+
+    @Override
+    public List<Receipt> receipts(long generation) {
+        Snapshot state = tracker.snapshot();
+        List<Receipt> receipts = new ArrayList<>();
+        state.reading()
+                .forEach((each, filter) ->
+                        receipts.add(
+                                new Receipt(
+                                        each,
+                                        state.positions().getOrDefault(each, 0L),
+                                        filter.parking())));
+        return state.generation() == generation ? receipts : List.of();
+    }
+
+    @Override
+    public void extend(long request, long millis) {
+        if (request != lastExtension) {
+            lastExtension = request;
+            send(new GroupInstruction.Extend(millis));
+        }
+    }
+
+    /** Also skips the events that a late acknowledgement of another consumer has covered. */
+    @Override
+    public void assign(
+            SortedMap<Integer, Long> partitions, long generation, List<Group.Share> shares) {
+        super.assign(partitions, generation, shares);
+        for (int each : tracker.snapshot().reading().keySet()) {
+            tracker.onRead(each, partitions.getOrDefault(each, 0L));
+        }
     }
 
     @Override
@@ -233,7 +298,7 @@ final class PollingMember extends TrackedMember implements NamedMember, PollerRe
                 predecessor.exclude();
             }
         }
-        if (tracker.apply(instruction) != null) {
+        if (tracker.apply(instruction) != null || instruction instanceof GroupInstruction.Pause) {
             wakePoll();
         }
     }
@@ -251,13 +316,13 @@ final class PollingMember extends TrackedMember implements NamedMember, PollerRe
 
     @Override
     public synchronized long lastPollNanos() {
-        return isPolling ? System.nanoTime() : lastPollNanos;
+        return isPolling || tracker.snapshot().isExtended() ? System.nanoTime() : lastPollNanos;
     }
 
     @Override
     public @Nullable Wait currentWait() {
         InFlightTracker.AcknowledgementWait waiting = tracker.snapshot().waiting();
-        return waiting == null
+        return waiting == null || tracker.snapshot().isExtended()
                 ? null
                 : new Wait(name(), waiting.sinceMillis(), waiting.sinceNanos(), lastPollNanos());
     }

@@ -172,8 +172,8 @@ final class ConsumerGroupMemberFeed extends TrackedMember implements Feed {
                         new Failure.InvalidArgument(
                                 "consumer group '%s' was deleted, or its NAMES or STREAMPREFIX changed,"
                                                 .formatted(groupName())
-                                        + " while this node was disconnected from the cluster:"
-                                        + " subscribe again")));
+                                        + " while this node was disconnected from the cluster or"
+                                        + " through FILTERVERSION: subscribe again")));
     }
 
     @Override

@@ -17,14 +17,16 @@ import java.util.List;
 
 /**
  * {@code EGROUP <name> <FROM …|DELETE>}: moves the checkpoints of a consumer group, or deletes it.
- * {@code EGROUP <name> <MAXDELIVERIES n|RETRY [stream]|SKIP stream>}: configures when events are
- * parked, or resumes parked streams.
+ * {@code EGROUP <name> <MAXDELIVERIES n [BACKOFF ms]|RETRY [stream]|SKIP stream>}: configures when
+ * events are parked, or resumes parked streams. {@code EGROUP <name> EXTEND <consumer> <ms>}: gives
+ * a polling member more time.
  */
 public final class GroupCommand implements ServerCommand {
     /** A limit of 1 would park events whenever a member stops for an unrelated reason. */
     private static final int MIN_DELIVERIES = 2;
 
     private static final int MAX_DELIVERIES = 1000;
+    private static final long MAX_MILLIS = 3_600_000;
 
     /** Runs off the event loop and returns the continuation that writes the reply. */
     private interface BlockingOperation {
@@ -51,10 +53,29 @@ public final class GroupCommand implements ServerCommand {
         }
         if (words.takeKeyword("MAXDELIVERIES")) {
             int max = takeMaxDeliveries(words);
+            long backoff =
+                    words.takeKeyword("BACKOFF")
+                            ? takeMillis(words, "BACKOFF")
+                            : Groups.DEFAULT_BACKOFF_MILLIS;
             words.requireEnd();
             return new Request.Now(
-                    () -> change(name, groups -> groups.limitDeliveries(name, max), client),
+                    () ->
+                            change(
+                                    name,
+                                    groups -> groups.limitDeliveries(name, max, backoff),
+                                    client),
                     client::hasRequestsUnderWay);
+        }
+        if (words.takeKeyword("EXTEND")) {
+            String consumer = words.takeText("consumer name");
+            long millis = takeMillis(words, "EXTEND");
+            words.requireEnd();
+            BlockingOperation work =
+                    groups -> {
+                        boolean isMember = groups.extend(name, consumer, millis);
+                        return () -> client.connection().reply().integer(isMember ? 1 : 0);
+                    };
+            return new Request.Now(() -> begin(name, work, client), client::hasRequestsUnderWay);
         }
         boolean skips = words.takeKeyword("SKIP");
         if (skips || words.takeKeyword("RETRY")) {
@@ -77,6 +98,16 @@ public final class GroupCommand implements ServerCommand {
                                 name,
                                 groups -> groups.set(name, () -> subscriptions.startsOf(start)),
                                 client));
+    }
+
+    private static long takeMillis(Words words, String option) {
+        long millis = words.takeNumber("milliseconds after " + option);
+        if (millis < 0 || millis > MAX_MILLIS) {
+            throw Words.invalidArgument(
+                    "%s must be 0 to %d milliseconds, but got %s"
+                            .formatted(option, MAX_MILLIS, Long.toUnsignedString(millis)));
+        }
+        return millis;
     }
 
     private static int takeMaxDeliveries(Words words) {

@@ -65,6 +65,12 @@ public final class InFlightTracker {
 
         /** Revokes partitions, so that they can move to other members. */
         record Revoke(Set<Integer> partitionIds) implements GroupInstruction {}
+
+        /** Suspends or resumes all deliveries. */
+        record Pause(boolean isPaused) implements GroupInstruction {}
+
+        /** Lets the client keep its unacknowledged events, even in revoked partitions. */
+        record Extend(long millis) implements GroupInstruction {}
     }
 
     /**
@@ -100,7 +106,9 @@ public final class InFlightTracker {
             Map<Integer, Long> positions,
             Map<Integer, Long> givenUp,
             long moved,
-            @Nullable AcknowledgementWait waiting) {}
+            @Nullable AcknowledgementWait waiting,
+            boolean isPaused,
+            boolean isExtended) {}
 
     private static final class PartitionProgress {
         final int id;
@@ -153,6 +161,8 @@ public final class InFlightTracker {
     private long moved;
     private long waitMillis;
     private long waitNanos;
+    private long extendedUntilNanos;
+    private boolean isPaused;
     private long acknowledgedNanos = System.nanoTime();
 
     /** Returns true if the event must be sent. Otherwise records the event as skipped. */
@@ -168,7 +178,7 @@ public final class InFlightTracker {
     /** Returns true if another event may be sent. Suspected poison events are sent singly. */
     public synchronized boolean hasRoom() {
         suspected.removeIf(partition -> !partition.hasSuspects());
-        return suspected.isEmpty() || unacknowledged.isEmpty();
+        return !isPaused && (suspected.isEmpty() || unacknowledged.isEmpty());
     }
 
     /** Records a sent event, including its stream and version in case it must be parked. */
@@ -251,6 +261,7 @@ public final class InFlightTracker {
 
     private void beginWait() {
         waitNanos = System.nanoTime();
+        extendedUntilNanos = waitNanos;
         waitMillis = System.currentTimeMillis();
     }
 
@@ -261,6 +272,15 @@ public final class InFlightTracker {
                 switch (instruction) {
                     case GroupInstruction.Assign assign -> applyAssignment(assign);
                     case GroupInstruction.Revoke(var partitionIds) -> applyRevocation(partitionIds);
+                    case GroupInstruction.Pause pause -> {
+                        isPaused = pause.isPaused();
+                        yield false;
+                    }
+                    case GroupInstruction.Extend(long millis) -> {
+                        extendedUntilNanos =
+                                System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(millis);
+                        yield false;
+                    }
                 };
         if (!hasChanged) {
             return null;
@@ -365,6 +385,7 @@ public final class InFlightTracker {
 
     public synchronized Snapshot snapshot() {
         long now = System.nanoTime();
+        boolean isExtended = !unacknowledged.isEmpty() && now - extendedUntilNanos < 0;
         Map<Integer, Long> positions = new HashMap<>();
         Map<Integer, Long> givenUp = new HashMap<>();
         Map<Integer, RedeliveryFilter> filters = new HashMap<>();
@@ -374,7 +395,7 @@ public final class InFlightTracker {
         });
         revoked.forEach((partition, deadline) -> {
             positions.put(partition.id, partition.acknowledged);
-            if (partition.inFlight == 0 || now - deadline >= 0) {
+            if (partition.inFlight == 0 || (now - deadline >= 0 && !isExtended)) {
                 givenUp.put(partition.id, partition.acknowledged);
             }
         });
@@ -382,6 +403,15 @@ public final class InFlightTracker {
                 unacknowledged.isEmpty()
                         ? null
                         : new AcknowledgementWait(waitMillis, waitNanos, acknowledgedNanos);
-        return new Snapshot(generation, instructions, filters, positions, givenUp, moved, waiting);
+        return new Snapshot(
+                generation,
+                instructions,
+                filters,
+                positions,
+                givenUp,
+                moved,
+                waiting,
+                isPaused,
+                isExtended);
     }
 }

@@ -2,6 +2,7 @@ package io.sierra.server.commands.internal;
 
 import io.sierra.server.groups.AsideStream;
 import io.sierra.server.groups.Group.Share;
+import io.sierra.server.groups.internal.Receipt;
 import io.sierra.storage.read.EventView;
 import java.nio.charset.StandardCharsets;
 import java.util.HashMap;
@@ -14,11 +15,12 @@ import java.util.Map;
  * @param next the first sequence to deliver for streams that are not parked
  * @param suspectsEnd events before this sequence may be poison, and are delivered one at a time
  * @param firstSequences the first sequence to deliver for each parked stream, by stream id
+ * @param parking see {@link Receipt#parking}
  */
 public record RedeliveryFilter(
-        long round, long next, long suspectsEnd, Map<String, Long> firstSequences) {
+        long round, long next, long suspectsEnd, Map<String, Long> firstSequences, long parking) {
     /** Delivers all events, as many at a time as the window allows. */
-    static final RedeliveryFilter PLAIN = new RedeliveryFilter(0, 0, 0, Map.of());
+    static final RedeliveryFilter PLAIN = new RedeliveryFilter(0, 0, 0, Map.of(), 0);
 
     static RedeliveryFilter of(Share share) {
         Map<String, Long> firstSequences = new HashMap<>();
@@ -27,7 +29,11 @@ public record RedeliveryFilter(
             firstSequences.put(stream.id(), isRetried ? stream.sequence() : Long.MAX_VALUE);
         }
         return new RedeliveryFilter(
-                share.aside().round(), share.next(), share.aside().suspectsEnd(), firstSequences);
+                share.aside().round(),
+                share.next(),
+                share.aside().suspectsEnd(),
+                firstSequences,
+                Receipt.parkingOf(share.aside()));
     }
 
     public boolean shouldDeliver(EventView event) {

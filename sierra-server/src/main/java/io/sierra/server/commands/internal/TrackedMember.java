@@ -50,6 +50,7 @@ public abstract class TrackedMember implements GroupMember {
 
     private GroupInstruction.@Nullable Revoke lastRevoke;
     private long sentInstructions;
+    private boolean isPaused;
 
     /** The value of {@link Snapshot#moved} when checkpoints were last stored. */
     private long storedProgress;
@@ -106,7 +107,7 @@ public abstract class TrackedMember implements GroupMember {
     }
 
     /** Returns a new group's start positions. Fails if LATEST needs an unreadable partition. */
-    private long[] firstPositions() throws GroupException, IOException {
+    protected long[] firstPositions() throws GroupException, IOException {
         for (int partitionId : subscriptions.latestOf(command).toArray()) {
             Failure problem = subscriptions.problemOf(partitionId);
             if (problem != null && !(problem instanceof Failure.NoLeader)) {
@@ -149,6 +150,14 @@ public abstract class TrackedMember implements GroupMember {
     }
 
     @Override
+    public void setPaused(boolean isNowPaused) {
+        if (isPaused != isNowPaused) {
+            isPaused = isNowPaused;
+            send(new GroupInstruction.Pause(isPaused));
+        }
+    }
+
+    @Override
     public void giveUp(Set<Integer> partitionIds) {
         GroupInstruction.Revoke instruction = new GroupInstruction.Revoke(partitionIds);
         if (!instruction.equals(lastRevoke)) {
@@ -157,7 +166,7 @@ public abstract class TrackedMember implements GroupMember {
         }
     }
 
-    private void send(GroupInstruction instruction) {
+    protected final void send(GroupInstruction instruction) {
         sentInstructions++;
         deliver(instruction);
     }

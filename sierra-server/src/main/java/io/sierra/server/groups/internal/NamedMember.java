@@ -1,10 +1,16 @@
 package io.sierra.server.groups.internal;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import io.sierra.cluster.Node;
 import io.sierra.server.groups.Group;
 import io.sierra.server.groups.Group.Member;
 import io.sierra.server.groups.GroupMember;
+import java.util.List;
 import java.util.Map;
 import java.util.UUID;
+import java.util.function.Predicate;
+import org.jspecify.annotations.Nullable;
 
 /**
  * A group member that is known by its consumer's name, and has no connection. It leaves when it is
@@ -12,11 +18,51 @@ import java.util.UUID;
  * rejoins, so its id identifies one uninterrupted membership.
  */
 public interface NamedMember extends GroupMember {
-    /** Returns true if a stored member belongs to the same consumer. */
-    boolean replaces(Member other);
+    /**
+     * Returns the high bits of a consumer's member ids. They distinguish the consumer from a
+     * subscriber of the same name, without a field that an older release would drop from the state.
+     */
+    static long idPrefixOf(String consumer) {
+        return UUID.nameUUIDFromBytes(consumer.getBytes(UTF_8)).getMostSignificantBits();
+    }
 
-    /** Returns the checkpoints that the joining request acknowledges for the replaced member. */
-    Map<Integer, Long> acknowledgedFor(UUID predecessor, Group group);
+    /** Returns the stored member of a consumer, or null. */
+    static @Nullable Member find(String consumer, Group group) {
+        return group.members().stream()
+                .filter(each -> each.name().equals(consumer))
+                .filter(each -> each.id().getMostSignificantBits() == idPrefixOf(consumer))
+                .findAny()
+                .orElse(null);
+    }
+
+    /**
+     * Returns what the joining request acknowledges, or null if its token is not for this filter
+     * and generation.
+     */
+    @Nullable Acknowledgement acknowledgementFor(Group group, FilterOptions filter);
+
+    /** Returns this member's progress; empty if the member is in another generation. */
+    List<Receipt> receipts(long generation);
+
+    /** Lets the member keep its page for this long, unless it has seen this request before. */
+    void extend(long request, long millis);
+
+    /** The token of a joining poll. */
+    interface Acknowledgement {
+        /** Returns the member that delivered the page. */
+        UUID member();
+
+        /** Returns the {@code Groups.incarnation} that delivered the page; 0 if unknown. */
+        long incarnation();
+
+        /** Returns the positions that no reset of the group and no parking has invalidated. */
+        Map<Integer, Long> positionsIn(Group group);
+
+        /**
+         * Returns the useful receipts, or none if the log no longer has their events. May block.
+         */
+        List<Receipt> verifiedReceipts(Node node, Predicate<Receipt> isUseful);
+    }
 
     /** Returns the {@link System#nanoTime} at which the consumer was last polling. */
     long lastPollNanos();

@@ -1,12 +1,13 @@
 import {element, failure} from './dom.js';
+import {Question, named} from './question.js';
 import {text} from './resp.js';
 import {Table} from './table.js';
 import {count, time} from './text.js';
 
-/** Streams that groups of partitions have set aside, each with a button that gives it out again. */
+/** The parked streams of consumer groups, each with buttons to redeliver or skip its poison event. */
 export class SetAside {
     #session;
-    #table = new Table('Parked streams', ['Group', 'Stream', ['From version'], 'Parked since', 'Action']);
+    #table = new Table('Parked streams', ['Group', 'Stream', ['From version'], 'Parked since', 'Actions']);
     #said = element('div', {});
 
     constructor(session) {
@@ -22,7 +23,14 @@ export class SetAside {
     #row(group, {stream_id: id, stream_version: version, time: millis}) {
         const stream = text(id);
         return [group, element('bdi', {}, stream), count(version), time(millis),
-            giveOutButton(this.#said, () => this.#session.call('EGROUP', group, 'RETRY', stream))];
+            [giveOutButton(this.#said, () => this.#session.call('EGROUP', group, 'RETRY', stream)),
+                element('button', {type: 'button', class: 'skip', click: () => this.#askToSkip(group, stream, version)}, 'Skip …')]];
+    }
+
+    #askToSkip(group, stream, version) {
+        const effect = element('p', {}, 'The group ', named(group), ` will never receive version ${count(version)} of the stream `,
+            named(stream), '. It continues with the later events of the stream.');
+        new Question([effect], () => this.#session.call('EGROUP', group, 'SKIP', stream)).show('Skip this event?', 'Skip event');
     }
 }
 

@@ -4,6 +4,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.JsonNode;
+import io.sierra.protocol.id.StreamId;
 import io.sierra.protocol.internal.FeedToken;
 import io.sierra.server.commands.feed.FeedClient.Page;
 import io.sierra.server.testing.RealCluster;
@@ -280,6 +281,91 @@ final class FeedCommandTest {
 
         assertThat(client.drain("").streams()).containsExactly("shop-1");
         assertThat(client.drain("", "STREAMPREFIX", "$users").events()).isEmpty();
+    }
+
+    @Test
+    void fromLatest_withAnEmptyAfter_returnsItsTokenAtOnce() throws IOException {
+        client.append("s", "Old");
+        Page first = client.poll("", "FROM", "LATEST", "BLOCK", 0);
+        client.append("s", "New");
+
+        assertThat(first.events()).isEmpty();
+        assertThat(client.poll(first.token(), "FROM", "LATEST").names()).containsExactly("New");
+        long start = System.nanoTime();
+        client.run("EFEED", "FROM", "LATEST", "BLOCK", 100);
+        assertThat(System.nanoTime() - start).as("without AFTER").isGreaterThan(90_000_000);
+    }
+
+    @Test
+    void higherFilterVersion_keepsThePosition() throws IOException {
+        client.append("s", "B", "A");
+        String token = client.poll("", "NAMES", 1, "A").token();
+        client.append("s", "A", "B");
+
+        Page page = client.poll(token, "NAMES", 2, "A", "B", "FILTERVERSION", 1);
+
+        assertThat(page.names()).containsExactly("A", "B");
+        assertThat(client.poll(page.token(), "NAMES", 2, "A", "B").events()).isEmpty();
+        assertThat(client.error("EFEED", "AFTER", page.token(), "FILTERVERSION", 1))
+                .endsWith("FILTERVERSION above 1");
+        assertThat(client.error("EFEED", "FILTERVERSION", 0)).contains("FILTERVERSION must be");
+    }
+
+    @Test
+    void erasures_addsOnlyTheTombstonesOfThePrefix() throws IOException {
+        for (String stream : List.of("ü-1", "other")) {
+            client.append(stream, "A");
+            client.run("EERASE", stream, "-", "+");
+            client.run("ETRIM", stream, "ALL");
+        }
+        client.run("ACL", "SETUSER", "tenant", "on", ">pw", "+@all", "%R~ü-*");
+        client.run("AUTH", "tenant", "pw");
+
+        Page page = client.drain("", "STREAMPREFIX", "ü-", "NAMES", 1, "A", "ERASURES");
+
+        assertThat(page.names()).containsExactly("StreamErased", "StreamTrimmed");
+        assertThat(client.drain("", "STREAMPREFIX", "ü-").events()).isEmpty();
+        assertThat(
+                        client.error(
+                                "EFEED",
+                                "AFTER",
+                                page.token(),
+                                "STREAMPREFIX",
+                                "ü-",
+                                "NAMES",
+                                1,
+                                "A"))
+                .contains("another filter");
+        assertThat(client.error("EFEED", "STREAMPREFIX", "o", "ERASURES")).startsWith("NOPERM");
+        assertThat(client.error("EFEED", "ERASURES")).contains("needs STREAMPREFIX");
+    }
+
+    @Test
+    void expired_ignoresBookkeeping_butNotApplicationEventsAmongIt() throws IOException {
+        Object key = StreamId.of("$group-g").defaultPartitionKey();
+        for (int i = 0; i < 3; i++) {
+            client.run("EGROUP", "g", "MAXDELIVERIES", 2);
+            client.run("EAPPEND", "s", "E", "PARTITION_KEY", key);
+        }
+        client.run("ETRIM", "$group-g", "KEEP", 1);
+        assertThat(client.drain("").names()).contains("StreamTrimmed");
+        assertThat(client.drain("").isExpired()).isFalse();
+        assertThat(client.drain("", "FROM", "TIME", 1).isExpired()).isFalse();
+
+        client.run("ETRIM", "s", "KEEP", 2, "PARTITION_KEY", key);
+
+        assertThat(client.drain("").isExpired()).isTrue();
+    }
+
+    @Test
+    void expired_isSetByAStartTime_onlyIfAnExpiredEventIsNotEarlier() throws IOException {
+        for (int time : List.of(1000, 2000, 3000)) {
+            client.run("EAPPEND", "s", "E", "TIMESTAMP", time);
+        }
+        client.run("ETRIM", "s", "KEEP", 1);
+
+        assertThat(client.poll("", "FROM", "TIME", 2000).isExpired()).isTrue();
+        assertThat(client.poll("", "FROM", "TIME", 2001).isExpired()).isFalse();
     }
 
     @Test

@@ -4,6 +4,7 @@ import static io.sierra.server.commands.feed.GroupConsumer.appendStreams;
 import static io.sierra.server.commands.feed.GroupConsumer.awaitMembers;
 import static io.sierra.server.commands.feed.GroupConsumer.group;
 import static io.sierra.server.commands.feed.GroupConsumer.members;
+import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.sierra.server.commands.feed.FeedClient.Page;
@@ -146,7 +147,7 @@ final class FeedGroupTest {
     }
 
     @Test
-    void silentMember_timesOut_andItsLateAckHasNoEffect() throws Exception {
+    void silentMember_timesOut_andItsLateAckMovesTheCheckpoints() throws Exception {
         restart(settings -> settings.memberTimeoutMillis = 200);
         List<String> streams = appendStreams(client, "s", 40);
         a.poll(client);
@@ -155,7 +156,132 @@ final class FeedGroupTest {
         assertThat(b.poll(client, "BLOCK", 30_000).streams()).isEqualTo(streams);
         assertThat(group(client).get("last_timeout").get("client").text()).isEqualTo("a");
 
-        assertThat(a.drain(client)).isEqualTo(streams);
+        assertThat(a.drain(client)).isEmpty();
+    }
+
+    @Test
+    void lateAck_hasNoEffect_afterResetDeletionOrFilterChange_orWithAnotherHash() throws Exception {
+        List<String> streams = appendStreams(client, "s", 5);
+        for (String change : List.of("reset", "delete", "filter", "hash", "none")) {
+            assertThat(a.poll(client, "BLOCK", 30_000).streams()).isEqualTo(streams);
+            new GroupConsumer("a").poll(client, "LEAVE");
+            awaitMembers(client);
+            switch (change) {
+                case "reset" -> client.run("EGROUP", "g", "FROM", 0);
+                case "delete" -> client.run("EGROUP", "g", "DELETE");
+                case "filter" -> {
+                    b.poll(client, "NAMES", 1, "X", "LEAVE");
+                    awaitMembers(client);
+                    b.poll(client, "LEAVE");
+                    awaitMembers(client);
+                }
+                case "hash" ->
+                        a.token = withOtherHashes(GroupToken.decode(a.token.getBytes(UTF_8)));
+                default -> assertThat(a.drain(client)).isEmpty();
+            }
+        }
+    }
+
+    private static String withOtherHashes(GroupToken token) {
+        List<GroupToken.Checkpoint> changed =
+                token.checkpoints().stream()
+                        .map(each ->
+                                new GroupToken.Checkpoint(
+                                        each.partitionId(), each.next(), 0, 0, ~each.hash()))
+                        .toList();
+        return new GroupToken(
+                        token.scope(),
+                        token.member(),
+                        token.generation(),
+                        token.cursor(),
+                        token.incarnation(),
+                        changed)
+                .encode();
+    }
+
+    @Test
+    void lateAck_alsoAdvancesTheNewOwner() throws Exception {
+        appendStreams(client, "s", 40);
+        a.poll(client);
+        new GroupConsumer("a").poll(client, "LEAVE");
+        awaitMembers(client);
+        b.poll(client, "COUNT", 1);
+
+        a.poll(client, "LEAVE");
+        a.poll(client, "LEAVE"); // the group has sent its assignments before the next join
+        awaitMembers(client, "b:8");
+
+        assertThat(b.drain(client)).isEmpty();
+    }
+
+    @Test
+    void extendedMember_outlivesTheTimeout_andThenMakesWayForAnotherFilter() throws Exception {
+        restart(settings -> settings.memberTimeoutMillis = 200);
+        client.append("s", "A", "B");
+        do {
+            a.token = "";
+            a.poll(client, "COUNT", 1);
+        } while (client.run("EGROUP", "g", "EXTEND", "a", 60_000).number() == 0);
+        new GroupConsumer("idle").poll(client);
+        awaitMembers(client, "a:8");
+        assertThat(client.error(b.command("NAMES", 2, "A", "B"))).contains("must use the same");
+
+        client.run("EGROUP", "g", "EXTEND", "a", 0);
+        awaitMembers(client);
+
+        assertThat(client.run("EGROUP", "g", "EXTEND", "a", 1).number()).isZero();
+        assertThat(b.poll(client, "NAMES", 2, "A", "B").names()).containsExactly("A", "B");
+    }
+
+    @Test
+    void deliveryLimit_canPrecedeTheFirstMember_andDelaysRedelivery() throws IOException {
+        client.append("old", "E");
+        client.run("EGROUP", "g", "MAXDELIVERIES", 3, "BACKOFF", 60_000);
+        assertThat(group(client).get("lag").number()).isZero();
+        assertThat(a.poll(client, "FROM", "LATEST").events()).isEmpty();
+        client.append("new", "E");
+        assertThat(a.poll(client).streams()).containsExactly("new");
+
+        for (int i = 0; i < 5; i++) {
+            a.token = "";
+            Page paused = a.poll(client, "FROM", "LATEST");
+            assertThat(paused.events()).isEmpty();
+            assertThat(paused.isCaughtUp()).isFalse();
+        }
+        client.run("EGROUP", "g", "MAXDELIVERIES", 3, "BACKOFF", 0);
+        assertThat(a.poll(client, "BLOCK", 30_000).streams()).containsExactly("new");
+    }
+
+    @Test
+    void higherFilterVersion_takesOverAtTheCheckpoints_andKeepsOlderReleasesOut() throws Exception {
+        client.append("s", "A", "A", "B", "C");
+        Object[] old = {"NAMES", 1, "A", "FILTERVERSION", 1, "COUNT", 1};
+        a.poll(client, old);
+        a.poll(client, old);
+
+        assertThat(b.poll(client, "NAMES", 2, "A", "B", "FILTERVERSION", 2, "COUNT", 1).events())
+                .extracting(event -> event.get("stream_version").asInt())
+                .containsExactly(1);
+        assertThat(client.error(new GroupConsumer("c").command(old)))
+                .endsWith("FILTERVERSION above 2");
+        assertThat(members(client)).containsExactly("b:8");
+        assertThat(client.error(b.command("FILTERVERSION", 2)))
+                .contains("another group, consumer or filter");
+        assertThat(b.poll(client, "FILTERVERSION", 3).names()).containsExactly("B", "C");
+    }
+
+    @Test
+    void erasures_arePartOfTheFilter_andAStartByTimeReportsExpiredEvents() throws IOException {
+        client.append("s", "A", "B");
+        client.run("ETRIM", "s", "KEEP", 1);
+        Object[] options = {"STREAMPREFIX", "s", "ERASURES", "FROM", "TIME", 1};
+
+        Page page = a.poll(client, options);
+
+        assertThat(page.names()).containsExactly("B", "StreamTrimmed");
+        assertThat(page.isExpired()).isTrue();
+        assertThat(a.poll(client, options).isExpired()).isFalse();
+        assertThat(client.error(b.command("STREAMPREFIX", "s"))).contains("with ERASURES");
     }
 
     @Test
@@ -202,7 +328,7 @@ final class FeedGroupTest {
     @Test
     void poisonEvent_isIsolatedAndParked_thenRetried() throws Exception {
         a.drain(client);
-        client.run("EGROUP", "g", "MAXDELIVERIES", 2);
+        client.run("EGROUP", "g", "MAXDELIVERIES", 2, "BACKOFF", 0);
         for (String event : List.of("x:X0", "ü:Poison", "x:X1", "ü:U1", "x:X2")) {
             client.run("EAPPEND", event.substring(0, 1), event.substring(2), "PARTITION_KEY", KEY);
         }

@@ -20,10 +20,11 @@ final class GroupTokenTest {
                     new UUID(1, -2),
                     /* generation= */ 3,
                     /* cursor= */ 4,
+                    /* incarnation= */ 7,
                     List.of(
-                            new Checkpoint(0, 5, 0),
-                            new Checkpoint(1, 6, 0),
-                            new Checkpoint(65_535, 1L << 47, 2)));
+                            new Checkpoint(0, 5, 0, 0, -9),
+                            new Checkpoint(1, 6, 0, 0, 0),
+                            new Checkpoint(65_535, 1L << 47, 2, Long.MAX_VALUE, 0)));
 
     @Test
     void text_roundTrips() {

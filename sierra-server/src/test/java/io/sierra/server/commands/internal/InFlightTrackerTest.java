@@ -59,7 +59,8 @@ final class InFlightTrackerTest {
 
     private @Nullable AssignmentChange startRedeliveryOfPartition0(long start, long suspectsEnd) {
         RedeliveryFilter filter =
-                new RedeliveryFilter(/* round= */ 1, /* next= */ 10, suspectsEnd, Map.of());
+                new RedeliveryFilter(
+                        /* round= */ 1, /* next= */ 10, suspectsEnd, Map.of(), /* parking= */ 0);
         return tracker.apply(
                 new GroupInstruction.Assign(
                         new TreeMap<>(Map.of(0, start, 1, 20L)),

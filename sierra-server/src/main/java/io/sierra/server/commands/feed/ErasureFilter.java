@@ -1,0 +1,69 @@
+package io.sierra.server.commands.feed;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import io.sierra.cluster.subscription.EventFilter;
+import io.sierra.protocol.id.PartitionKey;
+import io.sierra.server.access.User;
+import io.sierra.server.commands.push.EventMatcher;
+import io.sierra.server.connection.RefusedException;
+import io.sierra.storage.erase.Erasure;
+import io.sierra.storage.erase.Expiry;
+import io.sierra.storage.read.EventView;
+import java.util.List;
+import java.util.UUID;
+import org.jspecify.annotations.Nullable;
+
+/** Adds the tombstones of the streams with a prefix to another filter. Not thread-safe. */
+final class ErasureFilter implements EventFilter {
+    private static final List<byte[]> NAMES =
+            List.of(Erasure.EVENT_NAME.getBytes(UTF_8), Expiry.Trim.EVENT_NAME.getBytes(UTF_8));
+
+    private final EventFilter tombstones = EventMatcher.of(NAMES, Erasure.STREAM.utf8());
+    private final EventFilter events;
+    private final String prefix;
+
+    /** Creates the filter for a user, who needs no access to the tombstones of other streams. */
+    ErasureFilter(EventFilter events, byte[] prefix, @Nullable User limits) {
+        if (limits != null && !limits.seesAllWith(prefix)) {
+            throw new RefusedException(
+                    "NOPERM ERASURES needs permission to read all streams that match STREAMPREFIX");
+        }
+        this.events = events;
+        this.prefix = new String(prefix, UTF_8);
+    }
+
+    @Override
+    public boolean matches(EventView event) {
+        Erasure erasure = isTombstone(event) ? parse(event) : null;
+        return events.matches(event)
+                || (erasure != null && erasure.streamId().toString().startsWith(prefix));
+    }
+
+    /** Returns false for a client's event that only resembles a tombstone. */
+    private boolean isTombstone(EventView event) {
+        return event.streamIdLengthBytes() == Erasure.STREAM.lengthBytes()
+                && tombstones.matches(event)
+                && Erasure.keyOf(event.partitionId())
+                        .equals(
+                                PartitionKey.of(
+                                        new UUID(
+                                                event.partitionKeyMostSignificantBits(),
+                                                event.partitionKeyLeastSignificantBits())));
+    }
+
+    static @Nullable Erasure parse(EventView event) {
+        return Erasure.parse(
+                event.partitionId(),
+                event.streamVersion(),
+                /* segmentNumber= */ 0,
+                event.timestampNanos(),
+                payloadOf(event));
+    }
+
+    static byte[] payloadOf(EventView event) {
+        byte[] payload = new byte[event.payloadLengthBytes()];
+        event.copyPayload(payload, 0);
+        return payload;
+    }
+}

@@ -1,0 +1,164 @@
+package io.sierra.server.commands.feed;
+
+import io.sierra.protocol.command.Command.Start;
+import io.sierra.protocol.internal.SystemStreamKind;
+import io.sierra.storage.erase.Erasure;
+import io.sierra.storage.erase.Expiry;
+import io.sierra.storage.internal.TrimTombstoneMetadata;
+import io.sierra.storage.read.EventReader;
+import io.sierra.storage.read.EventVisitor;
+import io.sierra.storage.read.ExpiredRange;
+import io.sierra.storage.read.ScanRange;
+import java.io.IOException;
+import java.util.function.BiPredicate;
+
+/**
+ * Decides whether the gaps in one partition held application events or only bookkeeping. Compaction
+ * removes the stream ids of expired events, so the evidence is the tombstones, which are permanent.
+ * A gap that they cannot explain counts as application events.
+ */
+final class ExpiredEventDetector {
+    /** After this many application tombstones, all earlier gaps count as application events. */
+    private static final int MAX_TOMBSTONES = 256;
+
+    private final int partitionId;
+
+    /** The inclusive range of sequences that spans the application tombstones that were read. */
+    private long firstExpired = Long.MAX_VALUE;
+
+    private long lastExpired = -1;
+    private long lastBookkeeping = -1;
+
+    /** The tombstones in this half-open range of sequences have been read. */
+    private long readFrom = Long.MAX_VALUE;
+
+    private long readTo;
+
+    ExpiredEventDetector(int partitionId) {
+        this.partitionId = partitionId;
+    }
+
+    /**
+     * Returns true if application events are missing from a range that starts and ends with a gap.
+     */
+    boolean isMissingEvents(EventReader reader, long first, long end) throws IOException {
+        if (!overlapsExpired(first, end)) {
+            readTombstones(reader, first);
+        }
+        if (overlapsExpired(first, end) || end - 1 > lastBookkeeping) {
+            return true;
+        }
+        for (long next = first; next < end; ) {
+            ExpiredRange range = reader.expiredRange(partitionId, next, end);
+            if (range.lostSequence() != ExpiredRange.NONE) {
+                return true;
+            }
+            next = range.endSequence();
+        }
+        return false;
+    }
+
+    private boolean overlapsExpired(long first, long end) {
+        return firstExpired < end && first <= lastExpired;
+    }
+
+    private void readTombstones(EventReader reader, long first) throws IOException {
+        long watermark = reader.watermark(partitionId);
+        int[] count = {0};
+        visitNewestFirst(
+                reader,
+                partitionId,
+                first < readFrom ? first : readTo,
+                (tombstone, _) -> {
+                    if (isBookkeeping(tombstone)) {
+                        lastBookkeeping = Math.max(lastBookkeeping, tombstone.lastSequence());
+                    } else {
+                        add(tombstone);
+                        tombstone.byStream().forEach(this::add);
+                        count[0] += tombstone.lastSequence() >= first ? 1 : 0;
+                    }
+                    return count[0] < MAX_TOMBSTONES;
+                });
+        boolean isComplete = count[0] < MAX_TOMBSTONES;
+        firstExpired = isComplete ? firstExpired : 0;
+        readFrom = isComplete ? Math.min(readFrom, first) : Long.MAX_VALUE;
+        readTo = watermark;
+    }
+
+    private void add(Erasure tombstone) {
+        if (tombstone.firstSequence() <= tombstone.lastSequence()) {
+            firstExpired = Math.min(firstExpired, tombstone.firstSequence());
+            lastExpired = Math.max(lastExpired, tombstone.lastSequence());
+        }
+    }
+
+    /**
+     * Returns true if a start by time would have been earlier, had no application event expired.
+     */
+    static boolean precede(Start from, long[] positions, EventReader reader) throws IOException {
+        if (!(from instanceof Start.AtTime(long millis))) {
+            return false;
+        }
+        boolean[] isFound = {false};
+        for (int id = 0; id < positions.length && !isFound[0]; id++) {
+            long position = positions[id];
+            visitNewestFirst(
+                    reader,
+                    id,
+                    position,
+                    (tombstone, payload) -> {
+                        if (!isBookkeeping(tombstone) && tombstone.firstSequence() < position) {
+                            long latest = TrimTombstoneMetadata.parse(payload).latestMillis();
+                            isFound[0] =
+                                    latest >= millis || latest == TrimTombstoneMetadata.UNKNOWN;
+                        }
+                        return !isFound[0];
+                    });
+        }
+        return isFound[0];
+    }
+
+    /**
+     * The server removes deadline records by prefix; a single such stream can be an application's.
+     */
+    private static boolean isBookkeeping(Erasure tombstone) {
+        if (tombstone.expiry() instanceof Expiry.Prefix expiry) {
+            return SystemStreamKind.of(expiry.prefix()) == SystemStreamKind.DEADLINE;
+        }
+        SystemStreamKind kind = SystemStreamKind.of(tombstone.streamId().toString());
+        return kind != SystemStreamKind.DEADLINE && SystemStreamKind.Reader.FEED.omits(kind);
+    }
+
+    /**
+     * Visits the trims from a sequence on, with their payloads. Earlier ones cover only earlier
+     * events.
+     */
+    private static void visitNewestFirst(
+            EventReader reader, int partitionId, long first, BiPredicate<Erasure, byte[]> visitor)
+            throws IOException {
+        long watermark = reader.watermark(partitionId);
+        boolean[] continues = {first < watermark};
+        EventVisitor bounded =
+                event -> {
+                    Erasure tombstone = ErasureFilter.parse(event);
+                    continues[0] =
+                            event.partitionSequence() >= first
+                                    && (tombstone == null
+                                            || tombstone.expiry() == null
+                                            || visitor.test(
+                                                    tombstone, ErasureFilter.payloadOf(event)));
+                    return continues[0];
+                };
+        for (long next = Long.MAX_VALUE; continues[0] && next != ScanRange.NO_MORE; ) {
+            ScanRange range = new ScanRange(0, next, /* isBackwards= */ true);
+            next =
+                    reader.scanStream(
+                            Erasure.STREAM,
+                            Erasure.keyOf(partitionId),
+                            range,
+                            MAX_TOMBSTONES,
+                            watermark,
+                            bounded);
+        }
+    }
+}

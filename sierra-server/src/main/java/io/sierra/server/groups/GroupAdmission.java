@@ -1,0 +1,71 @@
+package io.sierra.server.groups;
+
+import io.sierra.server.groups.Group.Member;
+import io.sierra.server.groups.internal.FilterOptions;
+import io.sierra.server.groups.internal.NamedMember;
+import io.sierra.server.groups.internal.NamedMember.Acknowledgement;
+import io.sierra.server.groups.internal.Receipt;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Applies the filter and the token of a joining member to a group, within a change of the stream.
+ */
+record GroupAdmission(GroupStateStream stream, MemberLivenessChecker liveness) {
+    /** Returns the stored member of the same polling consumer, or null. */
+    static @Nullable Member namesakeOf(GroupMember member, Group group) {
+        return member instanceof NamedMember ? NamedMember.find(member.name(), group) : null;
+    }
+
+    boolean hasFilterOf(GroupMember member, Group group) {
+        return group.filter().equals(member.filter())
+                && stream.options().filter().hasErasures() == member.filterOptions().hasErasures();
+    }
+
+    /** Returns true unless the member's filter conflicts with that of another live member. */
+    boolean admits(GroupMember member, Group group) {
+        Member namesake = namesakeOf(member, group);
+        return hasFilterOf(member, group)
+                || member.filterOptions().version() > stream.options().filter().version()
+                || group.members().stream()
+                        .noneMatch(other -> !other.equals(namesake) && liveness.isUp(other));
+    }
+
+    /** Adds a member that the group {@link #admits}. A new filter removes all other members. */
+    Group with(GroupMember member, Group group) {
+        boolean keepsFilter = hasFilterOf(member, group);
+        FilterOptions known = stream.options().filter();
+        FilterOptions wanted = member.filterOptions();
+        stream.setOptions(
+                stream.options()
+                        .startedWith(
+                                keepsFilter && known.version() > wanted.version()
+                                        ? known
+                                        : wanted));
+        Group next = keepsFilter ? group : group.withFilter(member.filter());
+        Member namesake = namesakeOf(member, next);
+        return namesake == null
+                ? next.with(liveness.stateOf(member), member.filter())
+                : next.replaced(namesake.id(), liveness.stateOf(member), member.filter());
+    }
+
+    /**
+     * Applies a token if the server that issued it has run without interruption, which rules out a
+     * restore.
+     */
+    Group with(Acknowledgement ack, Group group) {
+        Member issuer = group.memberOf(ack.member());
+        Group timely =
+                issuer != null && liveness.isUp(issuer)
+                        ? group.moved(issuer.id(), ack.positionsIn(group))
+                        : group;
+        Group next = timely;
+        if (liveness.isRunning(ack.incarnation())) {
+            for (Receipt receipt :
+                    ack.verifiedReceipts(
+                            stream.node(), each -> !timely.moved(each).equals(timely))) {
+                next = next.moved(receipt);
+            }
+        }
+        return next;
+    }
+}
