@@ -2,6 +2,7 @@
 
 import os
 import re
+import socket
 import subprocess
 import tempfile
 import time
@@ -59,7 +60,12 @@ class LocalCluster:
                 self.nodes[index] = subprocess.Popen(
                     [self.launcher, *flags.split()], cwd=self.directory, env=self.environment, stdout=log, stderr=log
                 )
-        wait_until("all nodes listen", lambda: all(self.call(index) for index in self.nodes))
+        wait_until("all nodes listen", lambda: all(self.answers_ping(index) for index in self.nodes))
+
+    def answers_ping(self, index: int) -> bool:
+        with socket.create_connection((HOST, self.port + index)) as connection:
+            connection.sendall(b"PING\r\n")
+            return connection.recv(7) == b"+PONG\r\n"
 
     def kill(self, index: int) -> None:
         self.nodes[index].kill()

@@ -73,7 +73,7 @@ def streams_by_leader(cluster: LocalCluster) -> dict[int, list[str]]:
         names = [f"order-{number}" for number in range(first, first + 100)]
         partitions = re.findall(r"partition_id\r\n:(\d+)", cluster.call(0, *map(append, names)))
         for name, partition in zip(names, partitions, strict=True):
-            streams[int(extract(r"leader=(\d+)", info[f"partition{partition}"]))].append(name)
+            streams[int(extract(r"leader=(\d+)", info[f"cluster_partition_{partition}"]))].append(name)
     return streams
 
 

@@ -26,6 +26,7 @@ public final class SimulationLauncher {
                                 the faults of disks, processes and a network
               --protocol        instead, the replicas of one partition with logs in memory
               --transfer        instead, export and import between servers that trim and erase
+              --scale           instead, count the messages of 10, 30 and 100 nodes; has no seeds
               --seeds FROM..TO  these seeds, both included (default 0..9999)
               --for DURATION    random seeds for so long: 90s, 10m, 2h
               --threads N       seeds at a time (default: one for each processor)

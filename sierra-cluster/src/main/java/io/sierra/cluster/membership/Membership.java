@@ -7,6 +7,7 @@ import io.sierra.cluster.membership.internal.Topology;
 import io.sierra.cluster.partition.Member;
 import io.sierra.cluster.partition.internal.Fence;
 import io.sierra.protocol.id.StreamId;
+import io.sierra.protocol.internal.Internal;
 import io.sierra.protocol.reply.Failure;
 import io.sierra.storage.Features;
 import java.util.ArrayList;
@@ -55,6 +56,9 @@ public final class Membership {
         final long incarnation;
         final Hello hello;
         boolean isUp = true;
+
+        /** Cached, because the target of every partition depends on it. */
+        boolean isCompatible;
 
         Peer(long incarnation, Hello hello) {
             this.incarnation = incarnation;
@@ -148,6 +152,7 @@ public final class Membership {
     /** Sets the topology, which from now on determines the size and placement. Not public API. */
     public void onTopology(Topology changed) {
         topology = changed;
+        updateCompatibility();
         placement = Placement.of(layout.partitionCount(), changed);
     }
 
@@ -219,6 +224,7 @@ public final class Membership {
     /** Sets the store's features; the {@code proposed} subset does not exclude any node yet. */
     public void onFeatures(Set<String> changed, Set<String> proposed) {
         knowledge = new Hello.Knowledge(Features.KNOWN, Set.copyOf(changed), Set.copyOf(proposed));
+        updateCompatibility();
     }
 
     /** Returns the features that this node announces. */
@@ -235,10 +241,10 @@ public final class Membership {
         Set<String> ofNewStores = new HashSet<>(Features.OF_NEW_STORES);
         boolean hasMembers = false;
         for (Peer peer : peers.values()) {
-            if (isCompatible(peer.hello) && cluster.equals(peer.hello.clusterId())) {
+            if (peer.isCompatible && cluster.equals(peer.hello.clusterId())) {
                 ofMembers.addAll(peer.hello.knowledge().agreed());
                 hasMembers = true;
-            } else if (isCompatible(peer.hello) && peer.isUp) {
+            } else if (peer.isCompatible && peer.isUp) {
                 ofNewStores.retainAll(peer.hello.knowledge().known());
             }
         }
@@ -277,7 +283,9 @@ public final class Membership {
 
     /** Records a node's handshake; returns why the node is incompatible, or null. */
     public @Nullable String onHello(int node, long incarnation, Hello hello) {
-        peers.put(node, new Peer(incarnation, hello));
+        Peer peer = new Peer(incarnation, hello);
+        peer.isCompatible = isCompatible(hello);
+        peers.put(node, peer);
         return refusalOf(node);
     }
 
@@ -334,10 +342,14 @@ public final class Membership {
     public boolean isMember(int node) {
         Peer peer = peers.get(node);
         return peer != null
-                && isCompatible(peer.hello)
+                && peer.isCompatible
                 && !lostDisks.contains(node, peer.hello.incarnation())
                 && identity.clusterId() != null
                 && identity.clusterId().equals(peer.hello.clusterId());
+    }
+
+    private void updateCompatibility() {
+        peers.values().forEach(peer -> peer.isCompatible = isCompatible(peer.hello));
     }
 
     private boolean isCompatible(Hello hello) {
@@ -406,7 +418,7 @@ public final class Membership {
             return null;
         }
         return peers.values().stream()
-                .filter(peer -> isCompatible(peer.hello))
+                .filter(peer -> peer.isCompatible)
                 .map(peer -> peer.hello.clusterId())
                 .filter(id -> id != null)
                 .findFirst()
@@ -455,7 +467,7 @@ public final class Membership {
                 && peer.isUp
                 && peer.hello.isEmpty()
                 && peer.hello.clusterId() == null
-                && isCompatible(peer.hello)
+                && peer.isCompatible
                 && peer.hello.wanted().equals(wanted);
     }
 
@@ -470,15 +482,17 @@ public final class Membership {
      */
     public Map<Integer, List<Member>> targets(Map<Integer, List<Member>> voters) {
         Map<Integer, List<Member>> targets = new HashMap<>();
-        Placement current = identity.isFounding() ? null : placement;
         for (int id = 0; id < layout.partitionCount(); id++) {
-            targets.put(
-                    id,
-                    current == null
-                            ? List.of()
-                            : targetOf(current.replicasOf(id), voters.getOrDefault(id, List.of())));
+            targets.put(id, target(id, voters.getOrDefault(id, List.of())));
         }
         return targets;
+    }
+
+    /** Like {@link #targets}, for one partition. */
+    @Internal
+    public List<Member> target(int partitionId, List<Member> voters) {
+        Placement current = identity.isFounding() ? null : placement;
+        return current == null ? List.of() : targetOf(current.replicasOf(partitionId), voters);
     }
 
     /**

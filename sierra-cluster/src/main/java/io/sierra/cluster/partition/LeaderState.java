@@ -68,6 +68,11 @@ final class LeaderState implements ReplicaRole {
         /** When the leader began to wait for the member's outstanding acknowledgement. */
         private long waitingSinceMillis;
 
+        private long lastSentMillis;
+
+        /** When {@link #echoed} arrived. */
+        private long echoedAtMillis = Long.MIN_VALUE;
+
         /** Heartbeat round in which {@link #next} was last rewound; older rejections are stale. */
         long rewindRound;
 
@@ -96,12 +101,27 @@ final class LeaderState implements ReplicaRole {
                 waitingSinceMillis = nowMillis;
             }
             sentRound = round;
+            lastSentMillis = nowMillis;
         }
 
-        /** Returns true if a message sent to the member before this time is still unanswered. */
+        void onEchoed(Message.Round round, long nowMillis) {
+            if (round.number() > echoed.number()) {
+                echoed = round;
+                echoedAtMillis = nowMillis;
+            }
+        }
+
+        /** Returns true if the leader has waited since before this time, without any response. */
         boolean isSilentSince(long millis) {
             return echoed.number() < sentRound
-                    && Math.max(waitingSinceMillis, echoed.sentAtMillis()) < millis;
+                    && Math.max(waitingSinceMillis, echoedAtMillis) < millis;
+        }
+
+        /**
+         * Returns true if an unanswered message was sent after this time, and may only be queued.
+         */
+        boolean hasMessageInFlightSince(long millis) {
+            return echoed.number() < sentRound && lastSentMillis > millis;
         }
 
         /** Returns true if the member has all entries and has been sent the commit index. */
@@ -197,6 +217,11 @@ final class LeaderState implements ReplicaRole {
         return false;
     }
 
+    /** Returns true if no member has an unanswered message. */
+    boolean isAnsweredByAll() {
+        return members.stream().noneMatch(progress -> progress.isSilentSince(Long.MAX_VALUE));
+    }
+
     void beginRound(long nowMillis) {
         round = new Message.Round(round.number() + 1, nowMillis);
         isRoundWanted = false;
@@ -229,7 +254,7 @@ final class LeaderState implements ReplicaRole {
         return progress == null || progress.hasLostData ? 0 : progress.match;
     }
 
-    /** Returns true if a quorum has answered every message sent before the given time. */
+    /** Returns true if a quorum has not been silent since the given time. */
     boolean hearsMajority(long millis, Configuration configuration, Member self) {
         int hearing = 0;
         for (Member voter : configuration.voters()) {

@@ -40,18 +40,28 @@ public final class PartitionReplica {
 
     private static final long MAX_HAND_OVER_WAITS = 64;
 
+    /** How often a leader repeats its request during one leadership transfer. */
+    private static final long HAND_OVER_CHECKS = 15;
+
     /** Election delay per position in the voter list, which staggers the candidates. */
     private static final long PROBE_STEP_MILLIS = 50;
 
     private static final long ELECTION_STEP_MILLIS = 100;
     private static final int ELECTION_JITTER_MILLIS = 150;
     private static final int RETRY_JITTER_MILLIS = 300;
+
+    /** Heartbeat interval of a dormant partition, which only guards against a missed wake-up. */
+    private static final long DORMANT_HEARTBEAT_MILLIS = 60_000;
+
+    /** Idle heartbeats after which a follower expects dormancy. A leader waits twice as long. */
+    private static final int ROUNDS_BEFORE_DORMANCY = 2;
+
     private static final long NEVER = Long.MIN_VALUE / 2;
 
     private final Member self;
     private final ReplicaLog log;
     private final ReplicaActions actions;
-    private final Times times;
+
     private final RandomGenerator random;
     private final CopyLimits copyLimits;
     private final LogCopyPermit copyPermit;
@@ -63,6 +73,7 @@ public final class PartitionReplica {
     /** Indexes of the nodes whose disks are known to be full. */
     private Set<Integer> fullNodes = Set.of();
 
+    private Times times;
     private ReplicaRole role = new ReplicaRole.Follower();
     private @Nullable Member leader;
     private long now;
@@ -91,11 +102,23 @@ public final class PartitionReplica {
     private record WaitingFetch(Member from, Message.Fetch fetch) {}
 
     private int yields;
+    private long campaignTerm;
+    private long campaignMillis;
+
+    /** Time of the first pre-vote that is still unanswered. */
+    private long probedMillis = NEVER;
+
     private boolean isDiskFailed;
     private boolean isFenced;
 
     /** Whether all members support the longer heartbeat interval of idle leaders. */
     private boolean mayQuiesce;
+
+    /** Whether all nodes are healthy, so that an idle partition may be dormant (rule A11). */
+    private boolean mayBeDormant;
+
+    /** Consecutive idle heartbeats that this replica has sent or received. */
+    private long idleRounds;
 
     /** Extra election timeout that applies while the leader is idle. */
     private long idleAllowance;
@@ -247,7 +270,9 @@ public final class PartitionReplica {
             return deadline;
         }
         return leading.successor != null
-                ? now
+                ? Math.min(
+                        leading.heldUntil,
+                        leading.checkedAtMillis + times.roundTrip() / HAND_OVER_CHECKS)
                 : Math.min(copiesAt, nextHeartbeat(leading.checkedAtMillis, leading));
     }
 
@@ -255,7 +280,19 @@ public final class PartitionReplica {
     private long nextHeartbeat(long lastMillis, LeaderState leading) {
         boolean isIdle = mayQuiesce && !hasPendingWork(leading) && !awaitsQuorum(leading);
         long interval = isIdle ? times.idleHeartbeat() : times.heartbeat();
+        if (isIdle && idleRounds >= 2 * ROUNDS_BEFORE_DORMANCY && isSettled(leading)) {
+            interval = DORMANT_HEARTBEAT_MILLIS;
+        }
         return (Math.floorDiv(lastMillis, interval) + 1) * interval;
+    }
+
+    /** Returns true if dormancy is allowed, and the leader has nothing to await or to change. */
+    private boolean isSettled(LeaderState leading) {
+        return mayBeDormant
+                && !hasPendingWork(leading)
+                && leading.isAnsweredByAll()
+                && log.configuration().voters().equals(target)
+                && target.getFirst().equals(self);
     }
 
     /** Returns true while no quorum has responded, so that heartbeats stay frequent (rule S2). */
@@ -383,6 +420,30 @@ public final class PartitionReplica {
         mayQuiesce = allowed;
     }
 
+    /** Allows an idle partition to become dormant, or wakes the partition (rule A11). */
+    @Internal
+    public void allowDormancy(long nowMillis, boolean allowed) {
+        now = nowMillis;
+        mayBeDormant = allowed;
+        if (role instanceof LeaderState) {
+            idleRounds = 0;
+        } else if (!allowed) {
+            deadline = Math.min(deadline, now + times.idleHeartbeat() + electionTimeout());
+            if (idleAllowance > times.idleHeartbeat() && lastHeardMillis != NEVER) {
+                idleAllowance = times.idleHeartbeat();
+                lastHeardMillis = now;
+            }
+        }
+    }
+
+    /** Replaces the timeouts. A running timeout can only become shorter. */
+    @Internal
+    public void setTimes(long nowMillis, Times changed) {
+        now = nowMillis;
+        times = changed;
+        deadline = Math.min(deadline, now + idleAllowance + electionTimeout());
+    }
+
     /** Sets the target voters, in order of preference. */
     public void setTarget(List<Member> members) {
         target = List.copyOf(members);
@@ -449,17 +510,24 @@ public final class PartitionReplica {
                 || !configuration.voters().contains(self)
                 || log.configurationIndex() < leftOutAt
                 || !log.hasRoomToLead()) {
-            deadline = now + times.election();
+            boolean isVoter =
+                    configuration.voters().contains(self) && log.configurationIndex() >= leftOutAt;
+            deadline =
+                    now + (mayBeDormant && !isVoter ? DORMANT_HEARTBEAT_MILLIS : times.election());
             return;
         }
         if (configuration.voters().size() == 1) {
             campaign();
             return;
         }
+        if (probedMillis == NEVER) {
+            probedMillis = now;
+        }
         role = new ReplicaRole.Probing(handOver ? now + times.roundTrip() : NEVER);
         deadline =
                 now
                         + times.roundTrip()
+                        + Math.min(now - probedMillis, times.election())
                         + position() * PROBE_STEP_MILLIS
                         + random.nextInt(RETRY_JITTER_MILLIS);
         sendToOtherVoters(new Message.Probe(promised, handOver));
@@ -476,6 +544,9 @@ public final class PartitionReplica {
 
     /** Answers a pre-vote with whether a leader is alive, without changing any state (rule E2). */
     private void onProbe(Member from, Message.Probe probe) {
+        if (role instanceof LeaderState) {
+            idleRounds = 0; // the sender misses the heartbeats
+        }
         boolean isAskedFor = probe.handOver() && probe.term() == promised;
         boolean hearsLeader =
                 role instanceof LeaderState
@@ -492,6 +563,10 @@ public final class PartitionReplica {
 
     /** Counts a pre-vote response, and campaigns if a quorum hears no leader (rule E3). */
     private void onProbeOk(Member from, Message.ProbeOk answer) {
+        if (probedMillis != NEVER) {
+            actions.onDelay(now - probedMillis);
+            probedMillis = NEVER;
+        }
         highestTerm = Math.max(highestTerm, answer.promised());
         Configuration configuration = log.configuration();
         if (!(role instanceof ReplicaRole.Probing probing)
@@ -519,6 +594,8 @@ public final class PartitionReplica {
     /** Takes a new term and, once that term is durable, requests promises (rule E4). */
     private void campaign() {
         promise(Terms.next(Math.max(promised, highestTerm), self.node(), random)); // rules T2, T3
+        campaignTerm = promised;
+        campaignMillis = now;
         ReplicaRole.Candidate candidate = new ReplicaRole.Candidate();
         role = candidate;
         leader = null;
@@ -561,6 +638,7 @@ public final class PartitionReplica {
     }
 
     private void onPromise(Member from, Message.Promise promise) {
+        actions.onRoundTrip(promise.term() == campaignTerm ? now - campaignMillis : Long.MAX_VALUE);
         highestTerm = Math.max(highestTerm, promise.promised());
         if (!(role instanceof ReplicaRole.Candidate candidate)
                 || promise.term() != promised
@@ -668,10 +746,17 @@ public final class PartitionReplica {
         if (append.term() > promised) {
             promise(append.term()); // rule A2
         }
+        if (idleAllowance == 0 && from.equals(leader) && lastHeardMillis != NEVER) {
+            // A fraction of the gap, so that nodes do not sustain each other's longer intervals.
+            actions.onDelay((now - lastHeardMillis) / 4);
+        }
         boolean isBusy = !append.entries().isEmpty() || append.watermark() < log.end().index();
-        idleAllowance = isBusy ? 0 : times.idleHeartbeat();
+        idleRounds = isBusy ? 0 : idleRounds + 1;
+        boolean isDormant = mayBeDormant && idleRounds >= ROUNDS_BEFORE_DORMANCY;
+        idleAllowance = isDormant ? DORMANT_HEARTBEAT_MILLIS : isBusy ? 0 : times.idleHeartbeat();
         follow(from, idleAllowance + electionTimeout());
         lastHeardMillis = now;
+        probedMillis = NEVER;
         yields = 0;
         if (append.watermark() == Message.Append.FORGOTTEN) {
             actions.onForgotten();
@@ -904,7 +989,9 @@ public final class PartitionReplica {
             members.addAll(joining);
         }
         members.remove(self);
-        leading.setMembers(members, leading.startIndex);
+        // The members of a new partition are known to have empty logs.
+        leading.setMembers(
+                members, log.configuration().serveFrom() > 0 && isShort() ? 1 : leading.startIndex);
     }
 
     private boolean isShort() {
@@ -942,18 +1029,34 @@ public final class PartitionReplica {
         if (!(role instanceof LeaderState leading)) {
             return;
         }
+        if (log.configuration().serveFrom() > log.configuration().voters().size()) {
+            changeMembers(leading, log.configuration()); // clients wait for a new partition to grow
+        }
+        boolean isWanted = leading.isRoundWanted;
         boolean isHeartbeat =
-                leading.isRoundWanted
-                        || now >= nextHeartbeat(leading.round.sentAtMillis(), leading);
+                isWanted || now >= nextHeartbeat(leading.round.sentAtMillis(), leading);
         List<LeaderState.MemberProgress> members = leading.members();
         if (isHeartbeat || members.stream().anyMatch(this::mayTakeEntries)) {
+            if (!isSettled(leading)) {
+                idleRounds = 0;
+            } else if (!isWanted) {
+                idleRounds++;
+            }
             leading.beginRound(now); // a round requires ACKs; a commit update alone does not
         }
         for (LeaderState.MemberProgress progress : members) {
-            if (isHeartbeat || progress.sentCommitIndex < commitIndex || mayTakeEntries(progress)) {
+            if (isWanted
+                    || (isHeartbeat && !progress.hasMessageInFlightSince(now - retransmitDelay()))
+                    || progress.sentCommitIndex < commitIndex
+                    || mayTakeEntries(progress)) {
                 send(leading, progress);
             }
         }
+    }
+
+    /** Returns how long a heartbeat waits for an earlier response: 0 unless responses are slow. */
+    private long retransmitDelay() {
+        return times.roundTrip() - Times.DEFAULT.roundTrip();
     }
 
     /** Returns true if the member can be sent entries now, and not only heartbeats. */
@@ -971,7 +1074,7 @@ public final class PartitionReplica {
     }
 
     private boolean isHeard(LeaderState.MemberProgress progress) {
-        return !progress.isSilentSince(now - 2 * times.heartbeat());
+        return !progress.isSilentSince(now - 2 * times.roundTrip() / 3);
     }
 
     private void send(LeaderState leading, LeaderState.MemberProgress progress) {
@@ -1021,6 +1124,7 @@ public final class PartitionReplica {
 
     /** Updates a member's progress from its ACK, and detects data loss (rules A7, A8). */
     private void onAck(Member from, Message.Ack ack) {
+        actions.onRoundTrip(now - ack.round().sentAtMillis());
         highestTerm = Math.max(highestTerm, ack.promised());
         if (!(role instanceof LeaderState leading) || ack.term() != promised) {
             return;
@@ -1038,9 +1142,7 @@ public final class PartitionReplica {
             leading.onLostData(progress);
             return;
         }
-        if (ack.round().number() > progress.echoed.number()) {
-            progress.echoed = ack.round();
-        }
+        progress.onEchoed(ack.round(), now);
         if (ack.ok()) {
             assert ack.match() <= log.end().index()
                     : "A5: a follower acknowledged past the end of the log";

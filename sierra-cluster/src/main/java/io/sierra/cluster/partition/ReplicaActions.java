@@ -1,5 +1,7 @@
 package io.sierra.cluster.partition;
 
+import io.sierra.protocol.internal.Internal;
+
 /** The side effects that a {@link PartitionReplica} requests from its owner. */
 public interface ReplicaActions {
     /** Sends a message immediately. Delivery is not guaranteed. */
@@ -10,6 +12,14 @@ public interface ReplicaActions {
 
     /** Handles a report that this disk lost data: its replicas must rejoin as new members (A8). */
     default void onForgotten() {}
+
+    /** Receives the time between a request and its response. */
+    @Internal
+    default void onRoundTrip(long millis) {}
+
+    /** Receives a delay that matters only if it is long, such as a gap between heartbeats. */
+    @Internal
+    default void onDelay(long millis) {}
 
     /** Called on stepping down. Appends that await their commit end with an unknown outcome. */
     void onStoppedLeading();

@@ -10,9 +10,13 @@ import io.sierra.cluster.replica.PartitionView;
 import io.sierra.protocol.internal.Internal;
 import io.sierra.storage.concurrent.Published;
 import java.util.ArrayList;
+import java.util.BitSet;
 import java.util.List;
+import java.util.SortedSet;
+import java.util.TreeSet;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicIntegerArray;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.atomic.AtomicLongArray;
 import java.util.concurrent.atomic.AtomicReferenceArray;
 import java.util.function.IntPredicate;
@@ -34,6 +38,11 @@ public final class KnownPartitions {
     private final AtomicIntegerArray downNodes;
 
     private final RemovedReplicas removed = new RemovedReplicas();
+    private final AtomicLong version = new AtomicLong();
+
+    /** The {@link #version} at the start of the last {@link #review}. */
+    private long reviewedVersion = -1;
+
     @Published private volatile IntPredicate isAssigned = _ -> true;
 
     private enum Source {
@@ -67,6 +76,7 @@ public final class KnownPartitions {
 
     void beginIncarnation(Member member) {
         self = member;
+        version.incrementAndGet();
     }
 
     /** Returns true if this node is a voter of the partition, and so has a current replica. */
@@ -134,16 +144,32 @@ public final class KnownPartitions {
     @Internal
     public void assignBy(IntPredicate placement) {
         isAssigned = placement;
+        version.incrementAndGet();
+    }
+
+    /** Returns a number that grows after each change other than ordinary commits. */
+    @Internal
+    public long version() {
+        return table.version() + version.get();
     }
 
     /** Expires old metadata and updates {@link #removed}. Call periodically, from one thread. */
     @Internal
     public void review(long nowNanos) {
+        long current = version();
+        boolean hasChanged = current != reviewedVersion;
+        reviewedVersion = current;
         for (int id = 0; id < received.length(); id++) {
             ReceivedMetadata last = received.get(id);
-            if (last != null && nowNanos - last.nanos >= METADATA_TIMEOUT_NANOS) {
+            if (last != null
+                    && last.source != Source.EXPIRED
+                    && nowNanos - last.nanos >= METADATA_TIMEOUT_NANOS) {
                 received.compareAndSet(
                         id, last, new ReceivedMetadata(last.metadata, last.nanos, Source.EXPIRED));
+                version.incrementAndGet();
+            }
+            if (!hasChanged && removed.of(id) == null) {
+                continue;
             }
             PartitionView view = table.viewOf(id);
             if (isHere(id)) {
@@ -235,6 +261,21 @@ public final class KnownPartitions {
                 view.conflict());
     }
 
+    /** Returns the nodes that are voters in at least one partition. */
+    @Internal
+    public SortedSet<Integer> allVoters() {
+        BitSet nodes = new BitSet();
+        for (int id = 0; id < received.length(); id++) {
+            PartitionMetadata reported = metadataOf(id);
+            if (reported == null || isHere(id)) {
+                table.viewOf(id).voters().forEach(voter -> nodes.set(voter.node()));
+            } else {
+                reported.voters().forEach(nodes::set);
+            }
+        }
+        return new TreeSet<>(nodes.stream().boxed().toList());
+    }
+
     boolean isVoter(int node, int partitionId) {
         return viewOf(partitionId).voters().stream().anyMatch(voter -> voter.node() == node);
     }
@@ -276,12 +317,19 @@ public final class KnownPartitions {
         int partitionId = reported.partitionId();
         int before = leaderOf(partitionId);
         long now = System.nanoTime();
-        received.updateAndGet(
-                partitionId,
-                last ->
-                        last == null
-                                ? new ReceivedMetadata(reported, now, Source.LEADER)
-                                : last.with(reported, now));
+        ReceivedMetadata replaced =
+                received.getAndUpdate(
+                        partitionId,
+                        last ->
+                                last == null
+                                        ? new ReceivedMetadata(reported, now, Source.LEADER)
+                                        : last.with(reported, now));
+        if (replaced == null
+                || replaced.source != Source.LEADER
+                || replaced.metadata.term() != reported.term()
+                || replaced.metadata.configurationIndex() != reported.configurationIndex()) {
+            version.incrementAndGet();
+        }
         return leaderOf(partitionId) != before;
     }
 
@@ -315,6 +363,7 @@ public final class KnownPartitions {
                                     now,
                                     Source.VOTER);
                 });
+        version.incrementAndGet();
     }
 
     private @Nullable PartitionMetadata metadataOf(int partitionId) {
@@ -333,6 +382,9 @@ public final class KnownPartitions {
     }
 
     void onNode(int node, boolean isUp) {
-        downNodes.set(node, isUp ? 0 : 1);
+        int state = isUp ? 0 : 1;
+        if (downNodes.getAndSet(node, state) != state) {
+            version.incrementAndGet();
+        }
     }
 }

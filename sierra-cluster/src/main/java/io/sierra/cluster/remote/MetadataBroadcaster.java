@@ -8,18 +8,36 @@ import io.sierra.cluster.routing.MessageWriter;
 import io.sierra.cluster.routing.Sender;
 import io.sierra.storage.concurrent.Published;
 import io.sierra.storage.read.EventReader;
-import java.util.Arrays;
-import java.util.HashMap;
 import java.util.Map;
 import java.util.Set;
-import java.util.TreeSet;
+import java.util.TreeMap;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.TimeUnit;
+import java.util.stream.IntStream;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Sends the metadata of the partitions that this node leads or holds without a leader, such as
- * their ends, to nodes without a replica. Confined to one thread, except for {@link #hasListeners}.
+ * their ends, to nodes without a replica. Confined to one thread, except for {@link #hasListeners},
+ * {@link #isPrompt} and {@link #onRead}.
+ *
+ * <p>A new leader or configuration is announced at once. New ends go at once to the nodes that read
+ * from this node. The other nodes share a fixed budget of messages, so that the traffic does not
+ * grow with the product of nodes and commits.
  */
 final class MetadataBroadcaster {
     private static final int EXPECTED_BYTES = 1 << 10;
+
+    /** The budget is 100 messages per second, with bursts of 500. */
+    private static final long NANOS_PER_MESSAGE = TimeUnit.MILLISECONDS.toNanos(10);
+
+    private static final long BURST_NANOS = 500 * NANOS_PER_MESSAGE;
+
+    /** The longest delay of a new end, whatever the budget. */
+    private static final long MAX_DELAY_NANOS = TimeUnit.MILLISECONDS.toNanos(250);
+
+    /** Time after its last request for which a node counts as a reader. */
+    private static final long READER_NANOS = TimeUnit.SECONDS.toNanos(10);
 
     private final int ownNode;
     private final PartitionTable table;
@@ -28,14 +46,38 @@ final class MetadataBroadcaster {
     private final Sender sender;
 
     /** Other nodes that are up. */
-    private final Set<Integer> others = new TreeSet<>();
+    private final Map<Integer, Recipient> others = new TreeMap<>();
 
-    /** By partition id: the state that was last sent. */
-    private final PartitionView[] sentViews;
+    private final Set<Integer> newReaders = ConcurrentHashMap.newKeySet();
 
-    private final long[] sentEnds;
+    /** By partition id: the newest state that this node has announced to any node. */
+    private final @Nullable Announcement[] announcements;
+
+    /** The partitions to announce, as of {@link #knownVersion}. */
+    private int[] partitions = {};
+
+    private long knownVersion = -1;
+
+    /** Number of the last announcement. */
+    private long lastNumber;
+
+    /** Time until the budget allows the next broadcast, as of {@link #debtAtNanos}. */
+    private long debtNanos = -BURST_NANOS;
+
+    private long debtAtNanos;
 
     @Published private volatile boolean hasListeners;
+    @Published private volatile boolean isPrompt;
+
+    private record Announcement(long number, PartitionView view, PartitionMetadata metadata) {}
+
+    private static final class Recipient {
+        /** Number of the last announcement that the node was sent. */
+        long sentNumber;
+
+        /** Remaining time for which the node counts as a reader. */
+        long readerNanos;
+    }
 
     MetadataBroadcaster(
             int ownNode,
@@ -49,17 +91,16 @@ final class MetadataBroadcaster {
         this.known = known;
         this.store = store;
         this.sender = sender;
-        this.sentViews = new PartitionView[partitionCount];
-        this.sentEnds = new long[partitionCount];
-        Arrays.fill(sentViews, PartitionView.UNKNOWN);
+        this.announcements = new Announcement[partitionCount];
     }
 
     void onNode(int node, boolean isUp) {
         if (isUp) {
-            others.add(node);
+            others.putIfAbsent(node, new Recipient());
         } else {
             others.remove(node);
         }
+        knownVersion = -1;
     }
 
     /** Returns true if the last broadcast had recipients: nodes that lack a partition led here. */
@@ -67,30 +108,88 @@ final class MetadataBroadcaster {
         return hasListeners;
     }
 
+    /** Returns true if {@link #tellDue} would send a new end at once. */
+    boolean isPrompt() {
+        return isPrompt;
+    }
+
+    void onRead(int node) {
+        newReaders.add(node);
+    }
+
     /** Sends changed metadata, or all of it if {@code everything}, to recover from message loss. */
     void tell(boolean everything) {
-        boolean found = false;
-        Map<Integer, MessageWriter> messages = new HashMap<>();
-        for (int id = 0; id < sentEnds.length; id++) {
-            PartitionView view = table.viewOf(id);
-            boolean leads = isLedBy(view) && table.leaderOf(id) == ownNode;
-            if (!(leads || isHeldWithoutLeader(id, view)) || !hasListener(view)) {
-                continue;
-            }
-            found |= leads;
-            long end = store.watermark(id);
-            boolean isNew = end != sentEnds[id] || !view.equals(sentViews[id]);
-            if (isNew || everything) {
-                sentEnds[id] = end;
-                sentViews[id] = view;
-                PartitionMetadata metadata = metadataOf(id, view, end);
-                add(leads ? metadata : metadata.withInvertedId(), messages);
+        var _ = update();
+        others.forEach((node, recipient) -> {
+            var _ = send(node, recipient, everything ? 0 : recipient.sentNumber);
+        });
+    }
+
+    /** Sends the changes that are urgent or fit the budget. */
+    void tellDue(long nowNanos) {
+        long elapsed = Math.clamp(nowNanos - debtAtNanos, 0, READER_NANOS);
+        debtAtNanos = nowNanos;
+        debtNanos = Math.max(debtNanos - elapsed, -BURST_NANOS);
+        boolean isForAll = update() || debtNanos <= 0;
+        boolean hasReaders = false;
+        for (Map.Entry<Integer, Recipient> other : others.entrySet()) {
+            Recipient recipient = other.getValue();
+            recipient.readerNanos =
+                    newReaders.remove(other.getKey())
+                            ? READER_NANOS
+                            : Math.max(0, recipient.readerNanos - elapsed);
+            boolean isReader = recipient.readerNanos > 0;
+            hasReaders |= isReader;
+            if ((isReader || isForAll)
+                    && send(other.getKey(), recipient, recipient.sentNumber)
+                    && !isReader) {
+                debtNanos = Math.min(debtNanos + NANOS_PER_MESSAGE, MAX_DELAY_NANOS);
             }
         }
-        hasListeners = found;
-        messages.forEach((node, message) -> {
-            var _ = sender.send(node, message.toBytes());
-        });
+        isPrompt = hasListeners && (hasReaders || debtNanos <= 0);
+    }
+
+    /** Updates the announcements; returns true if a leader or a configuration has changed. */
+    private boolean update() {
+        long version = known.version();
+        if (version != knownVersion) {
+            knownVersion = version;
+            partitions =
+                    IntStream.range(0, announcements.length)
+                            .filter(this::isToBeAnnounced)
+                            .toArray();
+        }
+        boolean isUrgent = false;
+        boolean leadsAny = false;
+        for (int id : partitions) {
+            PartitionView view = table.viewOf(id);
+            boolean leads = leads(id, view);
+            leadsAny |= leads;
+            long end = store.watermark(id);
+            Announcement last = announcements[id];
+            if (!leads && !isHeldWithoutLeader(id, view)) {
+                announcements[id] = null; // changed by another thread since the selection
+            } else if (last == null || end != last.metadata.end() || !view.equals(last.view)) {
+                PartitionMetadata metadata = metadataOf(id, view, end);
+                announcements[id] =
+                        new Announcement(
+                                ++lastNumber, view, leads ? metadata : metadata.withInvertedId());
+                isUrgent |=
+                        leads
+                                && (last == null
+                                        || last.view.leader() == null
+                                        || last.view.term() != view.term()
+                                        || last.view.configurationIndex()
+                                                != view.configurationIndex());
+            }
+        }
+        hasListeners = leadsAny;
+        return isUrgent;
+    }
+
+    private boolean isToBeAnnounced(int id) {
+        PartitionView view = table.viewOf(id);
+        return (leads(id, view) || isHeldWithoutLeader(id, view)) && hasListener(view);
     }
 
     private boolean isHeldWithoutLeader(int id, PartitionView view) {
@@ -100,7 +199,7 @@ final class MetadataBroadcaster {
     }
 
     private boolean hasListener(PartitionView view) {
-        for (int node : others) {
+        for (int node : others.keySet()) {
             boolean isVoter = false;
             for (Member voter : view.voters()) {
                 isVoter |= voter.node() == node;
@@ -113,10 +212,11 @@ final class MetadataBroadcaster {
     }
 
     /** Returns true if this node leads and its configuration is committed, and therefore final. */
-    private boolean isLedBy(PartitionView view) {
+    private boolean leads(int id, PartitionView view) {
         Member leader = view.leader();
         return leader != null
                 && leader.node() == ownNode
+                && table.leaderOf(id) == ownNode
                 && view.confirmedIndex() >= view.configurationIndex();
     }
 
@@ -131,16 +231,24 @@ final class MetadataBroadcaster {
                 view.voters().stream().map(Member::node).toList());
     }
 
-    private void add(PartitionMetadata metadata, Map<Integer, MessageWriter> messages) {
-        for (int node : others) {
-            if (!metadata.voters().contains(node)) {
-                metadata.write(
-                        messages.computeIfAbsent(
-                                node,
-                                _ ->
-                                        new MessageWriter(EXPECTED_BYTES)
-                                                .code(MessageKinds.METADATA)));
+    /** Sends a node the announcements after the given number; returns false if there are none. */
+    private boolean send(int node, Recipient recipient, long afterNumber) {
+        recipient.sentNumber = lastNumber;
+        if (afterNumber == lastNumber) {
+            return false;
+        }
+        MessageWriter message = null;
+        for (int id : partitions) {
+            Announcement next = announcements[id];
+            if (next != null
+                    && next.number > afterNumber
+                    && !next.metadata.voters().contains(node)) {
+                if (message == null) {
+                    message = new MessageWriter(EXPECTED_BYTES).code(MessageKinds.METADATA);
+                }
+                next.metadata.write(message);
             }
         }
+        return message != null && sender.send(node, message.toBytes());
     }
 }

@@ -8,6 +8,7 @@ import io.sierra.cluster.routing.MessageReader;
 import io.sierra.cluster.routing.Sender;
 import io.sierra.protocol.id.Partitioning;
 import io.sierra.protocol.id.StreamId;
+import io.sierra.protocol.internal.Internal;
 import io.sierra.protocol.reply.Failure;
 import io.sierra.storage.bucket.EraseStatus;
 import io.sierra.storage.concurrent.Published;
@@ -280,7 +281,10 @@ public final class RemotePartitions implements AutoCloseable {
                         onMetadata(PartitionMetadata.read(in));
                     }
                 }
-                case MessageKinds.READ -> service.onRequest(node, in);
+                case MessageKinds.READ -> {
+                    metadata.onRead(node);
+                    service.onRequest(node, in);
+                }
                 default -> others.onResponse(node, in, message.length);
             }
         } catch (RuntimeException e) {
@@ -333,6 +337,18 @@ public final class RemotePartitions implements AutoCloseable {
     /** Broadcasts changed (or all) metadata to nodes without a replica. Not thread-safe. */
     public void tell(boolean everything) {
         metadata.tell(everything);
+    }
+
+    /** Broadcasts the changes that are urgent or fit the message budget. Not thread-safe. */
+    @Internal
+    public void tellDue(long nowNanos) {
+        metadata.tellDue(nowNanos);
+    }
+
+    /** Returns true if {@link #tellDue} should run soon after a commit. */
+    @Internal
+    public boolean tellsPromptly() {
+        return metadata.isPrompt();
     }
 
     /** Stops all outgoing and incoming remote reads. */

@@ -39,6 +39,7 @@ final class LocalReplica implements ReplicaActions {
     private final StoreBackedLog log;
     private final MessageBatcher messages;
     private final AppendResultHandler answers;
+    private final AdaptiveTimeouts timeouts;
     private final LongConsumer onForgotten;
     private final long maxPendingBytes;
     private final PartitionReplica protocol;
@@ -73,6 +74,9 @@ final class LocalReplica implements ReplicaActions {
 
     /** Whether this replica has input that its {@link ReplicaAgent} has yet to process. */
     boolean isDirty;
+
+    /** Whether this replica has had input or a due timer since its last periodic check. */
+    boolean isActive = true;
 
     /** The log divergence found by the last check, or null. */
     private @Nullable Conflict conflict;
@@ -110,6 +114,7 @@ final class LocalReplica implements ReplicaActions {
             ReplicaContext context,
             MessageBatcher messages,
             AppendResultHandler answers,
+            AdaptiveTimeouts timeouts,
             long time) {
         this.partitionId = partitionId;
         this.self = context.self();
@@ -117,6 +122,7 @@ final class LocalReplica implements ReplicaActions {
         this.log = new StoreBackedLog(partitionId, store, context.limits().recentBytes());
         this.messages = messages;
         this.answers = answers;
+        this.timeouts = timeouts;
         this.onForgotten = context.onForgotten();
         this.maxPendingBytes = context.limits().pendingBytes();
         this.protocol =
@@ -124,7 +130,7 @@ final class LocalReplica implements ReplicaActions {
                         self,
                         log,
                         this,
-                        context.times(),
+                        timeouts.times(),
                         context.random(),
                         context.copyLimits(),
                         store.replicatedLogs().promised(partitionId),
@@ -280,6 +286,14 @@ final class LocalReplica implements ReplicaActions {
 
     void setResting(boolean allowed) {
         protocol.setResting(allowed);
+    }
+
+    void allowDormancy(long time, boolean allowed) {
+        protocol.allowDormancy(time, allowed);
+    }
+
+    void onTimeoutsChanged(long time) {
+        protocol.setTimes(time, timeouts.times());
     }
 
     void setFullNodes(long time, Map<Integer, Long> usableBytes) {
@@ -480,6 +494,16 @@ final class LocalReplica implements ReplicaActions {
     @Override
     public void writePromise(long promised) {
         unwrittenPromise = promised;
+    }
+
+    @Override
+    public void onRoundTrip(long millis) {
+        timeouts.onRoundTrip(millis);
+    }
+
+    @Override
+    public void onDelay(long millis) {
+        timeouts.onDelay(millis);
     }
 
     @Override

@@ -1,8 +1,10 @@
 package io.sierra.cluster.replica;
 
 import io.sierra.cluster.partition.Member;
+import io.sierra.protocol.internal.Internal;
 import io.sierra.storage.concurrent.Published;
 import java.util.concurrent.atomic.AtomicIntegerArray;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.atomic.AtomicReferenceArray;
 import java.util.function.IntConsumer;
 import org.jspecify.annotations.Nullable;
@@ -14,6 +16,7 @@ public final class PartitionTable {
 
     private final AtomicIntegerArray leaders;
     private final AtomicReferenceArray<PartitionView> views;
+    private final AtomicLong version = new AtomicLong();
     @Published private volatile IntConsumer onLeaderChanged = _ -> {};
 
     public PartitionTable(int partitionCount) {
@@ -42,10 +45,19 @@ public final class PartitionTable {
 
     void setLeader(int partitionId, @Nullable Member leader) {
         leaders.set(partitionId, leader == null ? NOBODY : leader.node());
+        version.incrementAndGet();
         onLeaderChanged.accept(partitionId);
     }
 
     public void setView(int partitionId, PartitionView view) {
-        views.set(partitionId, view);
+        if (!view.differsOnlyByCommits(views.getAndSet(partitionId, view))) {
+            version.incrementAndGet();
+        }
+    }
+
+    /** Returns a number that grows after each change other than ordinary commits. */
+    @Internal
+    public long version() {
+        return version.get();
     }
 }

@@ -3,6 +3,7 @@ package io.sierra.cluster.replica;
 import io.sierra.cluster.ClusterStatus;
 import io.sierra.cluster.partition.Member;
 import java.util.List;
+import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -49,6 +50,18 @@ public record PartitionView(
                 leaderChanges,
                 /* lag= */ 0,
                 /* conflict= */ null);
+    }
+
+    boolean differsOnlyByCommits(PartitionView other) {
+        return Objects.equals(leader, other.leader)
+                && term == other.term
+                && configurationIndex == other.configurationIndex
+                && (confirmedIndex >= configurationIndex)
+                        == (other.confirmedIndex >= configurationIndex)
+                && voters.equals(other.voters)
+                && leaderChanges == other.leaderChanges
+                && lag == other.lag
+                && Objects.equals(conflict, other.conflict);
     }
 
     /**

@@ -74,12 +74,14 @@ public final class ReplicaAgent implements Runnable {
     private final AnsweredSinks sinks = new AnsweredSinks();
     private final List<AppendRequest> group = new ArrayList<>();
     private final MessageBatcher outgoing;
+    private final AdaptiveTimeouts timeouts;
 
     /** Start time of the last loop iteration, used to detect a hung disk. */
     @Published private volatile long lastRoundNanos;
 
     private int serveFrom = -1;
     private boolean isQuiescent;
+    private boolean mayBeDormant;
     private boolean isFenced;
 
     /** Whether this iteration has synced, and so has already flushed its messages. */
@@ -158,6 +160,7 @@ public final class ReplicaAgent implements Runnable {
         this.nextTick = clockMillis(nanoTime.getAsLong());
         this.lastTick = nextTick - TICK_MILLIS;
         this.lastCheck = nextTick - CHECK_MILLIS;
+        this.timeouts = new AdaptiveTimeouts(context.times(), nextTick);
         this.buckets = buckets.stream().map(OwnedBucket::new).toList();
         this.bucketsById = new OwnedBucket[partitioning.bucketCount()];
         for (OwnedBucket owned : this.buckets) {
@@ -228,8 +231,10 @@ public final class ReplicaAgent implements Runnable {
             messageBytes.addAndGet(-lengthBytes);
             return; // the sender will resend them
         }
+        long arrival = clockMillis(nanoTime.getAsLong());
         mailbox.execute(() -> {
             messageBytes.addAndGet(-lengthBytes);
+            timeouts.onDelay(time - arrival);
             envelopes.forEach(envelope -> onMessage(node, envelope));
         });
     }
@@ -239,6 +244,7 @@ public final class ReplicaAgent implements Runnable {
         if (replica != null && envelope.toIncarnation() == context.self().incarnation()) {
             replica.onMessage(
                     time, new Member(node, envelope.fromIncarnation()), envelope.message());
+            replica.isActive = true;
             if (!replica.isQuiet()) {
                 markDirty(replica);
             }
@@ -317,6 +323,13 @@ public final class ReplicaAgent implements Runnable {
         });
     }
 
+    void allowDormancy(boolean allowed) {
+        mailbox.execute(() -> {
+            mayBeDormant = allowed;
+            forEachReplica(replica -> replica.allowDormancy(time, allowed));
+        });
+    }
+
     void setFullNodes(Map<Integer, Long> usableBytes) {
         mailbox.execute(() -> {
             fullNodes = usableBytes;
@@ -348,8 +361,14 @@ public final class ReplicaAgent implements Runnable {
     public void setTargets(Map<Integer, List<Member>> wanted) {
         mailbox.execute(() -> {
             targets.putAll(wanted);
-            forEachReplica(replica ->
-                    replica.setTarget(targets.getOrDefault(replica.partitionId(), List.of())));
+            wanted.forEach((id, members) -> {
+                LocalReplica replica =
+                        bucketsById[partitioning.bucketOf(id)] == null ? null : replicaOf(id);
+                if (replica != null) {
+                    replica.setTarget(members);
+                    markDirty(replica);
+                }
+            });
         });
     }
 
@@ -444,6 +463,8 @@ public final class ReplicaAgent implements Runnable {
         time = clockMillis(nowNanos);
         nowMillis = context.clock().millis();
         int work = mailbox.runTasks(TASK_LIMIT);
+        // Queued messages may make timeouts and heartbeats unnecessary.
+        long tickDelay = work < TASK_LIMIT ? 0 : timeouts.times().roundTrip();
         for (OwnedBucket owned : buckets) {
             if (!owned.replicas.isEmpty()
                     && owned.bucket.deadlines().isRoundDue(nowNanos, mailbox.size() > 0)) {
@@ -451,7 +472,10 @@ public final class ReplicaAgent implements Runnable {
             }
         }
         work += drainMailbox();
-        if (time >= nextTick) {
+        if (timeouts.update(time)) {
+            forEachReplica(replica -> replica.onTimeoutsChanged(time));
+        }
+        if (time >= nextTick + tickDelay) {
             tick();
         }
         for (OwnedBucket owned : buckets) {
@@ -463,6 +487,7 @@ public final class ReplicaAgent implements Runnable {
         }
         outgoing.flush();
         sinks.flush();
+        timeouts.onDelay(clockMillis(nanoTime.getAsLong() - nowNanos));
         return work;
     }
 
@@ -545,18 +570,24 @@ public final class ReplicaAgent implements Runnable {
 
     private void tick(OwnedBucket owned, boolean isForced) {
         for (int position = 0; position < owned.dueAt.length; position++) {
-            if (!isForced && owned.dueAt[position] > time) {
+            LocalReplica replica = owned.replicas.get(position);
+            boolean isDue = owned.dueAt[position] <= time;
+            if (!isDue && !(isForced && needsCheck(replica))) {
                 tickNotLaterThan(owned.dueAt[position]);
                 continue;
             }
-            LocalReplica replica = owned.replicas.get(position);
             if (isForced) {
                 replica.checkDisk(time);
             }
             replica.onTick(time);
             context.table().setView(replica.partitionId(), replica.view());
             markDirty(replica);
+            replica.isActive = isDue || !replica.isQuiet();
         }
+    }
+
+    private boolean needsCheck(LocalReplica replica) {
+        return !mayBeDormant || replica.isActive || replica.log().failure() != null;
     }
 
     private void tickNotLaterThan(long dueAt) {
@@ -567,9 +598,13 @@ public final class ReplicaAgent implements Runnable {
         for (int id = owned.bucket.bucketId();
                 id < partitioning.partitionCount();
                 id += partitioning.bucketCount()) {
-            LocalReplica replica = context.open(id, store, outgoing, sinks::answer, time);
+            LocalReplica replica = context.open(id, store, outgoing, sinks::answer, timeouts, time);
             replica.setTarget(targets.getOrDefault(id, List.of()));
             replica.setResting(isQuiescent);
+
+            if (mayBeDormant) {
+                replica.allowDormancy(time, /* allowed= */ true);
+            }
             replica.setFenced(time, isFenced);
             replica.setFullNodes(time, fullNodes);
             if (serveFrom >= 0) {
@@ -721,6 +756,7 @@ public final class ReplicaAgent implements Runnable {
     }
 
     private void markDirty(LocalReplica replica) {
+        replica.isActive = true;
         if (!replica.isDirty) {
             replica.isDirty = true;
             bucketOf(replica.partitionId()).dirty.add(replica);

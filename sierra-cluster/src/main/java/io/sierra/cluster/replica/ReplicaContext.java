@@ -51,8 +51,9 @@ public record ReplicaContext(
             BucketStore store,
             MessageBatcher messages,
             AppendResultHandler answers,
+            AdaptiveTimeouts timeouts,
             long time) {
-        return new LocalReplica(partitionId, store, this, messages, answers, time);
+        return new LocalReplica(partitionId, store, this, messages, answers, timeouts, time);
     }
 
     /**

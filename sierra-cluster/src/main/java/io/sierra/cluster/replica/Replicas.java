@@ -151,9 +151,21 @@ public final class Replicas {
         agents.forEach(agent -> agent.setResting(allowed));
     }
 
+    /** See {@link PartitionReplica#allowDormancy}. Disabled by default. */
+    @Internal
+    public void allowDormancy(boolean allowed) {
+        agents.forEach(agent -> agent.allowDormancy(allowed));
+    }
+
     /** Returns why a bucket cannot store entries (a full, failed or hung disk), or null. */
     public @Nullable String stallOf(int bucketId, Duration timeout) {
         return agentsByBucket.get(bucketId).stallOf(buckets.get(bucketId), timeout.toNanos());
+    }
+
+    /** Returns true if {@link #stallOf} has a reason for any bucket. */
+    @Internal
+    public boolean isAnyStalled(Duration timeout) {
+        return buckets.stream().anyMatch(bucket -> stallOf(bucket.bucketId(), timeout) != null);
     }
 
     /** Returns true if any bucket is read-only, usually because the disk is full. */

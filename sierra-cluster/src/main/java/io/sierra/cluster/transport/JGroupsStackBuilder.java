@@ -29,6 +29,12 @@ final class JGroupsStackBuilder {
     /** Frames longer than this are treated as corrupt. */
     private static final int MAX_FRAME_BYTES = 64 << 20;
 
+    /**
+     * JGroups adds each discovery message to every unexpired discovery, under one lock. The default
+     * of a minute saturates the processors of a starting cluster.
+     */
+    private static final long DISCOVERY_EXPIRY_MILLIS = 2_000;
+
     private final IpAddress self;
 
     private final @Nullable SSLContext keys;
@@ -40,7 +46,8 @@ final class JGroupsStackBuilder {
     }
 
     /** Returns the protocols from bottom to top, optionally with multicast discovery. */
-    List<Protocol> stack(PeerAddressResolver names, boolean multicast) throws UnknownHostException {
+    List<Protocol> stack(PeerAddressResolver names, boolean multicast, int nodeCount)
+            throws UnknownHostException {
         List<Protocol> protocols = new ArrayList<>();
         protocols.add(tcp());
         if (multicast) {
@@ -50,10 +57,11 @@ final class JGroupsStackBuilder {
                 new TCPPING()
                         .setInitialHosts2(names.addresses())
                         .setPortRange(0)
+                        .discoveryRspExpiryTime(DISCOVERY_EXPIRY_MILLIS)
                         .numDiscoveryRuns(3) // nodes may start simultaneously
                         .asyncDiscovery(true));
         // Nodes whose first handshakes time out start alone, and merge about a second later.
-        protocols.add(new ViewMergeProtocol());
+        protocols.add(new ViewMergeProtocol(nodeCount));
         long joinTimeout = 500;
         long failureTimeout = 4_000;
         if (keys == null) {
@@ -74,7 +82,7 @@ final class JGroupsStackBuilder {
         protocols.add(
                 new GMS()
                         .setJoinTimeout(joinTimeout)
-                        .setMaxJoinAttempts(10)
+                        .setMaxJoinAttempts(3) // links do not wait for the view
                         .setMergeTimeout(3_000)
                         .setViewAckCollectionTimeout(1_000)
                         .setLeaveTimeout(1_000)

@@ -81,7 +81,8 @@ public final class JGroupsTransport implements PeerTransport {
     private synchronized Started prepare(
             IpAddress self, JGroupsStackBuilder protocols, Listener listener) throws Exception {
         PeerAddressResolver names = new PeerAddressResolver(options.peers(), self);
-        JChannel channel = new JChannel(protocols.stack(names, options.multicast()));
+        JChannel channel =
+                new JChannel(protocols.stack(names, options.multicast(), options.nodeCount()));
         PeerId id = PeerId.ofThisProcess(options.nodeIndex());
         channel.setName("node-" + id.node());
         channel.addAddressGenerator(id::toAddress);

@@ -38,7 +38,10 @@ final class PeerLink {
 
     private static final Logger LOG = LoggerFactory.getLogger(PeerLink.class);
 
-    /** Interval at which an unacknowledged handshake is resent. */
+    /**
+     * Interval at which an unacknowledged handshake is resent, and an unused link sends a
+     * keepalive.
+     */
     private static final long RESEND_NANOS = TimeUnit.SECONDS.toNanos(1);
 
     /** Whether the current thread reads a socket, and so must not write, to avoid deadlock. */
@@ -71,6 +74,7 @@ final class PeerLink {
     @Published private volatile boolean helloDue = true;
     @Published private volatile boolean answerDue;
     private long lastHelloNanos;
+    private long lastWriteNanos = System.nanoTime();
     private boolean hasWarned;
 
     PeerLink(Address address, PeerId id, Owner owner) {
@@ -86,7 +90,8 @@ final class PeerLink {
     }
 
     private void write(byte[] frame, int length) {
-        buffer.onWritten(length, System.nanoTime());
+        lastWriteNanos = System.nanoTime();
+        buffer.onWritten(length, lastWriteNanos);
         owner.send(this, frame, length);
     }
 
@@ -106,6 +111,11 @@ final class PeerLink {
     /** Returns true if a handshake of the peer has ever been accepted. */
     boolean hasSaidHello() {
         return received != 0;
+    }
+
+    /** Returns true if no frame has arrived for the given time. */
+    boolean isSilentFor(Duration time) {
+        return buffer.silenceNanos(System.nanoTime()) > time.toNanos();
     }
 
     /** Sends or queues a message; returns false if the outbox is full. Thread-safe. */
@@ -198,7 +208,7 @@ final class PeerLink {
             lastHelloNanos = System.nanoTime();
             Hello hello = owner.hello();
             writer.hello(hello.number(), received, hello.content());
-        } else if (answerDue) {
+        } else if (answerDue || System.nanoTime() - lastWriteNanos >= RESEND_NANOS) {
             answerDue = false;
             writer.heard(received);
         }

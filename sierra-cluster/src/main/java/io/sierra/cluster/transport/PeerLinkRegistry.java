@@ -5,8 +5,11 @@ import static io.sierra.cluster.partition.Terms.MAX_NODES;
 import io.sierra.cluster.transport.PeerLink.Hello;
 import io.sierra.storage.concurrent.Published;
 import java.time.Duration;
+import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicReferenceArray;
 import org.jgroups.Address;
 import org.jgroups.BytesMessage;
@@ -22,19 +25,28 @@ import org.slf4j.LoggerFactory;
 /**
  * Tracks the link to each live node. JGroups reports processes, and a process represents its node
  * once its handshake arrives. If a quick restart leaves two processes, the newer one wins.
+ *
+ * <p>A link opens on the first contact, and closes once the process is outside the JGroups view and
+ * is not heard either. A view needs agreement within timeouts, so starved nodes and nodes that
+ * cannot reach the coordinator drop out of the view, although they can still replicate.
  */
-final class PeerLinkRegistry implements Receiver, PeerLink.Owner {
+final class PeerLinkRegistry implements Receiver, PeerLink.Owner, PeerTcpProtocol.Links {
     private static final Logger LOG = LoggerFactory.getLogger(PeerLinkRegistry.class);
 
     /** Time allowed at shutdown for sending the last messages to one node. */
     private static final Duration DRAIN_TIMEOUT = Duration.ofMillis(200);
+
+    /** Silence after which the link to a process outside the view closes. */
+    private static final Duration SILENCE_TIMEOUT = Duration.ofSeconds(4);
+
+    private static final long REVIEW_MILLIS = 100;
 
     private final PeerId self;
     private final JChannel channel;
     private final PeerTcpProtocol transport;
     private final PeerTransport.Listener listener;
 
-    /** Links to all processes in the JGroups view. */
+    /** Links to the processes that are in the JGroups view or are heard. */
     private final Map<Address, PeerLink> links = new ConcurrentHashMap<>();
 
     /** By node index: the link to the process that represents the node; null if it is down. */
@@ -42,6 +54,8 @@ final class PeerLinkRegistry implements Receiver, PeerLink.Owner {
 
     @Published private volatile Hello hello;
     private boolean closed;
+    private List<Address> viewMembers = List.of();
+    private boolean isReviewScheduled;
 
     PeerLinkRegistry(PeerId self, Hello hello, JChannel channel, PeerTransport.Listener listener) {
         this.self = self;
@@ -50,15 +64,30 @@ final class PeerLinkRegistry implements Receiver, PeerLink.Owner {
         this.channel = channel;
         this.transport = (PeerTcpProtocol) channel.getProtocolStack().getTransport();
         this.listener = listener;
-        transport.onBroken(this::onBroken);
+        transport.setLinks(this);
     }
 
     /** Reports a broken connection as a suspicion, long before JGroups confirms a failure. */
-    private void onBroken(Address address) {
+    @Override
+    public void onBroken(Address address) {
         PeerLink link = links.get(address);
         if (link != null && activeLinks.get(link.id().node()) == link) {
             listener.onSuspected(link.id().node());
         }
+    }
+
+    @Override
+    public void onContact(Address address) {
+        if (!links.containsKey(address)
+                && PeerId.of(address).node() < MAX_NODES
+                && transport.isConnectedTo(address)) {
+            review(List.of(address));
+        }
+    }
+
+    @Override
+    public Set<Address> linked() {
+        return links.keySet();
     }
 
     void announce(Hello newHello) {
@@ -86,24 +115,45 @@ final class PeerLinkRegistry implements Receiver, PeerLink.Owner {
 
     @Override
     public synchronized void viewAccepted(View view) {
+        LOG.debug("view {}", view);
+        viewMembers = view.getMembers();
+        review(viewMembers);
+    }
+
+    /** Closes the links that are lost, and opens the missing links to the given processes. */
+    private synchronized void review(List<Address> processes) {
         if (closed) {
             return;
         }
-        LOG.debug("view {}", view);
+        links.values().stream().filter(this::isLost).toList().forEach(this::closeLink);
         for (PeerLink link : links.values()) {
-            if (!view.containsMember(link.address())) {
-                closeLink(link);
-            }
-        }
-        for (Address address : view.getMembers()) {
-            PeerLink link = links.get(address);
-            if (link != null && isNeededAgain(link)) {
+            if (isNeededAgain(link)) {
                 link.close();
-                openLink(address);
-            } else if (link == null && !address.equals(self.toAddress())) {
+                openLink(link.address());
+            }
+        }
+        for (Address address : processes) {
+            if (!links.containsKey(address) && !address.equals(self.toAddress())) {
                 openLink(address);
             }
         }
+        if (!isReviewScheduled && !viewMembers.containsAll(links.keySet())) {
+            isReviewScheduled = true;
+            var _ =
+                    transport
+                            .getTimer()
+                            .schedule(this::reviewAgain, REVIEW_MILLIS, TimeUnit.MILLISECONDS);
+        }
+    }
+
+    private synchronized void reviewAgain() {
+        isReviewScheduled = false;
+        review(List.of());
+    }
+
+    private boolean isLost(PeerLink link) {
+        return !viewMembers.contains(link.address())
+                && (!isConnected(link) || link.isSilentFor(SILENCE_TIMEOUT));
     }
 
     /** Returns true if a newer process replaced this link's process and has since left. */
@@ -128,6 +178,7 @@ final class PeerLinkRegistry implements Receiver, PeerLink.Owner {
     private void closeLink(PeerLink link) {
         links.remove(link.address());
         link.close();
+        transport.closeUnusedLater();
         PeerId id = link.id();
         if (activeLinks.compareAndSet(id.node(), link, null)) {
             LOG.debug("node {} disconnected", id.node());

@@ -8,13 +8,14 @@ import java.util.Collection;
 import java.util.HashSet;
 import java.util.Set;
 import java.util.concurrent.TimeUnit;
-import java.util.function.Consumer;
 import org.jgroups.Address;
+import org.jgroups.Message;
 import org.jgroups.PhysicalAddress;
 import org.jgroups.blocks.cs.Connection;
 import org.jgroups.protocols.BasicTCP;
 import org.jgroups.protocols.TCP;
 import org.jgroups.protocols.TCPPING;
+import org.jgroups.util.UUID;
 import org.jgroups.util.Util;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -32,7 +33,21 @@ final class PeerTcpProtocol extends BasicTCP {
 
     private static final long GRACE_MILLIS = 1_000;
 
-    @Published private volatile Consumer<Address> onBroken = _ -> {};
+    /** The owner of the links that use the connections. */
+    interface Links {
+        /** Receives the sender of each message, which may be outside the view. */
+        default void onContact(Address process) {}
+
+        /** Receives the remote process of each connection that closes. */
+        default void onBroken(Address process) {}
+
+        /** Returns the processes whose connections must stay open. */
+        default Set<Address> linked() {
+            return Set.of();
+        }
+    }
+
+    @Published private volatile Links links = new Links() {};
 
     /** The server that owns the sockets; null before {@link #start}. */
     @Published private volatile @Nullable PeerConnectionServer server;
@@ -98,9 +113,17 @@ final class PeerTcpProtocol extends BasicTCP {
         return physicalAddress != null && server().connectionEstablishedTo(physicalAddress);
     }
 
-    /** Sets the listener that receives the remote member of each connection that closes. */
-    void onBroken(Consumer<Address> listener) {
-        onBroken = listener;
+    void setLinks(Links owner) {
+        links = owner;
+    }
+
+    @Override
+    public void passMessageUp(
+            Message message, boolean matchName, boolean multicast, boolean discardOwn) {
+        super.passMessageUp(message, matchName, multicast, discardOwn);
+        if (message.getSrc() instanceof UUID process) {
+            links.onContact(process); // a discovery message has supplied the address by now
+        }
     }
 
     @Override
@@ -109,20 +132,25 @@ final class PeerTcpProtocol extends BasicTCP {
         if (connection.peerAddress() instanceof PhysicalAddress physicalAddress) {
             Address member = logical_addr_cache.getByValue(physicalAddress);
             if (member != null) {
-                onBroken.accept(member);
+                links.onBroken(member);
             }
         }
     }
 
-    /** Closes unused connections later, as responses to joins or leaves may be in flight. */
     @Override
     public void retainAll(Collection<Address> ofMembers) {
+        closeUnusedLater();
+    }
+
+    /** Closes unused connections later, as responses to joins or leaves may be in flight. */
+    void closeUnusedLater() {
         var _ = getTimer().schedule(this::closeUnused, GRACE_MILLIS, TimeUnit.MILLISECONDS);
     }
 
     private void closeUnused() {
         Set<Address> used = new HashSet<>();
         members.forEach(member -> used.add(getPhysicalAddressFromCache(member)));
+        links.linked().forEach(process -> used.add(getPhysicalAddressFromCache(process)));
         server().forAllConnections((address, connection) -> {
             if (!used.contains(address)) {
                 closeAtOnce(connection);

@@ -35,6 +35,10 @@ final class SendBufferEstimator {
                 && nowNanos - lastBurstNanos > COOLDOWN_NANOS;
     }
 
+    long silenceNanos(long nowNanos) {
+        return nowNanos - heardNanos;
+    }
+
     /** Records written bytes. For one thread at a time. */
     void onWritten(int lengthBytes, long nowNanos) {
         int unheard = unheardBytes + lengthBytes;

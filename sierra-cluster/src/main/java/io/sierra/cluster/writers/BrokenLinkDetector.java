@@ -17,7 +17,7 @@ import java.util.function.IntPredicate;
  * ReplicationLagTracker lag}. Older releases ignore that byte.
  */
 final class BrokenLinkDetector {
-    private static final int OFFSET = 1 + Long.BYTES;
+    static final int OFFSET = 1 + Long.BYTES;
 
     /** Longer than the time by which nodes differ in learning of a new leader. */
     private static final long GRACE_NANOS = TimeUnit.SECONDS.toNanos(3);

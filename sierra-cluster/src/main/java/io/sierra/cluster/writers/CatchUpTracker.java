@@ -4,6 +4,7 @@ import io.sierra.cluster.LatestEnd;
 import io.sierra.cluster.replica.PartitionView;
 import io.sierra.storage.concurrent.Published;
 import java.util.Arrays;
+import java.util.List;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.BiConsumer;
@@ -65,14 +66,27 @@ final class CatchUpTracker {
         this.isolatedNanos = tickNanos;
     }
 
+    /** Replaces {@link #onTick} while no replica lags, and the same leaders are unheard. */
+    void onSteadyTick(boolean hearsMajority, List<Integer> unheard) {
+        long now = nanoClock.getAsLong();
+        checkIsolation(now, hearsMajority);
+        unheard.forEach(id -> partitions[id].isCurrent = false);
+        tickNanos = now;
+    }
+
+    private void checkIsolation(long now, boolean hearsMajority) {
+        if (!hearsMajority || now - tickNanos > PROMPT_NANOS) {
+            isolatedNanos = now;
+            for (Progress progress : partitions) {
+                progress.isCurrent = false;
+            }
+        }
+    }
+
     /** Call from one thread. */
     void onTick(boolean hearsMajority) {
         long now = nanoClock.getAsLong();
-        boolean isIsolated = !hearsMajority || now - tickNanos > PROMPT_NANOS;
-
-        if (isIsolated) {
-            isolatedNanos = now;
-        }
+        checkIsolation(now, hearsMajority);
         for (int id = 0; id < partitions.length; id++) {
             Progress progress = partitions[id];
             PartitionView view = localViews.apply(id);
@@ -82,7 +96,7 @@ final class CatchUpTracker {
                 progress.targetIndex = view.lastIndex() + view.lag();
                 progress.targetNanos = now;
             }
-            if (isIsolated || isLate || !hearsLeader.test(id)) {
+            if (isLate || !hearsLeader.test(id)) {
                 progress.isCurrent = false;
             }
         }

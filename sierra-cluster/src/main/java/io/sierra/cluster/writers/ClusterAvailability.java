@@ -7,9 +7,13 @@ import io.sierra.storage.EventStore;
 import java.util.List;
 import java.util.function.BooleanSupplier;
 import java.util.stream.IntStream;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /** Feeds the detectors behind a cluster node's {@link Availability}. */
 final class ClusterAvailability implements Availability {
+    private static final Logger LOG = LoggerFactory.getLogger(ClusterAvailability.class);
+
     private final EventStore store;
     private final KnownPartitions known;
     private final ClusterConnectivity connectivity;
@@ -17,6 +21,12 @@ final class ClusterAvailability implements Availability {
     private final BooleanSupplier isStalled;
     private final CatchUpTracker catchUp;
     private final FlappingDetector flapping = new FlappingDetector();
+    private final WaitReporter waits;
+
+    /** The partitions whose leader was not heard at the last tick. */
+    private List<Integer> unheard;
+
+    private List<Integer> heardNodes = List.of();
 
     ClusterAvailability(
             EventStore store,
@@ -30,6 +40,12 @@ final class ClusterAvailability implements Availability {
         this.connectivity = connectivity;
         this.links = links;
         this.isStalled = isStalled;
+        this.unheard = partitions().boxed().toList();
+        this.waits =
+                new WaitReporter(
+                        connectivity::hears,
+                        (level, text) -> LOG.atLevel(level).log(text),
+                        System.nanoTime());
         this.catchUp =
                 new CatchUpTracker(
                         store.partitioning().partitionCount(),
@@ -39,17 +55,31 @@ final class ClusterAvailability implements Availability {
                         System::nanoTime);
     }
 
-    /** Must be called several times per second, from one thread. */
-    void onTick(long nowNanos) {
+    /**
+     * Must be called several times per second, from one thread.
+     *
+     * @param isSteady whether the partitions need no new check unless a node has come or gone
+     */
+    void onTick(long nowNanos, MembershipSnapshot nodes, boolean isSteady) {
         boolean hearsMajority = connectivity.hearsMajority();
-        catchUp.onTick(hearsMajority);
+        List<Integer> heard = nodes.voters().stream().filter(connectivity::hears).toList();
+        if (isSteady && heard.equals(heardNodes)) {
+            catchUp.onSteadyTick(hearsMajority, unheard);
+        } else {
+            heardNodes = heard;
+            catchUp.onTick(hearsMajority);
+            unheard = partitions().filter(id -> !connectivity.hearsLeader(id)).boxed().toList();
+        }
+        waits.onTick(nowNanos, nodes, unheard);
         links.setFlapping(
                 nowNanos, flapping.update(nowNanos, hearsMajority, connectivity.isNodeSilent()));
         // A replica that is loading or offline misses its leader regardless of the network.
-        List<Integer> unheard =
-                partitions().filter(id -> !connectivity.hearsLeader(id)).boxed().toList();
         List<Integer> missed = unheard.stream().filter(id -> store.failureOf(id) == null).toList();
         links.onTick(nowNanos, missed, unheard.isEmpty() && !isStalled.getAsBoolean());
+    }
+
+    boolean hearsAllLeaders() {
+        return unheard.isEmpty();
     }
 
     @Override

@@ -57,7 +57,7 @@ final class ClusterConnectivity implements Connectivity {
         return hears(known.heardLeaderOf(partitionId));
     }
 
-    private boolean hears(int node) {
+    boolean hears(int node) {
         return node == ownNode || (node != PartitionTable.NOBODY && heartbeats.isHeard(node));
     }
 

@@ -27,6 +27,7 @@ import io.sierra.cluster.replica.PartitionView;
 import io.sierra.cluster.replica.Replicas;
 import io.sierra.cluster.routing.AppendRouter;
 import io.sierra.cluster.transport.PeerTransport;
+import io.sierra.cluster.transport.SendRound;
 import io.sierra.protocol.id.Partitioning;
 import io.sierra.protocol.reply.Failure;
 import io.sierra.storage.EventStore;
@@ -98,6 +99,11 @@ final class ClusterManager implements TopologyAdmin {
     /** Delay that batches partition metadata for nodes without a replica. */
     private static final long BROADCAST_DELAY_MILLIS = 2;
 
+    /** Limits the cost of visiting all partitions while they change constantly. */
+    private static final long SCAN_PAUSE_NANOS_PER_PARTITION = 700_000;
+
+    private static final long MAX_SCAN_PAUSE_NANOS = TimeUnit.SECONDS.toNanos(1);
+
     private final ClusterOptions options;
     private final EventStore store;
     private final Device device;
@@ -136,10 +142,16 @@ final class ClusterManager implements TopologyAdmin {
     @Published private volatile MembershipSnapshot nodes;
 
     private final Map<Integer, String> refusals = new HashMap<>();
-    private Map<Integer, List<Member>> targets = Map.of();
-    private Map<Integer, List<Member>> lastVoters = Map.of();
+    private final TargetUpdater targets;
     private Map<Integer, Long> fullNodes = Map.of();
     private int ticks;
+
+    /** The {@link KnownPartitions#version} at the last periodic scan. */
+    private long checkedVersion = -1;
+
+    private long checkAfterNanos = startedAtNanos;
+    private boolean isLagging;
+    private List<ClusterStatus.Conflict> diverged = List.of();
 
     /** Indexes of the nodes that are voters in at least one partition. */
     private SortedSet<Integer> allVoters = Collections.emptySortedSet();
@@ -149,9 +161,6 @@ final class ClusterManager implements TopologyAdmin {
 
     /** Tick until which all partition metadata is resent at short intervals. */
     private int metadataUntil;
-
-    /** Whether a handshake or leader change requires the target voters to be recomputed. */
-    private boolean areTargetsStale = true;
 
     private Consumer<Hello.Layout> onOtherLayout = _ -> {};
 
@@ -170,6 +179,7 @@ final class ClusterManager implements TopologyAdmin {
             ClusterErasureReporter erasures,
             ClusterAvailability availability,
             HeartbeatMonitor heartbeats,
+            DormancyMonitor dormancy,
             ReplicationLagTracker lags,
             ClockSkewEstimator clocks) {}
 
@@ -205,6 +215,8 @@ final class ClusterManager implements TopologyAdmin {
                         resize,
                         wanted,
                         isEmpty);
+        this.targets =
+                new TargetUpdater(partitioning.partitionCount(), membership, table, replicas);
         this.protocols = new ProtocolAgreement(device);
         // Use half the append timeout, so that the error can name the unresponsive node.
         this.features =
@@ -245,7 +257,7 @@ final class ClusterManager implements TopologyAdmin {
 
     void startTicks() {
         var _ =
-                thread.scheduleAtFixedRate(
+                thread.scheduleWithFixedDelay(
                         this::onTick, TICK_MILLIS, TICK_MILLIS, TimeUnit.MILLISECONDS);
     }
 
@@ -415,6 +427,7 @@ final class ClusterManager implements TopologyAdmin {
             membership.onGone(node, incarnation);
             if (!membership.isUp(node)) {
                 LOG.info("node {} left the cluster", node);
+                targets.invalidate();
                 components.lags.set(node, ReplicationLagTracker.UNKNOWN);
                 components.heartbeats.onGone(node);
                 replicas.onNodeGone(node);
@@ -424,13 +437,9 @@ final class ClusterManager implements TopologyAdmin {
         });
     }
 
-    void onLeaderChanged() {
-        execute(() -> areTargetsStale = true);
-    }
-
     /** Schedules a metadata broadcast, so that nodes without a replica learn of new commits. */
     void onCommitted() {
-        if (remote.hasListeners() && isBroadcastDue.compareAndSet(false, true)) {
+        if (remote.tellsPromptly() && isBroadcastDue.compareAndSet(false, true)) {
             try {
                 var _ =
                         thread.schedule(
@@ -487,29 +496,17 @@ final class ClusterManager implements TopologyAdmin {
             components.router.onTick(now);
             components.visibility.onTick(now);
             components.readIndex.onTick(now);
-            components.heartbeats.onTick(now, membership.known(), isQuiescent);
-            boolean isReconcile = ticks % TICKS_PER_RECONCILE == 0;
-            if (isReconcile || remote.hasListeners()) {
-                remote.tell(
-                        /* everything= */ ticks % TICKS_PER_METADATA == 0
-                                || (isReconcile && ticks < metadataUntil));
-            }
+            sendPeriodicMessages(now);
             ticks++;
             if (ticks % TICKS_PER_REVIEW == 0) {
                 known.review(now);
                 known.removed().save(device, nodes.clusterId());
             }
             if (ticks % TICKS_PER_RECONCILE == 0) {
-                reconcile();
-                components.availability.onTick(now);
-                // Diverged partitions are read remotely, so polling is the only way to see new
-                // events.
-                conflicts()
-                        .forEach(found ->
-                                components.readIndex.find(found.partition(), (_, _) -> {}));
+                checkCluster(now);
             }
-            if (ticks % TICKS_PER_METADATA
-                    == 0) { // also poll partitions that a full disk has stalled
+            if (ticks % TICKS_PER_METADATA == 0 && replicas.isAnyStalled(options.patience())) {
+                // also poll partitions that a full disk has stalled
                 IntStream.range(0, partitioning.partitionCount())
                         .filter(id -> isStalled(id))
                         .forEach(id -> components.readIndex.find(id, (_, _) -> {}));
@@ -518,11 +515,67 @@ final class ClusterManager implements TopologyAdmin {
                 components.erasures.followLeftCopies();
             }
             if (ticks % TICKS_PER_HELLO == 0) {
+                if (!components.dormancy.isAllowed()) {
+                    targets.invalidate();
+                }
                 announce();
             }
         } catch (RuntimeException e) {
             LOG.error("the periodic cluster check failed", e); // rethrowing would cancel the timer
         }
+    }
+
+    /** Sends heartbeats and metadata, in one frame for each node. */
+    private void sendPeriodicMessages(long now) {
+        var _ = SendRound.begin();
+        try {
+            components.heartbeats.onTick(now, membership.known(), isQuiescent);
+            if (ticks % TICKS_PER_METADATA == 0
+                    || (ticks % TICKS_PER_RECONCILE == 0 && ticks < metadataUntil)) {
+                remote.tell(/* everything= */ true);
+            } else {
+                remote.tellDue(now);
+            }
+        } finally {
+            SendRound.end();
+        }
+    }
+
+    /** Runs the periodic checks, which visit the partitions only if something may have changed. */
+    private void checkCluster(long now) {
+        components.dormancy.onTick(
+                now,
+                allVoters,
+                components.availability.hearsAllLeaders()
+                        && !replicas.isAnyStalled(DormancyMonitor.STALL_TIMEOUT));
+
+        long version = known.version();
+        boolean isSteady = (version == checkedVersion && !isLagging) || now - checkAfterNanos < 0;
+        if (!isSteady) {
+            checkedVersion = version;
+            checkAfterNanos =
+                    now
+                            + Math.min(
+                                    partitioning.partitionCount() * SCAN_PAUSE_NANOS_PER_PARTITION,
+                                    MAX_SCAN_PAUSE_NANOS);
+            scanPartitions();
+        }
+
+        reconcileMembership();
+        targets.update();
+        components.availability.onTick(now, nodes, isSteady);
+
+        // Diverged partitions are read remotely, so polling is the only way to see new events.
+        diverged.forEach(found -> components.readIndex.find(found.partition(), (_, _) -> {}));
+    }
+
+    /** Updates what the membership derives from the partitions. */
+    private void scanPartitions() {
+        allVoters = known.allVoters();
+        diverged = conflicts();
+        long lag = ownLag();
+        components.lags.set(options.nodeIndex(), lag);
+        isLagging = lag != 0; // includes an unknown lag
     }
 
     private boolean isStalled(int partitionId) {
@@ -531,7 +584,7 @@ final class ClusterManager implements TopologyAdmin {
 
     private void broadcastChanges() {
         isBroadcastDue.set(false);
-        remote.tell(/* everything= */ false);
+        remote.tellDue(System.nanoTime());
     }
 
     // ---- Membership
@@ -581,7 +634,7 @@ final class ClusterManager implements TopologyAdmin {
     private void handleHello(int node, long incarnation, Hello hello) {
         boolean isNew = !membership.isUp(node);
         if (isNew || hello.changesTargets(membership.helloOf(node))) {
-            areTargetsStale = true;
+            targets.invalidate();
         }
         boolean isOtherRelease = remote.releases().onHello(node, hello.release());
         String refusal = membership.onHello(node, incarnation, hello);
@@ -617,7 +670,7 @@ final class ClusterManager implements TopologyAdmin {
                     hello.wanted(),
                     wanted);
         }
-        reconcile();
+        reconcileMembership();
     }
 
     private void logOtherRelease(int node, Release other) {
@@ -652,6 +705,7 @@ final class ClusterManager implements TopologyAdmin {
         long incarnation =
                 fence == null && membership.isMember(node) ? membership.incarnationOf(node) : 0;
         if (admitted.getAndSet(node, incarnation) != incarnation) {
+            targets.invalidate();
             metadataUntil = ticks + TICKS_AFTER_JOIN;
         }
     }
@@ -659,7 +713,7 @@ final class ClusterManager implements TopologyAdmin {
     private void addLostDisks(LostDisks disks) throws IOException {
         membership.onLostDisks(disks);
         membership.known().forEach(this::admit);
-        areTargetsStale = true;
+        targets.invalidate();
         reconcile();
         membership.lostDisks().write(device);
     }
@@ -699,8 +753,14 @@ final class ClusterManager implements TopologyAdmin {
         }
     }
 
-    /** Founds or joins the cluster when possible, and updates each partition's target voters. */
     private void reconcile() {
+        scanPartitions();
+        reconcileMembership();
+        targets.update();
+    }
+
+    /** Founds or joins the cluster when possible, and adopts what the nodes have agreed on. */
+    private void reconcileMembership() {
         UUID joined = membership.clusterToJoin();
         if (joined != null) {
             changeIdentity(membership.identity().in(joined, /* founding= */ false));
@@ -720,30 +780,23 @@ final class ClusterManager implements TopologyAdmin {
         }
         adoptLatestResize();
         if (topology.update()) {
-            areTargetsStale = true;
+            targets.invalidate();
             announce();
         }
         adoptLatestSize();
-        allVoters = allVoters();
         features.look(allVoters);
         agreeOnProtocol();
-        components.lags.set(options.nodeIndex(), ownLag());
+
         updateFullNodes();
+        Placement before = nodes.placement();
         nodes = snapshotNodes();
+        if (nodes.placement() != before) {
+            known.assignBy(this::isAssigned);
+        }
         endFounding();
         if (isQuiescent != (nodes.protocol() >= Protocol.WITH_RESTS)) {
             isQuiescent = !isQuiescent;
             replicas.setResting(isQuiescent);
-        }
-        Map<Integer, List<Member>> voters = voters();
-        if (areTargetsStale || ticks % TICKS_PER_HELLO == 0 || !voters.equals(lastVoters)) {
-            areTargetsStale = false;
-            lastVoters = voters;
-            Map<Integer, List<Member>> next = membership.targets(voters);
-            if (!next.equals(targets)) {
-                targets = next;
-                replicas.setTargets(next);
-            }
         }
     }
 
@@ -848,7 +901,7 @@ final class ClusterManager implements TopologyAdmin {
 
     private void applyResize(Resize resize) {
         membership.onResize(resize, wantedAfter(resize));
-        areTargetsStale = true;
+        targets.invalidate();
         logResize(resize);
         announce();
     }
@@ -890,7 +943,7 @@ final class ClusterManager implements TopologyAdmin {
                     e);
         }
         membership.onSize(size);
-        areTargetsStale = true;
+        targets.invalidate();
         LOG.info(
                 "each partition is now assigned to {} of the nodes {}",
                 size.replicationFactor(),
@@ -919,7 +972,7 @@ final class ClusterManager implements TopologyAdmin {
         }
         membership.onIdentity(identity);
         nodes = snapshotNodes();
-        areTargetsStale = true;
+        targets.invalidate();
         LOG.info("this node belongs to cluster {}", identity.clusterId());
         membership.known().forEach(this::admit);
         announce();
@@ -967,22 +1020,6 @@ final class ClusterManager implements TopologyAdmin {
         Member self = new Member(identity.nodeIndex(), identity.incarnation());
         return IntStream.range(0, partitioning.partitionCount())
                 .allMatch(id -> table.viewOf(id).isBegunBy(self));
-    }
-
-    private Map<Integer, List<Member>> voters() {
-        Map<Integer, List<Member>> voters = new HashMap<>();
-        for (int id = 0; id < partitioning.partitionCount(); id++) {
-            voters.put(id, table.viewOf(id).voters());
-        }
-        return voters;
-    }
-
-    private SortedSet<Integer> allVoters() {
-        SortedSet<Integer> nodes = new TreeSet<>();
-        for (int id = 0; id < partitioning.partitionCount(); id++) {
-            known.viewOf(id).voters().forEach(voter -> nodes.add(voter.node()));
-        }
-        return nodes;
     }
 
     // ---- State for other threads

@@ -93,6 +93,7 @@ final class ClusterWritePath implements Writers, PeerTransport.Listener {
     private final HeartbeatMonitor heartbeats;
     private final ClusterConnectivity connectivity;
     private final BrokenLinkDetector links;
+    private final DormancyMonitor dormancy;
     private final ClusterAvailability availability;
     private final ReplicationLagTracker lags = new ReplicationLagTracker(Terms.MAX_NODES);
     private final ClockSkewEstimator clocks;
@@ -176,6 +177,12 @@ final class ClusterWritePath implements Writers, PeerTransport.Listener {
                 new ClusterConnectivity(
                         options.nodeIndex(), known, heartbeats, this::voters, options.patience());
         this.links = new BrokenLinkDetector(known, heartbeats::isHeard, System.nanoTime());
+        this.dormancy =
+                new DormancyMonitor(
+                        options.nodeIndex(),
+                        heartbeats::isHeard,
+                        replicas::allowDormancy,
+                        System.nanoTime());
         this.availability =
                 new ClusterAvailability(
                         store, known, connectivity, links, readIndex, () -> !stall().isEmpty());
@@ -198,6 +205,7 @@ final class ClusterWritePath implements Writers, PeerTransport.Listener {
                                 erasures,
                                 availability,
                                 heartbeats,
+                                dormancy,
                                 lags,
                                 clocks));
         this.recovery =
@@ -222,8 +230,13 @@ final class ClusterWritePath implements Writers, PeerTransport.Listener {
         remote.listen(new RemoteListener());
         manager.resumeFounding();
         store.onNewFeature((feature, _) -> manager.adoptFeature(feature));
-        transport.start(this);
-        manager.startTicks();
+        manager.startTicks(); // links carry messages before the transport has joined a view
+        try {
+            transport.start(this);
+        } catch (IOException e) {
+            manager.close();
+            throw e;
+        }
     }
 
     private ReplicaContext replicaContext(
@@ -246,7 +259,9 @@ final class ClusterWritePath implements Writers, PeerTransport.Listener {
         return transport.send(
                 node,
                 clocks.withTimes(
-                        node, links.withReach(lags.withLag(options.nodeIndex(), heartbeat))));
+                        node,
+                        dormancy.withHealth(
+                                links.withReach(lags.withLag(options.nodeIndex(), heartbeat)))));
     }
 
     /** See {@link DeadlineClock.Peers}. */
@@ -347,7 +362,7 @@ final class ClusterWritePath implements Writers, PeerTransport.Listener {
     }
 
     private void onLeaderChanged(int partitionId) {
-        manager.onLeaderChanged();
+
         router.onLeaderChanged(partitionId);
     }
 
@@ -401,6 +416,7 @@ final class ClusterWritePath implements Writers, PeerTransport.Listener {
             case MessageKinds.HEARTBEAT -> {
                 clocks.onHeartbeat(node, message);
                 lags.onHeartbeat(node, message);
+                dormancy.onHeartbeat(node, message);
                 links.onHeartbeat(node, message, lags.of(node) != null);
             }
             case ProtocolAgreement.MESSAGE_KIND -> manager.onProtocolAgreement(message);

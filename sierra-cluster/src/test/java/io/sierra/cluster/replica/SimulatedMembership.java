@@ -132,6 +132,12 @@ final class SimulatedMembership {
     }
 
     void onHello(int node, long incarnation, byte[] handshake) {
+        accept(node, incarnation, handshake);
+        look();
+    }
+
+    /** Records a handshake, which takes effect at the next {@link #look}. */
+    void accept(int node, long incarnation, byte[] handshake) {
         Hello hello;
         try {
             hello = topology.decode(node, handshake);
@@ -142,7 +148,6 @@ final class SimulatedMembership {
         if (refusal != null) {
             throw new AssertionError("node %d cannot take part: %s".formatted(node, refusal));
         }
-        look();
     }
 
     void onGone(int node, long incarnation) {

@@ -54,7 +54,7 @@ class JGroupsStackBuilderTest {
     /** Older releases dispatch a protocol's messages by its id. */
     @Test
     void mergeProtocol_keepsTheIdOfMerge3() {
-        assertThat(new ViewMergeProtocol().getId())
+        assertThat(new ViewMergeProtocol(NODES).getId())
                 .isEqualTo(ClassConfigurator.getProtocolId(MERGE3.class));
     }
 
@@ -80,7 +80,7 @@ class JGroupsStackBuilderTest {
         DISCARD cut = new DISCARD().discardAll(true);
 
         List<Protocol> stack =
-                new JGroupsStackBuilder(self, null).stack(names, /* multicast= */ false);
+                new JGroupsStackBuilder(self, null).stack(names, /* multicast= */ false, NODES);
         stack.addAll(1, List.of(new SlowNetwork(), cut));
         JChannel channel = new JChannel(stack);
         opened.add(channel);

@@ -24,7 +24,7 @@ class LongRangeTest extends AbstractServerTest<RealServer> {
 
     @Override
     protected RealServer newServer() throws IOException {
-        return new RealServer(settings -> settings.pageBytes = 10_000);
+        return RealServer.withLongSegments(settings -> settings.pageBytes = 10_000);
     }
 
     /** Adds the entries 1-0, 2-1, 3-2 and so on. */

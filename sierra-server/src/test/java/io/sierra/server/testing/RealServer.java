@@ -83,11 +83,16 @@ public final class RealServer implements ServerUnderTest {
     }
 
     public static RealServer withLongSegments() throws IOException {
+        return withLongSegments(s -> s.maxConnections = 1000);
+    }
+
+    /**
+     * For bursts of many megabytes, which would roll small segments faster than they are indexed.
+     */
+    public static RealServer withLongSegments(Consumer<TestServer.Settings> change)
+            throws IOException {
         return new RealServer(
-                Files.createTempDirectory("sierra-real-server"),
-                false,
-                LONG_SEGMENT_BYTES,
-                s -> s.maxConnections = 1000);
+                Files.createTempDirectory("sierra-real-server"), false, LONG_SEGMENT_BYTES, change);
     }
 
     /** Uses the smallest segments, which roll over often, and allows many connections. */

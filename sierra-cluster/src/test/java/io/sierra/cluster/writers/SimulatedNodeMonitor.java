@@ -1,0 +1,98 @@
+package io.sierra.cluster.writers;
+
+import io.sierra.cluster.MessageKinds;
+import io.sierra.cluster.remote.KnownPartitions;
+import io.sierra.cluster.remote.RemotePartitions;
+import io.sierra.cluster.replica.PartitionTable;
+import io.sierra.cluster.replica.Replicas;
+import io.sierra.cluster.routing.Sender;
+import java.nio.ByteBuffer;
+import java.util.Arrays;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
+
+/** The heartbeats, dormancy and metadata of a node, driven as the {@link ClusterManager} does. */
+public final class SimulatedNodeMonitor {
+    private static final int TICKS_PER_CHECK = 4;
+    private static final int TICKS_PER_METADATA = 40;
+
+    private final int partitions;
+    private final Set<Integer> nodes;
+    private final Set<Integer> others = new TreeSet<>();
+    private final Replicas replicas;
+    private final RemotePartitions remote;
+    private final Sender sender;
+    private final HeartbeatMonitor heartbeats;
+    private final DormancyMonitor dormancy;
+    private int ticks;
+    private long checkedVersion = -1;
+    private boolean knowsAllLeaders;
+
+    public SimulatedNodeMonitor(
+            int index,
+            int nodeCount,
+            int partitions,
+            Replicas replicas,
+            RemotePartitions remote,
+            Sender sender,
+            long nowNanos) {
+        this.partitions = partitions;
+        this.nodes = IntStream.range(0, nodeCount).boxed().collect(Collectors.toSet());
+        this.replicas = replicas;
+        this.remote = remote;
+        this.sender = sender;
+        this.heartbeats =
+                new HeartbeatMonitor(nodeCount, this::sendHeartbeat, replicas::onNodeGone);
+        this.dormancy =
+                new DormancyMonitor(index, heartbeats::isHeard, replicas::allowDormancy, nowNanos);
+    }
+
+    private boolean sendHeartbeat(int node, byte[] heartbeat) {
+        byte[] withHealth = dormancy.withHealth(heartbeat);
+        return sender.send(
+                node, Arrays.copyOf(withHealth, withHealth.length + ClockSkewEstimator.LENGTH));
+    }
+
+    public void onHello(int node) {
+        others.add(node);
+        remote.onNode(node, /* isUp= */ true);
+    }
+
+    public void onMessage(int node, byte[] message, long nowNanos) {
+        heartbeats.onMessage(node, nowNanos);
+        switch (message[0]) {
+            case MessageKinds.HEARTBEAT -> dormancy.onHeartbeat(node, message);
+            case MessageKinds.METADATA -> remote.onMessage(node, message);
+            default -> replicas.onMessages(node, ByteBuffer.wrap(message));
+        }
+    }
+
+    /** Must be called every 50 ms. */
+    public void onTick(long nowNanos) {
+        heartbeats.onTick(nowNanos, others, /* isSending= */ true);
+        if (ticks % TICKS_PER_METADATA == 0) {
+            remote.tell(/* everything= */ true);
+        } else {
+            remote.tellDue(nowNanos);
+        }
+        if (++ticks % TICKS_PER_CHECK == 0) {
+            dormancy.onTick(
+                    nowNanos,
+                    nodes,
+                    knowsAllLeaders() && !replicas.isAnyStalled(DormancyMonitor.STALL_TIMEOUT));
+        }
+    }
+
+    private boolean knowsAllLeaders() {
+        KnownPartitions known = remote.known();
+        if (checkedVersion != known.version()) {
+            checkedVersion = known.version();
+            knowsAllLeaders =
+                    IntStream.range(0, partitions)
+                            .allMatch(id -> known.leaderOf(id) != PartitionTable.NOBODY);
+        }
+        return knowsAllLeaders;
+    }
+}
