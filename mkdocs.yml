@@ -86,7 +86,7 @@ nav:
       - develop/read-models.md
       - develop/consumer-groups.md
       - develop/deadlines.md
-      - develop/timers.md
+      - develop/typescript.md
       - develop/redis-libraries.md
       - develop/redis-streams.md
       - develop/redis-streams-groups.md

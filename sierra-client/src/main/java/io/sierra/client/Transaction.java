@@ -145,12 +145,8 @@ public final class Transaction<E> {
      *     no tag with the other streams
      */
     public Transaction<E> later(String stream, Later<? extends E> deadline, Metadata metadata) {
-        if (append == null || append.writes().isEmpty()) {
-            throw new IllegalArgumentException(
-                    "a deadline is stored with an event: call append before later");
-        }
         E event = deadline.event();
-        appendTo(stream)
+        forDeadline(stream, "later")
                 .later(
                         stream,
                         deadline.time(),
@@ -158,6 +154,26 @@ public final class Transaction<E> {
                         types.payloadOf(event),
                         types.metadataOf(event, metadataEnricher.apply(metadata)).toBytes());
         return this;
+    }
+
+    /**
+     * Cancels the deadline of a stream, if it has one. To fail if the deadline has already fired,
+     * also {@link #check} the stream's version.
+     *
+     * @throws IllegalArgumentException if no event was added before this call, or the stream shares
+     *     no tag with the other streams
+     */
+    public Transaction<E> cancelLater(String stream) {
+        forDeadline(stream, "cancelLater").cancelLater(stream);
+        return this;
+    }
+
+    private AppendRequest forDeadline(String stream, String method) {
+        if (append == null || append.writes().isEmpty()) {
+            throw new IllegalArgumentException(
+                    "a deadline is stored with an event: call append before " + method);
+        }
+        return appendTo(stream);
     }
 
     /** Sets whether the stream must already have events. Event ids are not affected. */

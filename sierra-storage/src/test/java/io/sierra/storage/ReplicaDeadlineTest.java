@@ -115,6 +115,7 @@ final class ReplicaDeadlineTest {
                         disk,
                         DeadlineOptions.DEFAULT.withClock(() -> Instant.ofEpochMilli(millis)),
                         DeadlineClock.Peers.NONE,
+                        /* isClusterUpgraded= */ () -> true,
                         store.readCacheBudget());
         nanos = System.nanoTime();
     }

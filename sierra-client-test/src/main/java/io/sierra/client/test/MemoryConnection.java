@@ -34,6 +34,7 @@ final class MemoryConnection {
         private final List<Check> checks = new ArrayList<>();
         private final List<ParsedAppendCommand> appends = new ArrayList<>();
         private final List<MemoryDeadline> deadlines = new ArrayList<>();
+        private final List<String> cancelled = new ArrayList<>();
         private @Nullable CommandException firstError;
     }
 
@@ -131,9 +132,14 @@ final class MemoryConnection {
     private void queue(String command, ArgumentParser words, Transaction transaction)
             throws CommandException {
         switch (command) {
-            case "ELATER" ->
+            case "ELATER" -> {
+                if (words.skipIf("NEVER")) {
+                    transaction.cancelled.add(words.next("stream id"));
+                } else {
                     transaction.deadlines.add(
                             MemoryDeadline.of(words, store.call(store::nowMillis)));
+                }
+            }
             case "ECHECK" -> {
                 String stream = words.next("stream id");
                 transaction.checks.add(new Check(stream, ParsedAppendCommand.expectedIn(words)));
@@ -171,11 +177,16 @@ final class MemoryConnection {
             List<MemoryEvent> stored =
                     store.call(() ->
                             store.appendAlone(
-                                    key, transaction.checks, events, transaction.deadlines));
+                                    key,
+                                    transaction.checks,
+                                    events,
+                                    transaction.deadlines,
+                                    transaction.cancelled));
             out.array(
                     transaction.checks.size()
                             + transaction.appends.size()
-                            + transaction.deadlines.size());
+                            + transaction.deadlines.size()
+                            + transaction.cancelled.size());
             transaction.checks.forEach(check -> out.simple("OK"));
             int next = 0;
             for (ParsedAppendCommand append : transaction.appends) {
@@ -184,6 +195,7 @@ final class MemoryConnection {
                 next = end;
             }
             transaction.deadlines.forEach(deadline -> out.simple("OK")); // the client skips these
+            transaction.cancelled.forEach(stream -> out.simple("OK"));
         } catch (CommandException e) {
             throw new CommandException("EXECABORT " + e.getMessage());
         }

@@ -155,7 +155,7 @@ class MemoryStore {
     /** Stores events atomically. A retry with the same ids and contents returns the originals. */
     List<MemoryEvent> append(PartitionKey key, List<Check> checks, List<NewEvent> events)
             throws CommandException {
-        return call(() -> appendAlone(key, checks, events, List.of()));
+        return call(() -> appendAlone(key, checks, events, List.of(), /* cancelled= */ List.of()));
     }
 
     long nowMillis() {
@@ -183,9 +183,13 @@ class MemoryStore {
         }
     }
 
-    /** Like {@link #append}, but also sets deadlines. Runs on the owner thread. */
+    /** Like {@link #append}, but also sets and cancels deadlines. Runs on the owner thread. */
     List<MemoryEvent> appendAlone(
-            PartitionKey key, List<Check> checks, List<NewEvent> events, List<MemoryDeadline> later)
+            PartitionKey key,
+            List<Check> checks,
+            List<NewEvent> events,
+            List<MemoryDeadline> later,
+            List<String> cancelled)
             throws CommandException {
         List<MemoryEvent> known = new ArrayList<>();
         for (NewEvent event : events) {
@@ -208,16 +212,7 @@ class MemoryStore {
         }
         requireKey(key, events);
         requireVersions(key, events);
-        for (MemoryDeadline deadline : later) {
-            String stream = deadline.event().stream();
-            if (log(stream, key).isEmpty()
-                    && events.stream().noneMatch(event -> event.stream().equals(stream))) {
-                throw new CommandException(
-                        "INVALIDARG stream "
-                                + stream
-                                + " has no events, so it cannot have a deadline");
-            }
-        }
+        cancelled.forEach(stream -> deadlines.remove(new StreamKey(stream, key)));
         UUID transaction = UUID.randomUUID();
         long now = nowMillis();
         for (NewEvent event : events) {
@@ -328,6 +323,10 @@ class MemoryStore {
                                         && event.version() < end)
                         .toList();
         if (events.isEmpty()) {
+            long last = Math.max(0, end - 1);
+            if (firstVersion <= last && lastVersion >= last) {
+                deadlines.remove(new StreamKey(stream, key));
+            }
             return null;
         }
         events.forEach(event -> put(event.erased()));
@@ -365,6 +364,9 @@ class MemoryStore {
         List<MemoryEvent> events =
                 log.events().stream().filter(event -> event.version() < end).toList();
         List<MemoryEvent> snapshots = isAll ? stream(stream + "~", key) : List.of();
+        if (isAll) {
+            deadlines.remove(new StreamKey(stream, key));
+        }
         if (events.isEmpty() && snapshots.isEmpty() && (!isAll || log.generationStart() == end)) {
             return null;
         }
@@ -372,7 +374,6 @@ class MemoryStore {
         snapshots.forEach(this::remove);
         if (isAll) {
             log.endGeneration();
-            deadlines.remove(new StreamKey(stream, key));
         }
         canExpire = true;
         long watermark = partitions.get(partitionOf(key)).end();

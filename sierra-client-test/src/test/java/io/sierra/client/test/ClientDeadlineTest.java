@@ -84,6 +84,15 @@ class ClientDeadlineTest {
             }
             events.within("t").decide(RULES, List.of("{t}"), 3, "{t}");
             handler.handle("paid", -5);
+            events.transaction()
+                    .append("{o}", ExpectedVersion.any(), new Billed(1))
+                    .later("{o}:kept", HOUR, new Expired(1))
+                    .later("{o}:cancelled", HOUR, new Expired(1))
+                    .commit();
+            events.transaction()
+                    .append("{o}", ExpectedVersion.any(), new Billed(1))
+                    .cancelLater("{o}:cancelled")
+                    .commit();
             client.erase("erased", CommandId.of("erase"));
             client.trimAll("deleted", CommandId.of("delete"));
             TestStore.advance(client, HOUR.dividedBy(2));
@@ -94,6 +103,8 @@ class ClientDeadlineTest {
 
             assertThat(eventsOf(events, "unpaid")).containsExactly(new Billed(5), new Expired(5));
             assertThat(eventsOf(events, "{t}")).endsWith(new Expired(3));
+            assertThat(eventsOf(events, "{o}:kept")).containsExactly(new Expired(1));
+            assertThat(eventsOf(events, "{o}:cancelled")).isEmpty();
             assertThat(eventsOf(events, "paid")).hasSize(2);
             assertThat(eventsOf(events, "partly")).hasSize(2);
             assertThat(eventsOf(events, "erased")).isEmpty();
@@ -113,6 +124,14 @@ class ClientDeadlineTest {
                 checkCommands(client.store(TYPES));
                 checkTransactions(client.store(TYPES));
             }
+            assertThat(real.command("ELATER", "+1h", "{c}:timer", "Expired").join()).isNotNull();
+            real.store(TYPES)
+                    .transaction()
+                    .append("{c}", ExpectedVersion.any(), new Billed(1))
+                    .cancelLater("{c}:timer")
+                    .commit();
+            assertThat(real.command("ELATERS", "PREFIX", "{c}").join())
+                    .isEqualTo(real.command("ELATERS", "PREFIX", "none").join());
             assertThatThrownBy(() -> TestStore.advance(real, HOUR))
                     .isInstanceOf(IllegalStateException.class);
         }
@@ -190,7 +209,7 @@ class ClientDeadlineTest {
                 .isEqualTo(1);
 
         for (Map.Entry<String, Duration> invalid :
-                Map.of("{c}:empty", HOUR, "{c}", Duration.ofDays(4000)).entrySet()) {
+                Map.of("${c}", HOUR, "{c}", Duration.ofDays(4000)).entrySet()) {
             Transaction<Event> transaction =
                     events.transaction()
                             .append("{c}", ExpectedVersion.any(), new Billed(1))

@@ -296,6 +296,10 @@ final class ClusterManager implements TopologyAdmin {
                 : new Failure.InvalidArgument(refusal.message());
     }
 
+    int agreedProtocol() {
+        return protocols.protocol();
+    }
+
     void onProtocolAgreement(byte[] message) {
         execute(() -> protocols.onMessage(message));
     }

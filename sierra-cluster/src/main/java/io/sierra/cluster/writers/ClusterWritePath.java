@@ -225,6 +225,7 @@ final class ClusterWritePath implements Writers, PeerTransport.Listener {
                         device,
                         deadlineOptions,
                         this::peerClocks,
+                        this::firesDeadlinesOfAbsentStreams,
                         store.readCacheBudget());
         this.threads = new FailFastThreadGroup("sierra-bucket", replicas.agents());
         remote.listen(new RemoteListener());
@@ -281,6 +282,10 @@ final class ClusterWritePath implements Writers, PeerTransport.Listener {
             }
         }
         return hasPeers && offsets.isEmpty() ? null : offsets;
+    }
+
+    private boolean firesDeadlinesOfAbsentStreams() {
+        return manager.agreedProtocol() >= ProtocolAgreement.FIRST_PROTOCOL;
     }
 
     private Set<Integer> voters() {

@@ -28,7 +28,8 @@ import org.slf4j.LoggerFactory;
  * <p>Each node stores the agreement and sends it to its peers, so the agreement survives restarts,
  * outages and replaced disks. Unlike a store feature, the agreement prevents no downgrade.
  *
- * <p>Confined to the thread that owns the membership, except for {@link #deadlineRefusal}.
+ * <p>Confined to the thread that owns the membership, except for {@link #deadlineRefusal} and
+ * {@link #protocol}.
  */
 final class ProtocolAgreement {
     private static final Logger LOG = LoggerFactory.getLogger(ProtocolAgreement.class);
@@ -57,7 +58,9 @@ final class ProtocolAgreement {
     private @Nullable State saved;
     private boolean hasWarned;
 
-    @Published private volatile @Nullable Refusal deadlineRefusal = NOT_JOINED;
+    @Published private volatile Outcome outcome = new Outcome(0, NOT_JOINED);
+
+    private record Outcome(int protocol, @Nullable Refusal deadlineRefusal) {}
 
     /** An error message; {@code isUnconfirmed} if no node is known to run an old release. */
     record Refusal(String message, boolean isUnconfirmed) {}
@@ -86,7 +89,11 @@ final class ProtocolAgreement {
 
     /** Returns why deadlines cannot be stored, or null if they can. Thread-safe. */
     @Nullable Refusal deadlineRefusal() {
-        return deadlineRefusal;
+        return outcome.deadlineRefusal;
+    }
+
+    int protocol() {
+        return outcome.protocol;
     }
 
     byte[] message() {
@@ -126,7 +133,7 @@ final class ProtocolAgreement {
             confirmed.putAll(live);
         }
         save();
-        deadlineRefusal = includes(Capability.DEADLINES) ? null : refusalBy(nodes);
+        outcome = new Outcome(protocol, includes(Capability.DEADLINES) ? null : refusalBy(nodes));
     }
 
     boolean includes(Capability capability) {

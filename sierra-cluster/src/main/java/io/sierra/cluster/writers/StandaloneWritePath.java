@@ -71,6 +71,7 @@ final class StandaloneWritePath implements Writers {
                         device,
                         deadlineOptions,
                         DeadlineClock.Peers.NONE,
+                        /* isClusterUpgraded= */ () -> true,
                         store.readCacheBudget());
         this.threads = new FailFastThreadGroup("sierra-bucket", agents.all());
     }

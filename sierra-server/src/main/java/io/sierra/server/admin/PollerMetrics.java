@@ -2,6 +2,7 @@ package io.sierra.server.admin;
 
 import io.prometheus.metrics.model.snapshots.Labels;
 import io.sierra.cluster.Node;
+import io.sierra.server.internal.ConsumerLag;
 import io.sierra.server.internal.PartitionEnds;
 import io.sierra.server.internal.PollerRegistry;
 import java.util.Map;
@@ -19,6 +20,7 @@ final class PollerMetrics {
         long now = System.nanoTime();
         boolean isLagKnown = PartitionEnds.areKnown(node);
         long[] ends = node.reader().nearby().watermarks(node.partitioning());
+        ConsumerLag lag = new ConsumerLag(node.reader().nearby(), ends);
         Map<Labels, Number> lags = new TreeMap<>();
         Map<Labels, Number> idleTimes = new TreeMap<>();
         pollers.statuses(now)
@@ -27,7 +29,7 @@ final class PollerMetrics {
                     String group = Objects.requireNonNullElse(poller.group(), "");
                     Labels labels = Labels.of("group", group, "name", poller.name());
                     if (isLagKnown) {
-                        lags.put(labels, poller.progress(ends).lag());
+                        lags.put(labels, lag.of(poller.progress(ends)));
                     }
                     idleTimes.put(labels, poller.idleNanos(now) / 1e9);
                 });

@@ -3,6 +3,7 @@ package io.sierra.server.commands;
 import io.sierra.cluster.Node;
 import io.sierra.protocol.command.Command;
 import io.sierra.protocol.event.NewEvent;
+import io.sierra.protocol.id.StreamId;
 import io.sierra.protocol.internal.Internal;
 import io.sierra.protocol.reply.Failure;
 import io.sierra.server.access.User;
@@ -49,6 +50,10 @@ public final class Client implements RequestHandler {
     private final CommandAuthorizer authorizer;
     private final AsyncCommand async;
     private final LatestPositionWaiter latest;
+
+    /** The check that the deferred append waits for, or null. */
+    private @Nullable BracedKeyCheck keyCheck;
+
     private final Transaction transaction;
 
     /** The state of the command families, indexed by kind; an element is null until first used. */
@@ -241,6 +246,10 @@ public final class Client implements RequestHandler {
             if (refusal != null) {
                 throw new RefusedException(refusal);
             }
+            if (waitsForKeyCheck(write, words)) {
+                deferred = words;
+                return;
+            }
         }
         if (transaction.isOpen() && !command.command().isNeverQueued()) {
             requireMemory();
@@ -257,6 +266,21 @@ public final class Client implements RequestHandler {
             requireMemory();
         }
         run(command, request, /* stored= */ null);
+    }
+
+    private boolean waitsForKeyCheck(Command.Write write, Arguments words) {
+        if (keyCheck != null) {
+            keyCheck.requirePassed();
+            return false;
+        }
+        StreamId stream = BracedKeyCheck.ambiguousStream(write, words);
+        if (stream != null && connection.hasAppends()) {
+            waitCondition = connection::hasAppends; // an earlier append may create the stream
+        } else if (stream != null) {
+            keyCheck = BracedKeyCheck.start(stream, write.partitionKey(), node(), connection);
+            waitCondition = keyCheck::isRunning;
+        }
+        return stream != null;
     }
 
     private void requireMemory() {
@@ -403,6 +427,9 @@ public final class Client implements RequestHandler {
         }
         deferred = null;
         handle(request);
+        if (deferred == null) {
+            keyCheck = null;
+        }
         return true;
     }
 
@@ -420,6 +447,7 @@ public final class Client implements RequestHandler {
     public boolean dropRequest() {
         boolean had = keepsRequest();
         deferred = null;
+        keyCheck = null;
         latest.drop();
         async.drop();
         return had;

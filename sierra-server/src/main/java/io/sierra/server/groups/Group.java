@@ -15,6 +15,7 @@ import java.util.TreeMap;
 import java.util.UUID;
 import java.util.function.IntPredicate;
 import java.util.function.Predicate;
+import java.util.function.ToLongBiFunction;
 import java.util.function.UnaryOperator;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
@@ -147,10 +148,10 @@ public record Group(
     }
 
     /** Returns the number of unacknowledged events, given the end of each partition. */
-    long lag(long[] ends) {
+    long lag(ToLongBiFunction<Integer, Long> ofPartition) {
         long lag = 0;
         for (int id = 0; id < partitions.size(); id++) {
-            lag += Math.max(0, ends[id] - partitions.get(id).next());
+            lag += ofPartition.applyAsLong(id, partitions.get(id).next());
         }
         return lag;
     }

@@ -10,6 +10,7 @@ import io.sierra.protocol.reply.Failure;
 import io.sierra.server.groups.Group.Member;
 import io.sierra.server.groups.internal.FilterOptions;
 import io.sierra.server.groups.internal.NamedMember;
+import io.sierra.server.internal.ConsumerLag;
 import io.sierra.server.internal.PartitionEnds;
 import io.sierra.server.internal.StateBudget;
 import io.sierra.storage.read.EventReader;
@@ -387,6 +388,7 @@ public final class Groups implements AutoCloseable {
     private void forEach(EventReader reader, IntPredicate isListed, Consumer<Status> visitor)
             throws IOException {
         long[] ends = reader.watermarks(node.partitioning());
+        ConsumerLag lags = new ConsumerLag(reader, ends);
         long[] listed = new long[ends.length];
         Arrays.setAll(listed, id -> isListed.test(id) && !isOffline(id) ? ends[id] : 0);
         StreamPage page =
@@ -400,7 +402,7 @@ public final class Groups implements AutoCloseable {
             Group group = withLiveMembers(state);
             if (group != null) {
                 String name = GroupStateStream.nameOf(stream.streamId());
-                long lag = state.options().isUnstarted() ? 0 : group.lag(ends);
+                long lag = state.options().isUnstarted() ? 0 : group.lag(lags::of);
                 visitor.accept(new Status(name, group, lag));
             }
         }

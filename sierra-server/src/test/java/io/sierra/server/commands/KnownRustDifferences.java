@@ -271,8 +271,8 @@ final class KnownRustDifferences {
                 vector,
                 "INVALIDARG unexpected "
                         + found
-                        + "COUNT, REV, FROMTIME, TOTIME, NAMES, CONTAINS, PREVIEW, FIELDS or end of"
-                        + " input");
+                        + "COUNT, REV, FROMTIME, TOTIME, NAMES, CONTAINS, PREVIEW, FIELDS, FORMAT"
+                        + " or end of input");
     }
 
     private static void badTime(String vector, String given) {

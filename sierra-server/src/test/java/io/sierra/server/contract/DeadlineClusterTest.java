@@ -48,9 +48,11 @@ class DeadlineClusterTest {
                 }
                 await("node 0 leads an order", () -> ledByFirstNode(cluster).findAny().isPresent());
                 int led = ledByFirstNode(cluster).findFirst().orElseThrow();
-                assertThat(call(client, "ELATER +1m order-" + led + " Expired"))
-                        .startsWith("-INVALIDARG")
-                        .contains("clock");
+                long before = System.currentTimeMillis();
+                String reply = call(client, "ELATER +30m order-" + led + " Expired");
+                assertThat(Long.parseLong(reply.substring(reply.lastIndexOf(':') + 1).strip()))
+                        .as("the duration counts from the clocks of the majority")
+                        .isBetween(before + 1_799_000, before + 2_000_000);
                 assertThat(call(client, "EAPPEND order-" + led + " Paid EXPECTED_VERSION 0"))
                         .doesNotStartWith("-");
 
@@ -82,6 +84,7 @@ class DeadlineClusterTest {
                     call(client, "MULTI");
                     call(client, "EAPPEND order Placed EVENT_ID " + id);
                     call(client, "ELATER +1h order Expired");
+                    call(client, "ELATER +1h {order}:reminder Due");
                     replies.add(call(client, "EXEC"));
                 }
             }

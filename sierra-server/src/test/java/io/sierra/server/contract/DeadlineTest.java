@@ -187,8 +187,6 @@ class DeadlineTest {
                         "PT-1S order E",
                         "+4000d order E",
                         "2200-01-01 order E",
-                        "+1m missing E",
-                        "never missing",
                         "+1m $users E",
                         "+1m " + "x".repeat(246) + " E",
                         "+1m order",
@@ -463,6 +461,104 @@ class DeadlineTest {
         assertThat(call("ELATER +2m order-1 Reminded EXPECTED_VERSION 0")).contains("due");
         assertThat(call("ELATERS COUNT 1")).contains("order-1").doesNotContain("hidden", "order-2");
         assertThat(call("ELATERS AFTER order-1")).contains("order-2").doesNotContain("order-1");
+    }
+
+    @ParameterizedTest
+    @CsvSource({
+        "EAPPEND {o} Added EXPECTED_VERSION %s, {o}, 0, 2",
+        "EAPPEND {o}:new Added EXPECTED_VERSION %s, {o}, empty, 0",
+        "EAPPEND {o} Added TIMESTAMP %s, {o}, 1, 2",
+        "ECHECK {o} %s, {o}, 0, 1",
+        "ECHECK {o} %s, {o}:timer, 0, 1"
+    })
+    void reusedDeadlineId_isARetryOnlyIfTheWholeRequestFits(
+            String command, String stream, String first, String second) {
+        String later = "ELATER +1h " + stream + " Expired EVENT_ID " + ID;
+        call("EAPPEND {o} Placed");
+        String reply = exec(command.formatted(first), later);
+        call("EAPPEND {o} Changed");
+
+        assertThat(exec(command.formatted(second), later)).contains("IDCONFLICT", ID);
+        assertThat(exec(command.formatted(first), later)).contains("due").isEqualTo(reply);
+    }
+
+    @Test
+    void pipelinedReuseOfADeadlineId_isToldFromARetry() throws IOException {
+        String append = RespClient.request("EAPPEND", "order", "Added");
+        String later = "ELATER +1h order Expired EVENT_ID " + ID + " EXPECTED_VERSION ";
+        String first = RespClient.request((later + 0).split(" "));
+        client.sendRaw(
+                append + first + append + first + RespClient.request((later + 1).split(" ")));
+
+        for (int i = 0; i < 4; i++) {
+            assertThat(client.readFrame()).doesNotStartWith("-");
+        }
+        assertThat(client.readFrame()).startsWith("-IDCONFLICT");
+    }
+
+    @Test
+    void appendWithItsOwnId_isARetryWhateverItExpects() {
+        String append = "EAPPEND order Placed EVENT_ID " + OTHER_ID + " EXPECTED_VERSION ";
+        String later = "ELATER +1h order Expired EVENT_ID " + ID;
+
+        assertThat(exec(append + "empty", later))
+                .contains("due")
+                .isEqualTo(exec(append + 0, later));
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"", "KEEP 0", "ALL"})
+    void streamsWithoutEvents_areIndependentTimers(String trim) throws Exception {
+        for (String timer :
+                List.of("{o}:fired", "{o}:cancelled", "{o}:erased", "{o}:deleted", "{o}:written")) {
+            if (!trim.isEmpty()) {
+                place(timer, "+1m");
+                call("ETRIM " + timer + " " + trim);
+            }
+            assertThat(call("ELATER NEVER " + timer)).isEqualTo("+OK\r\n");
+            assertThat(call("ELATERS")).doesNotContain(timer);
+            assertThat(call("ELATER +1m " + timer + " Due secret")).contains("due");
+        }
+        exec("EAPPEND {o} Paid", "ELATER NEVER {o}:cancelled EXPECTED_VERSION empty");
+        call("EERASE {o}:erased - +");
+        call("ETRIM {o}:deleted ALL");
+        call("EAPPEND {o}:written Noted");
+        stop();
+        for (int id = 0; id < 2; id++) {
+            Files.deleteIfExists(directory.resolve("buckets/00000/deadlines/" + id + ".bin"));
+        }
+        start();
+
+        assertThat(call("ELATERS")).containsOnlyOnce("{o}").contains("{o}:fired");
+        assertThat(call("ESCAN $deadline-{o}:erased - +") + call("ESCAN $deadline-{o}:deleted - +"))
+                .doesNotContain("secret");
+        pass(Duration.ofMinutes(1));
+        await("the timer has fired", () -> !names("{o}:fired").isEmpty());
+        assertThat(call("ELATER NEVER {o}:fired EXPECTED_VERSION empty")).startsWith("-WRONGVER");
+        assertThat(probe("{o}:fired")).isEqualTo("Due");
+        assertThat(
+                        probe("{o}:cancelled")
+                                + probe("{o}:erased")
+                                + probe("{o}:deleted")
+                                + probe("{o}:written"))
+                .isEqualTo("Noted");
+    }
+
+    @Test
+    void timeThatIsSetAfterAJump_followsTheNewClock_untilTheNextJump() throws Exception {
+        wall.addAndGet(600_000);
+        for (String stream : List.of("early", "onTime")) {
+            place(stream, "" + (wall.get() + 2_000));
+        }
+        wall.addAndGet(600_000);
+        place("afterBoth", "" + wall.get());
+
+        assertThat(probe("afterBoth")).isEqualTo("Placed Expired");
+        assertThat(probe("early")).isEqualTo("Placed");
+        // Steps within the tolerance, so that no reader sees a jump between the two clocks.
+        pass(Duration.ofSeconds(1));
+        pass(Duration.ofSeconds(1));
+        await("the deadline has fired", () -> names("onTime").size() == 2);
     }
 
     private static PartitionKey keyOf(String stream) {

@@ -139,8 +139,11 @@ final class GroupStateTest {
 
         assertThat(moved.partitionsOf(first.id()).values()).containsExactly(7L);
         assertThat(moved.partitionsOf(second.id())).isEqualTo(group.partitionsOf(second.id()));
-        assertThat(moved.lag(new long[] {10, 10}))
-                .isEqualTo(group.lag(new long[] {10, 10}) - 7 + firstNext(group, first));
+        assertThat(moved.lag((_, next) -> Math.max(0, 10 - next)))
+                .isEqualTo(
+                        group.lag((_, next) -> Math.max(0, 10 - next))
+                                - 7
+                                + firstNext(group, first));
     }
 
     private static long firstNext(Group group, Member member) {

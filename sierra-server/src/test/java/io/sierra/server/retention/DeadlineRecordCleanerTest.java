@@ -9,8 +9,10 @@ import io.sierra.protocol.command.Command;
 import io.sierra.protocol.event.NewEvent;
 import io.sierra.protocol.event.internal.Deadline;
 import io.sierra.protocol.id.PartitionKey;
+import io.sierra.protocol.id.StreamId;
 import io.sierra.protocol.reply.AppendResult;
 import io.sierra.server.cli.CommandLineResult;
+import io.sierra.storage.bucket.EraseStatus;
 import io.sierra.testing.IntegrationTest;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -61,7 +63,7 @@ class DeadlineRecordCleanerTest extends AbstractSingleNodeTest {
         assertThat(calls.tombstones("PrefixExpired", PARTITIONS)).hasSize(1);
         assertThat(recordStreams()).containsExactly("$deadline-{a}old");
         clock.shift(Duration.ofHours(2));
-        await("the files are compacted", () -> server.node().eraseStatus().waiting() == 0);
+        await("the files are compacted", this::areRecordsCompacted);
         stop();
         assertThat(CommandLineResult.of(home, "verify", "--dir", "" + directory).exitCode())
                 .isZero();
@@ -87,7 +89,7 @@ class DeadlineRecordCleanerTest extends AbstractSingleNodeTest {
 
         assertThat(pending()).isZero();
         clock.shift(Duration.ofHours(2));
-        await("the files are compacted", () -> server.node().eraseStatus().waiting() == 0);
+        await("the files are compacted", this::areRecordsCompacted);
         stop();
         try (Stream<Path> files = Files.walk(directory)) {
             for (Path file : files.filter(Files::isRegularFile).toList()) {
@@ -123,7 +125,8 @@ class DeadlineRecordCleanerTest extends AbstractSingleNodeTest {
         PartitionKey key = PartitionKey.of(UUID.fromString(keyText));
         // The metadata keeps the leader from taking the event for a new record.
         NewEvent event =
-                Deadline.withStreamVersion(NewEvent.of("$deadline-{a}", "Noted", "mine"), 0);
+                Deadline.withStreamVersion(
+                        NewEvent.of("$deadline-{a}", "Noted", "mine"), 0, NewEvent.NOW);
         assertThat(BlockingAppend.to(server.node(), new Command.Append(key, event)))
                 .isInstanceOf(AppendResult.Appended.class);
         place("{a}last");
@@ -234,5 +237,12 @@ class DeadlineRecordCleanerTest extends AbstractSingleNodeTest {
         clean(0);
 
         assertThat(recordStreams()).containsExactly("$deadline-", "$deadline-{a}");
+    }
+
+    /** The total omits the removal of records, so this also asks about a stream with the prefix. */
+    private boolean areRecordsCompacted() {
+        return server.node().eraseStatus().waiting() == 0
+                && EraseStatus.NOTHING.equals(
+                        server.node().erasures(StreamId.of("$deadline-any")).getFirst().status());
     }
 }

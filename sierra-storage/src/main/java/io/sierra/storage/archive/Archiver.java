@@ -6,7 +6,6 @@ import io.sierra.storage.backup.SegmentCopier;
 import io.sierra.storage.bucket.Bucket;
 import io.sierra.storage.bucket.BucketArchive;
 import io.sierra.storage.bucket.BucketStore;
-import io.sierra.storage.bucket.EraseStatus;
 import io.sierra.storage.bucket.internal.ArchiveTiming;
 import io.sierra.storage.bucket.internal.StallDetector;
 import io.sierra.storage.concurrent.Published;
@@ -321,11 +320,10 @@ public final class Archiver implements AutoCloseable {
                 bucket.segmentsOf(
                         OwnStreams.USERS,
                         store.partitioning().partitionOf(OwnStreams.USERS.defaultPartitionKey()));
-        EraseStatus erasures = bucket.eraseStatus(/* streamId= */ null);
         long latestMillis =
                 Math.min(
                         clock.millis() - options.after().toMillis(),
-                        erasures.waiting() == 0 ? Long.MAX_VALUE : erasures.oldestMillis() - 1);
+                        bucket.oldestTombstoneMillis() - 1);
         int finished = bucket.finishedSegments();
         for (int number = 0; number < finished; number++) {
             SegmentId segment = bucket.archive().segment(number);

@@ -24,6 +24,7 @@ import io.sierra.storage.index.BucketIndex;
 import io.sierra.storage.index.FoundEvent;
 import io.sierra.storage.io.MappedPages;
 import io.sierra.storage.read.BucketReader;
+import io.sierra.storage.read.EventReader;
 import io.sierra.storage.read.EventView;
 import io.sierra.storage.read.FrameCursor;
 import io.sierra.storage.read.StreamKey;
@@ -58,9 +59,13 @@ final class DeadlineWriter {
 
     private static final Failure CLOCK_DISPUTED =
             new Failure.InvalidArgument(
-                    "a deadline cannot have a duration while the clock of the partition's leader"
-                            + " differs from other nodes by more than a second: synchronize the"
-                            + " clocks, or give a time");
+                    "a deadline cannot have a duration that is shorter than the difference between"
+                            + " the clocks of the nodes: synchronize the clocks, or give a time");
+
+    private static final Failure NOT_UPGRADED =
+            new Failure.InvalidArgument(
+                    "a stream without events cannot have a deadline until all nodes run 0.5.0 or"
+                            + " later");
 
     private final DeadlineScheduler scheduler;
     private final BiFunction<NewTransaction, Leader, AppendResult> log;
@@ -111,6 +116,28 @@ final class DeadlineWriter {
 
     /** Stages an append, after the entries that deadlines require before it. */
     AppendResult stage(NewTransaction append, int partitionId, Leader leader) {
+        long end = nextSequence.applyAsLong(partitionId);
+        AppendResult result = stageOrDeduplicate(append, partitionId, leader);
+        if (!(result instanceof Appended first) || first.firstPartitionSequence() >= end) {
+            return result;
+        }
+        EventReader committed = scheduler.reader();
+        return committed == null
+                ? first
+                : new DeadlineRetryCheck(
+                                append,
+                                first,
+                                committed,
+                                stream -> uncommittedDeadline(partitionId, stream))
+                        .result();
+    }
+
+    private @Nullable PendingDeadline uncommittedDeadline(int partitionId, StreamId stream) {
+        LastRecord last = uncommitted.get(StreamKey.of(stream, partitionId));
+        return last == null ? null : last.deadline;
+    }
+
+    private AppendResult stageOrDeduplicate(NewTransaction append, int partitionId, Leader leader) {
         List<NewEvent> events = append.events();
         boolean hasSystemEvent = false;
         for (int i = 0; i < events.size(); i++) { // an iterator would allocate
@@ -191,25 +218,11 @@ final class DeadlineWriter {
         Map<StreamId, Integer> added = new HashMap<>();
         append.events().forEach(event -> added.merge(event.streamId(), 1, Integer::sum));
         List<NewEvent> events = new ArrayList<>(append.events());
-        Failure rejection = null;
         for (int i = 0; i < events.size(); i++) {
             if (Deadline.isRecord(events.get(i), key) && events.get(i).metadata().length == 0) {
                 StreamId stream = Deadline.streamOf(events.get(i).streamId());
-                StreamHead head = headOf(partitionId, stream, key);
                 int count = added.getOrDefault(stream, 0);
-                if (head != null && !head.partitionKey().equals(key)) {
-                    rejection = new Failure.PartitionKeyConflict(head.partitionKey(), key);
-                } else if (count == 0
-                        && (head == null || heads.hasExpired(partitionId, stream, head))) {
-                    rejection =
-                            new Failure.InvalidArgument(
-                                    "stream %s has no events, so it cannot have a deadline"
-                                            .formatted(stream));
-                } else if (rejection == null) {
-                    rejection = checkClock(events.get(i), partitionId, leader);
-                }
-                long version = (head == null ? -1 : head.streamVersion()) + count;
-                events.set(i, Deadline.withStreamVersion(events.get(i), version));
+                events.set(i, bind(events.get(i), count, key, partitionId, leader));
             }
         }
         long end = nextSequence.applyAsLong(partitionId);
@@ -217,9 +230,7 @@ final class DeadlineWriter {
                 log.apply(
                         new BucketStore.PlainTransaction(
                                 key, events, append.checks(), append.reportsIdConflictLast()),
-                        rejection == null
-                                ? leader
-                                : new Leader(leader.term(), leader.nowMillis(), rejection));
+                        leader);
         // The result of a retry has an earlier sequence, and its records may have been replaced.
         if (result instanceof Appended appended && appended.firstPartitionSequence() >= end) {
             for (int i = 0; i < events.size(); i++) {
@@ -231,15 +242,42 @@ final class DeadlineWriter {
         return result;
     }
 
-    private @Nullable Failure checkClock(NewEvent record, int partitionId, Leader leader) {
-        Deadline deadline = Deadline.parse(record.payload());
-        if (deadline == null || !deadline.isRelative()) {
-            return null;
+    /** Completes a record whose transaction adds {@code count} events to the deadline's stream. */
+    private NewEvent bind(
+            NewEvent record, int count, PartitionKey key, int partitionId, Leader leader)
+            throws IOException {
+        StreamId stream = Deadline.streamOf(record.streamId());
+        StreamHead head = headOf(partitionId, stream, key);
+        if (head != null && !head.partitionKey().equals(key)) {
+            throw new RejectedException(new Failure.PartitionKeyConflict(head.partitionKey(), key));
         }
-        return switch (scheduler.startDuration(leader.nowMillis())) {
-            case ALONE, CONFIRMED -> null;
-            case DISPUTED -> CLOCK_DISPUTED;
-            case UNKNOWN -> new Failure.NoLeader(partitionId); // retried until the clocks are known
+        Deadline deadline = Deadline.parse(record.payload());
+        long version = (head == null ? -1 : head.streamVersion()) + count;
+        if (count == 0 && (head == null || heads.hasExpired(partitionId, stream, head))) {
+            if (deadline != null && !scheduler.allowsAbsentStreams()) {
+                throw new RejectedException(NOT_UPGRADED);
+            }
+            version = Deadline.storedVersionOfAbsent(version);
+        }
+        long millis = deadline == null ? NewEvent.NOW : startOf(deadline, partitionId, leader);
+        return Deadline.withStreamVersion(record, version, millis);
+    }
+
+    /** Returns the timestamp of a deadline's record, from which a duration counts. */
+    private long startOf(Deadline deadline, int partitionId, Leader leader) throws IOException {
+        Verdict verdict = scheduler.beforeSet(deadline.isRelative());
+        if (!deadline.isRelative()) {
+            return NewEvent.NOW;
+        }
+        return switch (verdict) {
+            case ALONE, CONFIRMED -> NewEvent.NOW;
+            case DISPUTED ->
+                    leader.nowMillis()
+                            + scheduler
+                                    .correctionMillis(deadline.millis())
+                                    .orElseThrow(() -> new RejectedException(CLOCK_DISPUTED));
+            // The append is retried until the clocks are known.
+            case UNKNOWN -> throw new RejectedException(new Failure.NoLeader(partitionId));
         };
     }
 
@@ -256,7 +294,7 @@ final class DeadlineWriter {
                                 stream,
                                 appended.partitionKey(),
                                 Deadline.streamVersionIn(record.metadata()),
-                                deadline.dueMillis(stored.timestampMillis()),
+                                stored.timestampMillis(),
                                 Deadline.pairedId(stored.id()),
                                 deadline,
                                 sequence);
@@ -336,8 +374,10 @@ final class DeadlineWriter {
     private boolean isPending(int partitionId, PendingDeadline deadline) throws IOException {
         StreamId stream = deadline.streamId();
         StreamHead head = headOf(partitionId, stream, deadline.partitionKey());
-        return head != null
-                && head.streamVersion() == deadline.streamVersion()
+        if (head == null) {
+            return deadline.streamVersion() < 0;
+        }
+        return head.streamVersion() == deadline.streamVersion()
                 && head.partitionKey().equals(deadline.partitionKey())
                 // An older release deletes a stream without removing its records.
                 && MappedPages.read(() -> {
@@ -345,7 +385,7 @@ final class DeadlineWriter {
                         return reader.tombstones()
                                         .generationStart(
                                                 cursor, partitionId, stream, Long.MAX_VALUE)
-                                <= deadline.streamVersion();
+                                <= deadline.storedVersion();
                     }
                 });
     }

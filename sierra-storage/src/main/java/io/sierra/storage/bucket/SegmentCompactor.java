@@ -1,7 +1,9 @@
 package io.sierra.storage.bucket;
 
 import io.sierra.protocol.event.EventSelection;
+import io.sierra.protocol.event.internal.Deadline;
 import io.sierra.protocol.id.StreamId;
+import io.sierra.protocol.internal.SystemStreamKind;
 import io.sierra.storage.Features;
 import io.sierra.storage.catalogue.Catalogue;
 import io.sierra.storage.concurrent.Published;
@@ -23,9 +25,11 @@ import java.util.Collection;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.concurrent.TimeUnit;
 import java.util.function.IntFunction;
 import java.util.function.Supplier;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -449,12 +453,20 @@ final class SegmentCompactor implements AutoCloseable {
         waiting.onEnd(carriedOut, blocked, files.clock().millis());
     }
 
-    /** Returns the progress for one stream's tombstones, or for all if the stream is null. */
+    /**
+     * Returns the progress for one stream's tombstones, or for all if the stream is null. The total
+     * omits the server's own cleanup, unless compaction is blocked.
+     */
     EraseStatus status(@Nullable StreamId streamId) {
         List<Erasure> left =
                 waiting.all().stream()
                         .filter(e -> streamId == null || e.isAbout(streamId))
                         .toList();
+        if (streamId == null && problem() == null && waiting.blockReasonOf(left) == null) {
+            Set<StreamId> streams =
+                    left.stream().map(Erasure::streamId).collect(Collectors.toSet());
+            left = left.stream().filter(e -> !isCleanup(e, streams)).toList();
+        }
         if (left.isEmpty()) {
             return EraseStatus.NOTHING;
         }
@@ -465,6 +477,20 @@ final class SegmentCompactor implements AutoCloseable {
                 TimeUnit.NANOSECONDS.toMillis(
                         left.stream().mapToLong(Erasure::timeNanos).min().orElse(0)),
                 failure == null ? waiting.blockReasonOf(left) : failure);
+    }
+
+    /** The removal of a stream's deadline records counts as part of that stream's tombstone. */
+    private static boolean isCleanup(Erasure tombstone, Set<StreamId> pending) {
+        StreamId stream = tombstone.streamId();
+        if (tombstone.expiry() instanceof Expiry.Prefix prefix) {
+            return SystemStreamKind.of(prefix.prefix()) != null;
+        }
+        return switch (SystemStreamKind.of(stream.utf8(), stream.lengthBytes())) {
+            case DEADLINE ->
+                    Deadline.isRecordStream(stream) && pending.contains(Deadline.streamOf(stream));
+            case GROUP, PROCESSOR, PENDING -> tombstone.expiry() != null;
+            case null, default -> false;
+        };
     }
 
     /** Reason why compaction makes no progress, other than corruption; null if there is none. */

@@ -39,6 +39,8 @@ final class TextMatcher {
     private int missingBytes;
     private int smallest;
 
+    private boolean sawBackslash;
+
     /** Creates a matcher for a non-empty text. */
     TextMatcher(String text) {
         pattern = CaseFolding.of(text);
@@ -49,6 +51,14 @@ final class TextMatcher {
         for (int first = 0; first < LEAD_END; first++) {
             mayBegin[first] = first < ASCII_END ? upper(first) == pattern[0] : first >= LEAD_OF_TWO;
         }
+        mayBegin['\\'] = true;
+    }
+
+    /** Returns true if a backslash was consumed since the last call. */
+    boolean takeSawBackslash() {
+        boolean saw = sawBackslash;
+        sawBackslash = false;
+        return saw;
     }
 
     /** Discards the state of the current search. */
@@ -78,15 +88,16 @@ final class TextMatcher {
         return at;
     }
 
-    private boolean consumeByte(int next) {
+    boolean consumeByte(int next) {
         if (missingBytes > 0) {
             if ((next & ~CONTINUATION_MASK) == ASCII_END) {
                 codePoint = codePoint << CONTINUATION_BITS | (next & CONTINUATION_MASK);
-                return --missingBytes == 0 && consumeCodePoint();
+                return --missingBytes == 0 && consumeSequence();
             }
             reset();
         }
         if (next < ASCII_END) {
+            sawBackslash |= next == '\\';
             return consumeFolded(upper(next));
         }
         if (next < LEAD_OF_TWO || next >= LEAD_END) {
@@ -99,14 +110,21 @@ final class TextMatcher {
         return false;
     }
 
-    private boolean consumeCodePoint() {
+    private boolean consumeSequence() {
         if (codePoint < smallest) {
             reset();
             return false;
         }
-        String form = CaseFolding.full(codePoint);
+        return consumeCodePoint(codePoint);
+    }
+
+    boolean consumeCodePoint(int next) {
+        if (next < ASCII_END) {
+            return consumeByte(next);
+        }
+        String form = CaseFolding.full(next);
         if (form == null) {
-            return consumeFolded(CaseFolding.simple(codePoint));
+            return consumeFolded(CaseFolding.simple(next));
         }
         for (int i = 0; i < form.length(); i++) {
             if (consumeFolded(form.charAt(i))) {

@@ -4,10 +4,12 @@ import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.ByteBuffer;
 import java.util.HexFormat;
+import java.util.function.BiPredicate;
 
 /**
  * A {@linkplain CaseFolding case-insensitive} text search in each field of an event: name, stream
- * id, event id, payload and metadata. Uses constant memory. Not thread-safe.
+ * id, event id, payload and metadata. Payload and metadata match as stored, or with their JSON
+ * escapes decoded. Uses constant memory. Not thread-safe.
  */
 public final class TextSearch {
     /** Searching this many bytes costs about as much as locating one event. */
@@ -65,19 +67,19 @@ public final class TextSearch {
     private boolean isInPayload(EventView event) {
         int length = event.payloadLengthBytes();
         if (length > CHUNK_BYTES) {
-            return isIn(event.keepPayload());
+            return isInLongData(event.keepPayload());
         }
         event.copyPayload(chunk, 0);
-        return isIn(chunk, length);
+        return isInData(length);
     }
 
     private boolean isInMetadata(EventView event) {
         int length = event.metadataLengthBytes();
         if (length > CHUNK_BYTES) {
-            return isIn(event.keepMetadata());
+            return isInLongData(event.keepMetadata());
         }
         event.copyMetadata(chunk, 0);
-        return isIn(chunk, length);
+        return isInData(length);
     }
 
     private boolean isInId(EventView event) {
@@ -100,17 +102,33 @@ public final class TextSearch {
         return matcher.find(whole, length);
     }
 
-    private boolean isIn(StoredBytes bytes) {
+    private boolean isInData(int length) {
+        return isIn(chunk, length)
+                || (matcher.takeSawBackslash() && newDecoder().find(chunk, length));
+    }
+
+    private JsonEscapeDecoder newDecoder() {
+        matcher.reset();
+        return new JsonEscapeDecoder(matcher);
+    }
+
+    private boolean anyChunk(StoredBytes bytes, BiPredicate<byte[], Integer> find)
+            throws IOException {
+        for (int offset = 0; offset < bytes.lengthBytes(); offset += CHUNK_BYTES) {
+            int length = Math.min(CHUNK_BYTES, bytes.lengthBytes() - offset);
+            bytes.copy(offset, ByteBuffer.wrap(chunk, 0, length));
+            if (find.test(chunk, length)) {
+                return true;
+            }
+        }
+        return false;
+    }
+
+    private boolean isInLongData(StoredBytes bytes) {
         try (bytes) {
             matcher.reset();
-            for (int offset = 0; offset < bytes.lengthBytes(); offset += CHUNK_BYTES) {
-                int length = Math.min(CHUNK_BYTES, bytes.lengthBytes() - offset);
-                bytes.copy(offset, ByteBuffer.wrap(chunk, 0, length));
-                if (matcher.find(chunk, length)) {
-                    return true;
-                }
-            }
-            return false;
+            return anyChunk(bytes, matcher::find)
+                    || (matcher.takeSawBackslash() && anyChunk(bytes, newDecoder()::find));
         } catch (IOException e) {
             throw new UncheckedIOException(e.getMessage(), e);
         }

@@ -58,6 +58,7 @@ final class BucketAgentDeadlineTest {
                         device,
                         DeadlineOptions.DEFAULT.withClock(clock),
                         DeadlineClock.Peers.NONE,
+                        /* isClusterUpgraded= */ () -> true,
                         store.readCacheBudget());
         agent =
                 new BucketAgent(

@@ -22,6 +22,6 @@ public final class SystemRecords {
                 && (event.isErased()
                         || (SystemStreamKind.DEADLINE.eventNames().contains(event.name())
                                 && new String(event.metadata(), UTF_8)
-                                        .matches("\\{\"stream_version\":-?\\d+}")));
+                                        .matches("\\{\"stream_version\":\\d+}")));
     }
 }

@@ -136,6 +136,12 @@ public final class AppendRequest {
         deadlines.put(stream, RespConnection.encode(words));
     }
 
+    public void cancelLater(String stream) {
+        deadlines.put(
+                stream,
+                RespConnection.encode(List.of("ELATER", "NEVER", stream, "PARTITION_KEY", key)));
+    }
+
     public void add(Write write) {
         writes.add(write);
     }

@@ -140,18 +140,31 @@ public record Deadline(
     }
 
     /** Returns a copy of a record that requires its stream to keep the given version. */
-    public static NewEvent withStreamVersion(NewEvent record, long version) {
+    public static NewEvent withStreamVersion(NewEvent record, long version, long timestampMillis) {
         return new NewEvent(
                 record.streamId(),
                 record.name(),
                 record.id(),
                 record.expectedVersion(),
-                record.timestampMillis(),
+                timestampMillis,
                 record.payload(),
                 (VERSION_START + version + "}").getBytes(UTF_8));
     }
 
-    /** Returns the stream version in a record's metadata, or -1 if there is none. */
+    /**
+     * Returns the stored form of the last version, possibly -1, of a stream without events. No
+     * stream reaches that number, so release 0.4.0 sees a finished deadline.
+     */
+    public static long storedVersionOfAbsent(long lastVersion) {
+        return Long.MAX_VALUE - 1 - lastVersion;
+    }
+
+    /** Returns the version that the stream must keep, given the version that a record stores. */
+    public static long requiredVersion(long storedVersion) {
+        return Math.min(storedVersion, storedVersionOfAbsent(storedVersion));
+    }
+
+    /** Returns the stored version in a record's metadata, or -1 if there is none. */
     public static long streamVersionIn(byte[] metadata) {
         String text = new String(metadata, UTF_8);
         try {

@@ -39,7 +39,7 @@ public final class EraseCommand implements ServerCommand {
         return order.request(client, new EraseTombstoneFactory(order, first, last), order::write);
     }
 
-    private record EraseTombstoneFactory(StreamOrder order, long first, long last)
+    record EraseTombstoneFactory(StreamOrder order, long first, long last)
             implements StreamOrder.Maker {
         @Override
         public @Nullable EraseOrder make(
@@ -70,10 +70,10 @@ public final class EraseCommand implements ServerCommand {
         }
 
         /**
-         * Returns a tombstone with an empty range if the stream's events have all expired but its
-         * deadline records have not. The leader erases the records along with it.
+         * Returns a tombstone with an empty range if the stream has deadline records but no events.
+         * The leader erases the records along with it.
          */
-        private @Nullable EraseOrder forDeadlinesOnly(
+        @Nullable EraseOrder forDeadlinesOnly(
                 EventReader reader, int partitionId, long watermark, String user)
                 throws IOException {
             StreamId stream = order.streamId();
@@ -82,7 +82,7 @@ public final class EraseCommand implements ServerCommand {
                     || reader.firstVersion(Deadline.recordStreamOf(stream), key, watermark) < 0) {
                 return null;
             }
-            long end = reader.streamVersion(stream, key, watermark) + 1;
+            long end = Math.max(0, reader.streamVersion(stream, key, watermark)) + 1;
             if (first >= end || last < end - 1) {
                 return null;
             }

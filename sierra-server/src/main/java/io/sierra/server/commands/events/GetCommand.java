@@ -5,26 +5,32 @@ import io.sierra.protocol.id.EventId;
 import io.sierra.server.commands.Client;
 import io.sierra.server.commands.ServerCommand;
 import io.sierra.server.commands.Words;
+import io.sierra.server.commands.internal.EventJsonEncoder;
+import io.sierra.server.commands.internal.FieldsArgument;
 import io.sierra.server.connection.Read;
 import io.sierra.server.connection.ReadContext;
 import io.sierra.server.connection.Request;
 import io.sierra.server.resp.EventReplies;
 import io.sierra.server.resp.RespWriter;
+import io.sierra.server.resp.internal.EventFields;
 import io.sierra.storage.read.EventReader;
 import io.sierra.storage.read.ReadAhead;
 import java.io.IOException;
 import org.jspecify.annotations.Nullable;
 
-/** {@code EGET <event_id>}: returns the event with this id. */
+/** {@code EGET <event_id> [FORMAT JSON]}: returns the event with this id. */
 public final class GetCommand implements ServerCommand {
     @Override
     public Request parse(Words words, Client client) {
         EventId id = EventId.of(words.takeUuid("event id"));
+        boolean isJson =
+                words.takeKeyword("FORMAT")
+                        && FieldsArgument.takeFormat(words, EventFields.MAP).isJson();
         words.requireEnd();
-        return new GetEvent(id);
+        return new GetEvent(id, isJson);
     }
 
-    record GetEvent(EventId eventId) implements Read {
+    record GetEvent(EventId eventId, boolean isJson) implements Read {
         @Override
         public boolean isCacheable() {
             return true;
@@ -48,7 +54,11 @@ public final class GetCommand implements ServerCommand {
                                     eventId,
                                     context.hint(),
                                     event -> {
-                                        EventReplies.event(event, out);
+                                        if (isJson) {
+                                            out.bulk(EventJsonEncoder.ofThread().event(event, out));
+                                        } else {
+                                            EventReplies.event(event, out);
+                                        }
                                         return false;
                                     });
             if (!isFound) {

@@ -1,6 +1,7 @@
 package io.sierra.server.commands.events;
 
 import io.sierra.protocol.internal.Internal;
+import io.sierra.server.commands.internal.EventJsonEncoder;
 import io.sierra.server.resp.EventReplies;
 import io.sierra.server.resp.Frames;
 import io.sierra.server.resp.RespVersion;
@@ -89,7 +90,12 @@ public class PageWriter implements EventVisitor {
     }
 
     protected void write(EventView event, RespWriter out) {
-        if (previewBytes == ScanRequest.WHOLE) {
+        if (fields.isJson()) {
+            if (count > 0) {
+                events.bytes().writeByte(',');
+            }
+            out.frames(EventJsonEncoder.ofThread().event(event, out));
+        } else if (previewBytes == ScanRequest.WHOLE) {
             EventReplies.event(event, fields, out);
         } else {
             EventReplies.preview(event, previewBytes, out);
@@ -114,6 +120,7 @@ public class PageWriter implements EventVisitor {
         return (long) FIXED_PARTS_BYTES
                 + event.streamIdLengthBytes()
                 + event.nameLengthBytes()
+                + (fields.isJson() ? EventJsonEncoder.ofThread().escapeBytes(event) : 0)
                 + Math.min(event.metadataLengthBytes(), maxMetadataBytes)
                 + Math.min(event.payloadLengthBytes(), maxPayloadBytes);
     }

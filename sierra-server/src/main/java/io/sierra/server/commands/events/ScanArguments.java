@@ -14,7 +14,8 @@ final class ScanArguments {
     private static final long DEFAULT_COUNT = 100;
     private static final long NOT_GIVEN = -1;
     private static final String OPTIONS =
-            "COUNT, REV, FROMTIME, TOTIME, NAMES, CONTAINS, PREVIEW, FIELDS or end of input";
+            "COUNT, REV, FROMTIME, TOTIME, NAMES, CONTAINS, PREVIEW, FIELDS, FORMAT or end of"
+                    + " input";
 
     private static final long OLDEST = -2;
 
@@ -56,8 +57,10 @@ final class ScanArguments {
         while (!words.atEnd()) {
             takeOption();
         }
-        if (previewBytes != ScanRequest.WHOLE && !fields.isMap()) {
-            throw Words.invalidArgument("FIELDS cannot be combined with PREVIEW");
+        if (previewBytes != ScanRequest.WHOLE && !fields.equals(EventFields.MAP)) {
+            throw Words.invalidArgument(
+                    (fields.isJson() ? "FORMAT JSON" : "FIELDS")
+                            + " cannot be combined with PREVIEW");
         }
     }
 
@@ -104,6 +107,8 @@ final class ScanArguments {
             count = taken;
         } else if (words.takeKeyword("FIELDS")) {
             fields = FieldsArgument.take(words, fields);
+        } else if (words.takeKeyword("FORMAT")) {
+            fields = FieldsArgument.takeFormat(words, fields);
         } else if (ofStream && words.takeKeyword("PARTITION_KEY")) {
             PartitionKey taken = words.takeOptionalKey();
             Words.requireFirst(partitionKey == null, "partition key");

@@ -1,5 +1,6 @@
 package io.sierra.server.commands.events;
 
+import io.netty.buffer.ByteBufUtil;
 import io.netty.buffer.Unpooled;
 import io.sierra.server.commands.Words;
 import io.sierra.server.connection.ReadContext;
@@ -61,9 +62,20 @@ record ScanRequest(ScanRange range, long count, int previewBytes, EventFields fi
                             position,
                             previewBytes,
                             fields);
+            if (fields.isJson()) {
+                ByteBufUtil.writeAscii(events.bytes(), "{\"events\":[");
+            }
             long rest = pageReader.read(page);
             long next = page.cutAt() == ScanRange.NO_MORE ? rest : page.cutAt();
             boolean includesNext = !range.selection().isEverything();
+            if (fields.isJson()) {
+                boolean more = next != ScanRange.NO_MORE;
+                String end = includesNext ? ",\"next\":" + (more ? next : "null") : "";
+                ByteBufUtil.writeAscii(events.bytes(), "],\"has_more\":" + more + end + "}");
+                out.reserve(events.bytes().readableBytes() + NEXT_BYTES);
+                out.bulk(events);
+                return;
+            }
             if (includesNext) {
                 EventReplies.selectedPage(next, page.count(), out);
             } else {

@@ -1,5 +1,6 @@
 package io.sierra.server.commands.events;
 
+import io.sierra.protocol.event.internal.Deadline;
 import io.sierra.protocol.id.StreamId;
 import io.sierra.server.access.Account;
 import io.sierra.server.commands.Client;
@@ -10,6 +11,7 @@ import io.sierra.storage.erase.Erasure;
 import io.sierra.storage.erase.Expiry;
 import io.sierra.storage.read.EraseOrder;
 import io.sierra.storage.read.EventReader;
+import io.sierra.storage.read.internal.StreamTrimOperation;
 import java.io.IOException;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
@@ -76,6 +78,18 @@ public final class TrimCommand implements ServerCommand {
                 tombstone = order.trim().all(reader, partitionId, watermark, user);
             } catch (IllegalArgumentException e) {
                 throw Words.invalidArgument(String.valueOf(e.getMessage()));
+            }
+            StreamId stream = order.streamId();
+            if (tombstone == null
+                    && Deadline.isAllowedOn(stream)
+                    && new StreamTrimOperation(
+                                    Deadline.recordStreamOf(stream), order.key(), /* id= */ null)
+                            .holdsDeadlines(reader, watermark)) {
+                // The stream has no generation to end, so an erasure removes its deadline.
+                StreamOrder erasure =
+                        new StreamOrder(stream, order.key(), /* id= */ null, Erasure.EVENT_NAME);
+                return new EraseCommand.EraseTombstoneFactory(erasure, 0, Long.MAX_VALUE)
+                        .forDeadlinesOnly(reader, partitionId, watermark, user);
             }
             if (tombstone != null && account != null) {
                 Erasure parsed = Erasure.parse(partitionId, 0, 0, 0, tombstone.event().payload());

@@ -63,7 +63,7 @@ final class PollArguments {
                 partitionKey = words.takePartitionKey();
             } else if (!takeOption()) {
                 throw words.unexpected(
-                        "COUNT, BLOCK, NAMES, CONTAINS, FIELDS, PARTITION_KEY or STREAMS");
+                        "COUNT, BLOCK, NAMES, CONTAINS, FIELDS, FORMAT, PARTITION_KEY or STREAMS");
             }
         }
         List<StreamId> streamIds =
@@ -80,7 +80,8 @@ final class PollArguments {
         while (!words.takeKeyword("PARTITIONS")) {
             if (!filter.takeStreamPrefix() && !takeOption()) {
                 throw words.unexpected(
-                        "COUNT, BLOCK, NAMES, CONTAINS, FIELDS, STREAMPREFIX or PARTITIONS");
+                        "COUNT, BLOCK, NAMES, CONTAINS, FIELDS, FORMAT, STREAMPREFIX or"
+                                + " PARTITIONS");
             }
         }
         List<PartitionSelector> selectors =
@@ -129,6 +130,10 @@ final class PollArguments {
         }
         if (words.takeKeyword("FIELDS")) {
             fields = FieldsArgument.take(words, fields);
+            return true;
+        }
+        if (words.takeKeyword("FORMAT")) {
+            fields = FieldsArgument.takeFormat(words, fields);
             return true;
         }
         return filter.takeNames();

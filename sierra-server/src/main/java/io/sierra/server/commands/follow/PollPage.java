@@ -1,7 +1,9 @@
 package io.sierra.server.commands.follow;
 
+import com.fasterxml.jackson.core.io.JsonStringEncoder;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufAllocator;
+import io.netty.buffer.ByteBufUtil;
 import io.sierra.protocol.command.Command.PartitionSelector;
 import io.sierra.protocol.command.Command.Poll;
 import io.sierra.protocol.command.Command.ReadPartitions;
@@ -28,6 +30,7 @@ final class PollPage {
 
     private final Poll command;
     private final boolean includesNext;
+    private final boolean isJson;
     private final RespVersion version;
     private final ByteBufAllocator allocator;
     private final int maxBytes;
@@ -59,6 +62,7 @@ final class PollPage {
             ByteBufAllocator allocator) {
         this.command = command;
         this.includesNext = includesNext;
+        this.isJson = fields.isJson();
         this.version = version;
         this.allocator = allocator;
         this.maxBytes = maxBytes;
@@ -114,6 +118,10 @@ final class PollPage {
         Frames out = new Frames(allocator.buffer(encoded.readableBytes() + FIRST_CAPACITY));
         try {
             RespWriter reply = new RespWriter(out, version, longFromBytes);
+            if (isJson) {
+                writeJson(next, reply);
+                return out;
+            }
             if (version == RespVersion.RESP3) {
                 reply.mapHeader(sections.size());
             } else {
@@ -140,6 +148,36 @@ final class PollPage {
         } catch (RuntimeException | OutOfMemoryError e) {
             out.release();
             throw e;
+        }
+    }
+
+    /** Writes the reply as one JSON object with the structure of the RESP3 map. */
+    private void writeJson(IntToLongFunction next, RespWriter reply) {
+        ByteBuf encoded = events.bytes();
+        Frames text = new Frames(allocator.buffer(encoded.readableBytes() + FIRST_CAPACITY));
+        try {
+            RespWriter writer = new RespWriter(text, version, longFromBytes);
+            ByteBuf json = text.bytes();
+            for (Section section : sections) {
+                String name = new String(nameOf(section.index), StandardCharsets.UTF_8);
+                ByteBufUtil.writeAscii(json, json.isReadable() ? ",\"" : "{\"");
+                json.writeBytes(JsonStringEncoder.getInstance().quoteAsUTF8(name));
+                ByteBufUtil.writeAscii(json, includesNext ? "\":{\"events\":[" : "\":[");
+                if (section.count > 0) {
+                    encoded.skipBytes(encoded.readerIndex() > 0 ? 1 : 0); // the comma
+                    writer.frames(events, section.endOffset - encoded.readerIndex());
+                }
+                json.writeByte(']');
+                if (includesNext) {
+                    long position = next.applyAsLong(section.index);
+                    ByteBufUtil.writeAscii(
+                            json, ",\"next\":" + (position < 0 ? "null" : position) + "}");
+                }
+            }
+            json.writeByte('}');
+            reply.bulk(text);
+        } finally {
+            text.release();
         }
     }
 

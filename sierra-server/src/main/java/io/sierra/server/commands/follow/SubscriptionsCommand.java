@@ -9,6 +9,7 @@ import io.sierra.server.commands.ImmediateCommand;
 import io.sierra.server.commands.internal.PollReply;
 import io.sierra.server.connection.ClientConnection;
 import io.sierra.server.connection.RefusedException;
+import io.sierra.server.internal.ConsumerLag;
 import io.sierra.server.internal.PartitionEnds;
 import io.sierra.server.internal.PollerStatus;
 import io.sierra.server.resp.Arguments;
@@ -90,6 +91,8 @@ public final class SubscriptionsCommand extends ImmediateCommand {
     private static Runnable find(
             @Nullable User limits, int maxPositions, Client client, ListReply reply) {
         try {
+            long[] ends = client.node().reader().watermarks(client.node().partitioning());
+            ConsumerLag lag = new ConsumerLag(client.node().reader(), ends);
             client.commands().subscriptions().values().stream()
                     .sorted(
                             Comparator.comparingLong((ClientSubscription subscription) ->
@@ -97,8 +100,9 @@ public final class SubscriptionsCommand extends ImmediateCommand {
                                     .thenComparing(ClientSubscription::id))
                     .map(SubscriptionsCommand::entry)
                     .filter(entry -> entry.isVisibleTo(limits))
-                    .forEachOrdered(entry -> reply.add(out -> write(entry, maxPositions, out)));
-            addPollers(maxPositions, client, reply);
+                    .forEachOrdered(
+                            entry -> reply.add(out -> write(entry, lag, maxPositions, out)));
+            addPollers(ends, lag, maxPositions, client, reply);
             return reply::send;
         } catch (RefusedException e) {
             return () -> {
@@ -107,10 +111,10 @@ public final class SubscriptionsCommand extends ImmediateCommand {
         }
     }
 
-    private static void addPollers(int maxPositions, Client client, ListReply reply) {
+    private static void addPollers(
+            long[] ends, ConsumerLag lag, int maxPositions, Client client, ListReply reply) {
         long now = System.nanoTime();
         boolean isLagKnown = PartitionEnds.areKnown(client.node());
-        long[] ends = client.node().reader().watermarks(client.node().partitioning());
         client.frontEnd()
                 .metrics()
                 .pollers()
@@ -119,7 +123,7 @@ public final class SubscriptionsCommand extends ImmediateCommand {
                         reply.add(out -> {
                             write(poller, isLagKnown, now, out);
                             if (isLagKnown) {
-                                write(poller.progress(ends), maxPositions, out);
+                                write(poller.progress(ends), lag, maxPositions, out);
                             }
                         }));
     }
@@ -142,7 +146,8 @@ public final class SubscriptionsCommand extends ImmediateCommand {
         }
     }
 
-    private static void write(SubscriptionStatus entry, int maxPositions, RespWriter out) {
+    private static void write(
+            SubscriptionStatus entry, ConsumerLag lag, int maxPositions, RespWriter out) {
         ClientSubscription subscription = entry.subscription;
         ClientConnection owner = subscription.connection();
         Progress progress = entry.progress;
@@ -151,7 +156,7 @@ public final class SubscriptionsCommand extends ImmediateCommand {
         writeIdentity(
                 subscription.id(), PollReply.originOf(owner), owner.session().name(), group, out);
         if (progress != null) {
-            write(progress, maxPositions, out);
+            write(progress, lag, maxPositions, out);
         }
     }
 
@@ -177,7 +182,8 @@ public final class SubscriptionsCommand extends ImmediateCommand {
         }
     }
 
-    private static void write(Progress progress, int maxPositions, RespWriter out) {
+    private static void write(
+            Progress progress, ConsumerLag lag, int maxPositions, RespWriter out) {
         boolean areStreams = progress.positions().stream().anyMatch(item -> item.stream() != null);
         out.key(areStreams ? STREAMS : PARTITIONS);
         out.integer(progress.positions().size());
@@ -188,7 +194,7 @@ public final class SubscriptionsCommand extends ImmediateCommand {
         out.key(WINDOW);
         writeIf(progress.window() != Long.MAX_VALUE, progress.window(), out);
         out.key(LAG);
-        out.integer(progress.lag());
+        out.integer(lag.of(progress));
         out.key(POSITIONS);
         List<Position> shown =
                 progress.positions().stream()

@@ -7,7 +7,10 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.Collectors;
 
-/** Parses the option {@code FIELDS <n> <field> …} of the commands that read events. */
+/**
+ * Parses the options {@code FORMAT JSON} and {@code FIELDS <n> <field> …} of the commands that read
+ * events.
+ */
 public final class FieldsArgument {
     private static final List<Field> ALL = List.of(Field.values());
 
@@ -20,6 +23,7 @@ public final class FieldsArgument {
      */
     public static EventFields take(Words words, EventFields earlier) {
         Words.requireFirst(earlier.isMap(), "FIELDS");
+        requireOneForm(!earlier.isJson());
         long count = words.takeNumber("number of fields after FIELDS");
         if (count < 1 || count > ALL.size()) {
             throw Words.invalidArgument(
@@ -34,7 +38,23 @@ public final class FieldsArgument {
             }
             selected.add(field);
         }
-        return new EventFields(selected);
+        return new EventFields(selected, /* isJson= */ false);
+    }
+
+    /** Like {@link #take}, for the keyword {@code FORMAT}. */
+    public static EventFields takeFormat(Words words, EventFields earlier) {
+        Words.requireFirst(!earlier.isJson(), "FORMAT");
+        if (!words.takeKeyword("JSON")) {
+            throw words.unexpected("JSON after FORMAT");
+        }
+        requireOneForm(earlier.isMap());
+        return EventFields.JSON;
+    }
+
+    private static void requireOneForm(boolean isOne) {
+        if (!isOne) {
+            throw Words.invalidArgument("FIELDS cannot be combined with FORMAT JSON");
+        }
     }
 
     private static Field takeField(Words words, int number, long count) {

@@ -4,13 +4,16 @@ import java.util.List;
 import java.util.Locale;
 
 /**
- * The form of each event in a reply: an array of the fields that {@code FIELDS} selects, or a map.
+ * The form of each event in a reply: an array of the fields that {@code FIELDS} selects, a map, or
+ * a JSON object.
  *
  * @param selected the distinct fields in the order of the array; empty for the map
  */
-public record EventFields(List<Field> selected) {
+public record EventFields(List<Field> selected, boolean isJson) {
     /** The map of all fields, which a request without {@code FIELDS} returns. */
-    public static final EventFields MAP = new EventFields(List.of());
+    public static final EventFields MAP = new EventFields(List.of(), /* isJson= */ false);
+
+    public static final EventFields JSON = new EventFields(List.of(), /* isJson= */ true);
 
     /** A field of an event, in the order of the map. */
     public enum Field {

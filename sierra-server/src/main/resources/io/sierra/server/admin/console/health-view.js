@@ -73,6 +73,7 @@ export class HealthView {
             this.#show(fields);
             if (this.#looks++ % LOOKS_PER_COUNT === 0) {
                 await this.#names.look();
+                this.#show(fields);
             }
         } catch (problem) {
             this.#said.replaceChildren(failure(problem));
@@ -85,7 +86,7 @@ export class HealthView {
         const number = (name) => Number(fields.get(name) ?? 0);
         this.#plot(fields, number('lasthour_seconds_per_value'), nodes.length > 0);
         this.#facts.replaceChildren(...Object.entries({
-            Events: count(number('events')),
+            Events: count(Math.max(0, number('events') - this.#names.systemEvents)),
             Partitions: count(partitions.length),
             // Nothing is wrong with that, it only takes a while.
             ...number('cluster_partitions_to_move') > 0 && {'Partitions to move': count(number('cluster_partitions_to_move'))},
@@ -111,7 +112,7 @@ export class HealthView {
 
     #partitionTable(isCluster) {
         const table = new Table('All partitions',
-            ['Partition', ['Events'], '', 'State', ...isCluster ? ['Leader', 'Replicas', ['Lag on this node']] : []]);
+            ['Partition', ['Records'], '', 'State', ...isCluster ? ['Leader', 'Replicas', ['Lag on this node']] : []]);
         this.#rest.before(table.element);
         return table;
     }

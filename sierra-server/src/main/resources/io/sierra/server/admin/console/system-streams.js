@@ -2,13 +2,13 @@ import {element} from './dom.js';
 import {text} from './resp.js';
 
 /** The streams that docs/reference/protocol.md lists under "System streams". */
-const SYSTEM_STREAM = /^\$(?:(?:erased|users|retention)$|group-|processor-|pending-|deadline-)/;
+export const SYSTEM_STREAMS = ['$erased', '$users', '$retention', '$group-', '$processor-', '$pending-', '$deadline-'];
 
 /** An ACL rule that contains a password or its hash. */
 const PASSWORD_RULE = /(^|\s)([#!<>])[^ \t]+/g;
 
 export function isSystemStream(id) {
-    return SYSTEM_STREAM.test(id);
+    return SYSTEM_STREAMS.some((name) => name.endsWith('-') ? id.startsWith(name) : id === name);
 }
 
 /** System streams are listed only on request: with the checkbox, or with a stream ID or prefix that starts with $. */

@@ -97,9 +97,9 @@ class PollArgumentsTest {
             quoteCharacter = '`',
             value = {
                 "EREAD | unexpected end of input: expected COUNT, BLOCK, NAMES, CONTAINS, FIELDS,"
-                        + " PARTITION_KEY or STREAMS",
+                        + " FORMAT, PARTITION_KEY or STREAMS",
                 "EREAD a 1 | unexpected string: expected COUNT, BLOCK, NAMES, CONTAINS, FIELDS,"
-                        + " PARTITION_KEY or STREAMS, but got 'a'",
+                        + " FORMAT, PARTITION_KEY or STREAMS, but got 'a'",
                 "EREAD COUNT | unexpected end of input: expected number",
                 "EREAD COUNT 0 STREAMS a 1 | number 0 must not be less than 1",
                 "EREAD COUNT 1 COUNT 1 STREAMS a 1 | count already specified",
@@ -109,7 +109,8 @@ class PollArgumentsTest {
                 "EREAD NAMES 0 STREAMS a 1 | number of names must be 1 to 1000, but got 0",
                 "EREAD NAMES 1 A NAMES 1 B STREAMS a 1 | names already specified",
                 "EREAD STREAMPREFIX a STREAMS a 1 | unexpected string: expected COUNT, BLOCK,"
-                    + " NAMES, CONTAINS, FIELDS, PARTITION_KEY or STREAMS, but got 'STREAMPREFIX'",
+                        + " NAMES, CONTAINS, FIELDS, FORMAT, PARTITION_KEY or STREAMS, but got"
+                        + " 'STREAMPREFIX'",
                 "EPREAD STREAMPREFIX a STREAMPREFIX b PARTITIONS 1 1 | stream prefix already"
                         + " specified",
                 "EREAD PARTITION_KEY x STREAMS a 1 | invalid partition key: expected a UUID"
@@ -123,7 +124,8 @@ class PollArgumentsTest {
                 "EREAD STREAMS a x | unexpected string: expected version or $, but got 'x'",
                 "EREAD STREAMS a -1 | unexpected string: expected version or $, but got '-1'",
                 "EPREAD PARTITION_KEY x | unexpected string: expected COUNT, BLOCK, NAMES,"
-                        + " CONTAINS, FIELDS, STREAMPREFIX or PARTITIONS, but got 'PARTITION_KEY'",
+                        + " CONTAINS, FIELDS, FORMAT, STREAMPREFIX or PARTITIONS, but got"
+                        + " 'PARTITION_KEY'",
                 "EPREAD PARTITIONS | unexpected end of input: expected partition id or key",
                 "EPREAD PARTITIONS 1 | unbalanced list of partitions: for each partition a sequence"
                         + " or $ is expected",

@@ -1,7 +1,13 @@
 package io.sierra.storage.deadline.internal;
 
+import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
+import java.util.Map;
+import java.util.NavigableMap;
+import java.util.Objects;
+import java.util.OptionalLong;
+import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -9,8 +15,8 @@ import org.slf4j.LoggerFactory;
 /**
  * Determines the time that has certainly passed, so that a wrong clock makes deadlines late but not
  * early. After a forward jump of the wall clock, that time follows the monotonic clock until other
- * nodes or an operator confirm the jump. A node that no majority agrees with follows the slowest
- * clock in the cluster. Thread-safe.
+ * nodes or an operator confirm the jump; deadlines that are set after the jump follow the new time.
+ * A node that no majority agrees with follows the slowest clock in the cluster. Thread-safe.
  */
 public final class DeadlineClock {
     private static final Logger LOG = LoggerFactory.getLogger(DeadlineClock.class);
@@ -21,6 +27,11 @@ public final class DeadlineClock {
     /** Maximum age of the measurements that {@link Peers} returns. */
     public static final long MAX_MEASUREMENT_AGE_MILLIS = 2_000;
 
+    /** A doubt about the time up to this limit may delay even a shorter duration. */
+    private static final long ACCEPTED_DOUBT_MILLIS = 60_000;
+
+    private static final int MAX_JUMPS = 1_000;
+
     private final DeadlineOptions options;
     private final Peers peers;
 
@@ -28,6 +39,10 @@ public final class DeadlineClock {
     private long trustedOffset;
 
     private long lastOffset;
+    private long lastMonotonic;
+
+    /** The offset after each unconfirmed jump, by the earliest wall time that followed the jump. */
+    private final NavigableMap<Long, Long> jumps = new TreeMap<>();
 
     /** Monotonic time from which the measurements of other clocks postdate the last jump. */
     private long settledAt = Long.MIN_VALUE;
@@ -59,6 +74,7 @@ public final class DeadlineClock {
         this.peers = peers;
         trustedOffset = options.clock().millis() - options.monotonicMillis().getAsLong();
         lastOffset = trustedOffset;
+        lastMonotonic = options.monotonicMillis().getAsLong();
     }
 
     /**
@@ -67,7 +83,11 @@ public final class DeadlineClock {
      * @param startsDuration true if a duration will count from this reading. If the clock has gone
      *     back, a later correction then counts as a jump, which would cut the duration short
      */
-    synchronized Reading read(boolean startsDuration) {
+    Reading read(boolean startsDuration) {
+        return read(startsDuration, /* isConfirmed= */ false);
+    }
+
+    private synchronized Reading read(boolean startsDuration, boolean isConfirmed) {
         long before;
         long wall;
         long monotonic;
@@ -77,10 +97,13 @@ public final class DeadlineClock {
             monotonic = options.monotonicMillis().getAsLong();
         } while (monotonic - before > TOLERANCE_MILLIS / 10);
         long offset = wall - monotonic;
+        trustedOffset = isConfirmed ? offset : trustedOffset;
         if (Math.abs(offset - lastOffset) > TOLERANCE_MILLIS) {
             settledAt = monotonic + MAX_MEASUREMENT_AGE_MILLIS;
         }
         lastOffset = offset;
+        long earliestWall = lastMonotonic + offset - TOLERANCE_MILLIS / 10;
+        lastMonotonic = monotonic;
         List<Long> ahead = peers.aheadMillis();
         if (ahead == null || (!ahead.isEmpty() && monotonic < settledAt)) {
             return new Reading(wall, /* safeMillis= */ -1, Verdict.UNKNOWN);
@@ -91,12 +114,49 @@ public final class DeadlineClock {
                 || (verdict == Verdict.ALONE && startsDuration && offset < trustedOffset)) {
             trustedOffset = offset;
         }
-        long lag = Math.max(0, offset - trustedOffset);
-        if (verdict == Verdict.DISPUTED) {
-            lag = Math.max(lag, -Collections.min(ahead));
+        if (verdict != Verdict.ALONE || offset == trustedOffset) {
+            jumps.clear();
+        } else if (jumps.isEmpty()
+                || Math.abs(offset - jumps.lastEntry().getValue()) > TOLERANCE_MILLIS) {
+            jumps.tailMap(earliestWall).clear();
+            jumps.put(earliestWall, offset);
+            if (jumps.size() > MAX_JUMPS) {
+                jumps.pollFirstEntry();
+            }
         }
+        long lag =
+                Math.max(
+                        0,
+                        verdict == Verdict.DISPUTED
+                                ? -Collections.min(ahead)
+                                : offset - trustedOffset);
         logChange(lag, verdict);
         return new Reading(wall, wall - lag, verdict);
+    }
+
+    /**
+     * Returns the safe time at which a deadline is due. Jumps before it was set do not delay it.
+     */
+    synchronized long safeDueMillis(PendingDeadline deadline) {
+        Map.Entry<Long, Long> jump = jumps.floorEntry(deadline.setMillis());
+        long lag = jump == null ? 0 : Math.min(jump.getValue(), lastOffset) - trustedOffset;
+        return Math.max(0, deadline.dueMillis() - Math.max(0, lag));
+    }
+
+    /**
+     * Returns what to add to a disputed clock to get the start of a duration: the median of all
+     * clocks, or the faster of the two middle clocks. Empty if these two are too far apart.
+     */
+    OptionalLong correctionMillis(long durationMillis) {
+        List<Long> clocks =
+                new ArrayList<>(Objects.requireNonNullElse(peers.aheadMillis(), List.of()));
+        clocks.add(0L);
+        Collections.sort(clocks);
+        long median = clocks.get(clocks.size() / 2);
+        long doubt = median - clocks.get((clocks.size() - 1) / 2);
+        return doubt > Math.max(ACCEPTED_DOUBT_MILLIS, durationMillis)
+                ? OptionalLong.empty()
+                : OptionalLong.of(median);
     }
 
     private static Verdict verdictOf(List<Long> ahead) {
@@ -121,14 +181,15 @@ public final class DeadlineClock {
                     lagMillis);
         } else {
             LOG.warn(
-                    "the clock jumped ahead by {} ms; deadlines ignore the jump until you confirm"
-                            + " the time with `ERETAIN CLOCK <today's date>` or restart the server",
+                    "the clock jumped ahead by {} ms; earlier deadlines ignore the jump until you"
+                            + " confirm the time with `ERETAIN CLOCK <today's date>` or restart the"
+                            + " server",
                     lagMillis);
         }
     }
 
     /** Accepts all jumps of the wall clock so far. */
-    synchronized void confirm() {
-        trustedOffset = options.clock().millis() - options.monotonicMillis().getAsLong();
+    void confirm() {
+        var _ = read(/* startsDuration= */ false, /* isConfirmed= */ true);
     }
 }

@@ -5,9 +5,12 @@ import io.sierra.storage.concurrent.OwnedBy;
 import io.sierra.storage.concurrent.Published;
 import io.sierra.storage.deadline.internal.DeadlineClock.Reading;
 import io.sierra.storage.log.UnconfirmedEntry;
+import io.sierra.storage.read.EventReader;
 import java.util.List;
 import java.util.Objects;
+import java.util.OptionalLong;
 import java.util.concurrent.TimeUnit;
+import java.util.function.BooleanSupplier;
 import java.util.function.LongConsumer;
 import org.jspecify.annotations.Nullable;
 
@@ -72,8 +75,7 @@ public final class DeadlineScheduler {
 
     private LongConsumer onGrowth = _ -> {};
 
-    /** How far the timestamp of a duration since the last round was ahead of the safe time. */
-    private long durationLagMillis;
+    private BooleanSupplier isClusterUpgraded = () -> true;
 
     @Published private volatile DeadlineStatus status = DeadlineStatus.NONE;
 
@@ -83,8 +85,10 @@ public final class DeadlineScheduler {
             int buckets,
             DeadlineClock source,
             boolean fires,
+            BooleanSupplier isUpgraded,
             LongConsumer growth) {
         onGrowth = growth;
+        isClusterUpgraded = isUpgraded;
         partitions = owned;
         bucketCount = buckets;
         clock = source;
@@ -115,7 +119,7 @@ public final class DeadlineScheduler {
 
     /** Must be called after the watermark of a partition has advanced. */
     public void afterCommit(int partitionId) {
-        if (clock != null && partition(partitionId).catchUp(durationLagMillis)) {
+        if (clock != null && partition(partitionId).catchUp()) {
             delayMillis = Math.min(delayMillis, ROUND_MILLIS);
         }
     }
@@ -148,35 +152,37 @@ public final class DeadlineScheduler {
         return Objects.requireNonNull(clock).read(/* startsDuration= */ false);
     }
 
-    /** Returns whether a duration may count from a timestamp that this node assigns now. */
-    public DeadlineClock.Verdict startDuration(long timestampMillis) {
-        if (clock == null) {
-            return DeadlineClock.Verdict.ALONE;
-        }
-        Reading now = clock.read(/* startsDuration= */ true);
-        boolean isAlone = now.verdict() == DeadlineClock.Verdict.ALONE;
-        durationLagMillis = isAlone ? Math.max(0, timestampMillis - now.safeMillis()) : 0;
-        return now.verdict();
+    /** Reads the clock before a deadline is set, so that an earlier jump does not delay it. */
+    public DeadlineClock.Verdict beforeSet(boolean isDuration) {
+        return clock == null ? DeadlineClock.Verdict.ALONE : clock.read(isDuration).verdict();
     }
 
-    /**
-     * Returns true if a deadline is due. A duration that started after a jump of the clock is due
-     * before the safe time reaches it, which the table records.
-     */
+    /** See {@link DeadlineClock#correctionMillis}. Requires a start. */
+    public OptionalLong correctionMillis(long durationMillis) {
+        return Objects.requireNonNull(clock).correctionMillis(durationMillis);
+    }
+
+    /** Returns true if every node would fire a deadline of a stream without events. */
+    public boolean allowsAbsentStreams() {
+        return isClusterUpgraded.getAsBoolean();
+    }
+
+    /** Returns the reader of committed events, or null before the start. */
+    public @Nullable EventReader reader() {
+        return partitions.isEmpty() ? null : partitions.getFirst().loader.reader;
+    }
+
+    /** Returns true if a deadline is due. Requires a start. */
     public boolean isDue(int partitionId, PendingDeadline deadline, Reading now) {
+        long due = Objects.requireNonNull(clock).safeDueMillis(deadline);
         DeadlineTable table = partition(partitionId).table;
-        if (deadline.dueMillis() <= now.safeMillis() || table == null) {
-            return deadline.dueMillis() <= now.safeMillis();
+        long key = DeadlineTableLoader.keyOf(deadline.streamId(), partitionId);
+        if (due > now.safeMillis()
+                && table != null
+                && table.get(key).sequence() == deadline.sequence()) {
+            table.put(key, due, deadline.sequence()); // a jump was reverted or confirmed
         }
-        DeadlineTable.Entry entry =
-                table.get(DeadlineTableLoader.keyOf(deadline.streamId(), partitionId));
-        if (entry.sequence() != deadline.sequence() || entry.dueMillis() > now.safeMillis()) {
-            return false;
-        }
-        if (deadline.dueMillis() > now.wallMillis()) { // the jump was reverted
-            table.put(entry.key(), deadline.dueMillis(), entry.sequence());
-        }
-        return deadline.dueMillis() <= now.wallMillis();
+        return due <= now.safeMillis() && deadline.dueMillis() <= now.wallMillis();
     }
 
     public void onFired() {
@@ -214,7 +220,7 @@ public final class DeadlineScheduler {
         backlogDelayMillis = hasClients ? ROUND_MILLIS : 1;
         lastRoundNanos = nowNanos;
         delayMillis = IDLE_MILLIS;
-        durationLagMillis = 0;
+
         isFiring = false;
         Reading now = now();
         long pending = 0;

@@ -7,6 +7,7 @@ import io.sierra.storage.read.EventReader;
 import java.util.List;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
+import java.util.function.BooleanSupplier;
 import java.util.stream.IntStream;
 
 /** Starts the schedulers of a node's buckets, and owns what they share. Thread-safe. */
@@ -25,12 +26,14 @@ public final class DeadlineService implements AutoCloseable {
             Device device,
             DeadlineOptions options,
             DeadlineClock.Peers peers,
+            BooleanSupplier isClusterUpgraded,
             ReadCacheBudget readCache) {
         this.schedulers = schedulers;
         this.clock = new DeadlineClock(options, peers);
         DeadlineTableLoader loader =
                 new DeadlineTableLoader(
                         reader,
+                        clock,
                         device,
                         partitioning,
                         options.memoryBytes(),
@@ -43,7 +46,13 @@ public final class DeadlineService implements AutoCloseable {
                             .toList();
             schedulers
                     .get(bucketId)
-                    .start(partitions, buckets, clock, options.isEnabled(), readCache::displace);
+                    .start(
+                            partitions,
+                            buckets,
+                            clock,
+                            options.isEnabled(),
+                            isClusterUpgraded,
+                            readCache::displace);
         }
     }
 

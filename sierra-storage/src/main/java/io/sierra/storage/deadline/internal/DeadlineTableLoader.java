@@ -42,7 +42,8 @@ final class DeadlineTableLoader {
     /** The format version, the checksum of the table, and a part of its last transaction's id. */
     private static final int HEADER_BYTES = 2 * Integer.BYTES + Long.BYTES;
 
-    private final EventReader reader;
+    final EventReader reader;
+    private final DeadlineClock clock;
     private final Device device;
     private final Partitioning partitioning;
     private final int maxSize;
@@ -50,11 +51,13 @@ final class DeadlineTableLoader {
 
     DeadlineTableLoader(
             EventReader reader,
+            DeadlineClock clock,
             Device device,
             Partitioning partitioning,
             long memoryBytes,
             BooleanSupplier isClosed) {
         this.reader = reader;
+        this.clock = clock;
         this.device = device;
         this.partitioning = partitioning;
         long entries = memoryBytes / DeadlineTable.BYTES_PER_ENTRY / partitioning.partitionCount();
@@ -82,7 +85,7 @@ final class DeadlineTableLoader {
         do {
             requireOpen();
             start = table.end;
-            replay(table, partitionId, /* lagMillis= */ 0);
+            replay(table, partitionId);
         } while (table.end - start > REPLAY_EVENTS / 10);
         return table;
     }
@@ -117,7 +120,7 @@ final class DeadlineTableLoader {
                         PendingDeadline found = PendingDeadline.find(reader, records, table.end);
                         if (found != null) {
                             long key = keyOf(found.streamId(), partitionId);
-                            table.put(key, found.dueMillis(), found.sequence());
+                            table.put(key, clock.safeDueMillis(found), found.sequence());
                         }
                     } catch (IOException _) {
                         table.unreadable = records; // the reload reports the failure
@@ -127,31 +130,25 @@ final class DeadlineTableLoader {
         return table;
     }
 
-    /**
-     * Applies the committed events that the table does not reflect yet.
-     *
-     * @param lagMillis how far the timestamps of the events are ahead of the safe time
-     */
-    void replay(DeadlineTable table, int partitionId, long lagMillis) throws IOException {
+    /** Applies the committed events that the table does not reflect yet. */
+    void replay(DeadlineTable table, int partitionId) throws IOException {
         long end = watermark(partitionId);
         if (table.end < end) {
-            EventVisitor replay = new Replay(table, partitionId, lagMillis);
+            EventVisitor replay = new Replay(table, partitionId);
             reader.scanPartition(partitionId, table.end, end - 1, Long.MAX_VALUE, end, replay);
             table.end = end;
         }
     }
 
-    private static final class Replay implements EventVisitor {
+    private final class Replay implements EventVisitor {
         private final DeadlineTable table;
         private final int partitionId;
-        private final long lagMillis;
         private long transactionId;
         private long transactionStart;
 
-        Replay(DeadlineTable table, int partitionId, long lagMillis) {
+        Replay(DeadlineTable table, int partitionId) {
             this.table = table;
             this.partitionId = partitionId;
-            this.lagMillis = lagMillis;
         }
 
         @Override
@@ -170,8 +167,7 @@ final class DeadlineTableLoader {
                 if (set == null) {
                     table.remove(key, sequence);
                 } else {
-                    long lag = set.deadline().isRelative() ? lagMillis : 0;
-                    table.put(key, Math.max(0, set.dueMillis() - lag), sequence);
+                    table.put(key, clock.safeDueMillis(set), sequence);
                 }
             } else if (table.size() > 0 && stream.equals(Erasure.STREAM)) {
                 onTombstone(event);

@@ -24,7 +24,7 @@ final class PartitionDeadlines {
     private static final long SAVE_NANOS = TimeUnit.SECONDS.toNanos(10);
 
     final int id;
-    private final DeadlineTableLoader loader;
+    final DeadlineTableLoader loader;
     private final ExecutorService background;
 
     /** Null while the table is loading. */
@@ -71,13 +71,13 @@ final class PartitionDeadlines {
     }
 
     /** Reads the committed events that the table lacks. Returns true if there were any. */
-    boolean catchUp(long lagMillis) {
+    boolean catchUp() {
         DeadlineTable known = table;
         if (known == null || known.end >= loader.watermark(id)) {
             return false;
         }
         try {
-            loader.replay(known, id, lagMillis);
+            loader.replay(known, id);
         } catch (IOException e) {
             table = null;
             logFailure(e);
@@ -125,7 +125,7 @@ final class PartitionDeadlines {
             if (load.state() == Future.State.SUCCESS) {
                 table = load.resultNow();
                 nextAttemptNanos += table.unreadable == null ? 0 : RETRY_NANOS;
-                var _ = catchUp(/* lagMillis= */ 0);
+                var _ = catchUp();
             } else {
                 nextAttemptNanos += RETRY_NANOS;
                 logFailure(load.exceptionNow());

@@ -21,16 +21,17 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * A stored deadline. It is pending while its record is the last one of its stream, and the stream
- * is still at {@code streamVersion}.
+ * is still at {@link #streamVersion}.
  *
+ * @param setMillis the timestamp of the record
  * @param eventId the id of the event to fire
  * @param sequence the partition sequence of the record
  */
 public record PendingDeadline(
         StreamId streamId,
         PartitionKey partitionKey,
-        long streamVersion,
-        long dueMillis,
+        long storedVersion,
+        long setMillis,
         EventId eventId,
         Deadline deadline,
         long sequence) {
@@ -42,6 +43,15 @@ public record PendingDeadline(
     @FunctionalInterface
     public interface RecordStreamVisitor {
         boolean visit(ListedStream records) throws IOException;
+    }
+
+    /** Returns the version that the stream must keep; -1 if the stream never had an event. */
+    public long streamVersion() {
+        return Deadline.requiredVersion(storedVersion);
+    }
+
+    public long dueMillis() {
+        return deadline.dueMillis(setMillis);
     }
 
     /** Parses an event. Returns null unless it is a record that sets a deadline, and not erased. */
@@ -63,7 +73,7 @@ public record PendingDeadline(
                         event.partitionKeyMostSignificantBits(),
                         event.partitionKeyLeastSignificantBits()),
                 version,
-                deadline.dueMillis(TimeUnit.NANOSECONDS.toMillis(event.timestampNanos())),
+                TimeUnit.NANOSECONDS.toMillis(event.timestampNanos()),
                 Deadline.pairedId(
                         new EventId(
                                 event.eventIdMostSignificantBits(),
@@ -90,8 +100,9 @@ public record PendingDeadline(
                         });
         PendingDeadline last = found[0];
         return last != null
-                        && reader.streamVersion(last.streamId, key, watermark) == last.streamVersion
-                        && reader.lifeStart(last.streamId, key, watermark) <= last.streamVersion
+                        && reader.streamVersion(last.streamId, key, watermark)
+                                == last.streamVersion()
+                        && reader.lifeStart(last.streamId, key, watermark) <= last.storedVersion
                 ? last
                 : null;
     }
@@ -154,7 +165,7 @@ public record PendingDeadline(
                 streamId,
                 deadline.name(),
                 id,
-                ExpectedVersion.at(streamVersion),
+                streamVersion() < 0 ? ExpectedVersion.empty() : ExpectedVersion.at(streamVersion()),
                 NewEvent.NOW,
                 deadline.payload(),
                 deadline.metadata());

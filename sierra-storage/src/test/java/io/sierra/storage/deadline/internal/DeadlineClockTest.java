@@ -83,4 +83,15 @@ final class DeadlineClockTest {
             assertThat(lag()).isZero();
         }
     }
+
+    @Test
+    void disputedClock_startsADurationAtTheMedianOrTheFasterClock() {
+        peers = List.of(HOUR, HOUR);
+        assertThat(clock.correctionMillis(1)).hasValue(HOUR);
+        peers = List.of(2_000L);
+        assertThat(clock.correctionMillis(1)).hasValue(2_000);
+        peers = List.of(-HOUR);
+        assertThat(clock.correctionMillis(HOUR)).hasValue(0);
+        assertThat(clock.correctionMillis(HOUR - 1)).isEmpty();
+    }
 }

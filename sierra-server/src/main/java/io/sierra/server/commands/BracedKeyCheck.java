@@ -1,0 +1,123 @@
+package io.sierra.server.commands;
+
+import io.sierra.cluster.Node;
+import io.sierra.protocol.command.Command;
+import io.sierra.protocol.event.internal.Deadline;
+import io.sierra.protocol.id.PartitionKey;
+import io.sierra.protocol.id.StreamId;
+import io.sierra.protocol.reply.Failure;
+import io.sierra.server.connection.ClientConnection;
+import io.sierra.server.connection.Completion;
+import io.sierra.server.connection.RefusedException;
+import io.sierra.server.resp.Arguments;
+import io.sierra.server.resp.ReadFailures;
+import io.sierra.server.text.UuidParser;
+import io.sierra.storage.concurrent.OwnedBy;
+import java.io.IOException;
+import java.util.Arrays;
+import java.util.UUID;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Guards appends whose key is the stream id in braces, if that id is a UUID. Such a key is the UUID
+ * itself and not a tag, so the append could start a second stream beside the one with the default
+ * key.
+ */
+@OwnedBy(OwnedBy.Role.EVENT_LOOP)
+final class BracedKeyCheck implements Completion {
+    private static final int UUID_LENGTH = 36;
+
+    private final ClientConnection connection;
+    private boolean isRunning = true;
+
+    /** Reaches the event loop through the completion queue. */
+    private @Nullable String refusal;
+
+    private BracedKeyCheck(ClientConnection connection) {
+        this.connection = connection;
+    }
+
+    /** Returns the stream that needs the check, or null. */
+    static @Nullable StreamId ambiguousStream(Command.Write write, Arguments words) {
+        for (int i = 1; i < words.count(); i++) {
+            byte[] word = words.kind(i).canBeName() ? words.bytes(i) : null;
+            UUID uuid =
+                    word != null && word.length == UUID_LENGTH + 2 && word[0] == '{'
+                            ? UuidParser.parse(word)
+                            : null;
+            if (word != null
+                    && uuid != null
+                    && PartitionKey.of(uuid).equals(write.partitionKey())) {
+                StreamId stream = StreamId.ofUtf8(Arrays.copyOfRange(word, 1, word.length - 1));
+                return write.events().stream()
+                                .anyMatch(
+                                        event -> Deadline.streamOf(event.streamId()).equals(stream))
+                        ? stream
+                        : null;
+            }
+        }
+        return null;
+    }
+
+    /** Starts the check, which wakes the connection when it ends. */
+    static BracedKeyCheck start(
+            StreamId stream, PartitionKey key, Node node, ClientConnection connection) {
+        BracedKeyCheck check = new BracedKeyCheck(connection);
+        Thread.startVirtualThread(() -> check.run(stream, key, node));
+        return check;
+    }
+
+    private void run(StreamId stream, PartitionKey key, Node node) {
+        PartitionKey usual = stream.defaultPartitionKey();
+        try {
+            if (node.reader().streamVersion(stream, key, latestEnd(key, node)) < 0
+                    && node.reader().firstVersion(stream, usual, latestEnd(usual, node)) >= 0) {
+                refusal =
+                        "INVALIDARG partition key {%s} is a UUID, not a tag, and would start a second stream with this id: pass %s, the key of the existing stream"
+                                .formatted(stream, usual);
+            }
+        } catch (RefusedException e) {
+            refusal = e.text();
+        } catch (IOException e) {
+            refusal = new RefusedException(ReadFailures.of(e)).text();
+        } finally {
+            connection.completions().completed(this);
+            connection.completions().flush();
+        }
+    }
+
+    private static long latestEnd(PartitionKey key, Node node) {
+        int partitionId = node.partitioning().partitionOf(key);
+        Failure failure = node.awaitLatestEnd(partitionId);
+        if (failure != null) {
+            throw new RefusedException(failure);
+        }
+        return node.reader().watermark(partitionId);
+    }
+
+    boolean isRunning() {
+        return isRunning;
+    }
+
+    void requirePassed() {
+        String error = refusal;
+        if (error != null) {
+            throw new RefusedException(error);
+        }
+    }
+
+    @Override
+    public void onEventLoop() {
+        isRunning = false;
+    }
+
+    @Override
+    public int heldBytes() {
+        return 0;
+    }
+
+    @Override
+    public ClientConnection connection() {
+        return connection;
+    }
+}

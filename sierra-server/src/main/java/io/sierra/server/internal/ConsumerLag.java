@@ -1,0 +1,100 @@
+package io.sierra.server.internal;
+
+import io.sierra.cluster.subscription.Progress;
+import io.sierra.protocol.internal.SystemStreamKind;
+import io.sierra.storage.read.EventReader;
+import io.sierra.storage.read.EventView;
+import io.sierra.storage.read.ScanRange;
+import io.sierra.storage.read.internal.DeadlineStreamContents;
+import java.io.IOException;
+import java.util.BitSet;
+
+/**
+ * Computes the lag of consumers without the records of system streams. One instance serves one
+ * listing, and examines each of a partition's newest events at most once. Older or unreadable
+ * events all count as lag. Not thread-safe.
+ */
+public final class ConsumerLag {
+    /** Both limits are divided evenly among the partitions. */
+    private static final int MAX_EXAMINED_EVENTS = 65_536;
+
+    private static final int MAX_EXAMINED_BYTES = 16 << 20;
+
+    private final EventReader reader;
+    private final long[] ends;
+    private final int window;
+
+    /** By partition, the number of examined events. */
+    private final int[] examined;
+
+    private final long[] examinedBytes;
+
+    /**
+     * For each partition, a window of bits that mark records and expired events, from the newest
+     * event backwards.
+     */
+    private final BitSet records = new BitSet();
+
+    public ConsumerLag(EventReader reader, long[] ends) {
+        this.reader = reader.withoutRetries();
+        this.ends = ends;
+        this.window = MAX_EXAMINED_EVENTS / ends.length;
+        this.examined = new int[ends.length];
+        this.examinedBytes = new long[ends.length];
+    }
+
+    public long of(Progress progress) {
+        return progress.positions().stream()
+                .mapToLong(at ->
+                        at.stream() != null || at.lag() == 0
+                                ? at.lag()
+                                : of(at.partitionId(), at.next()))
+                .sum();
+    }
+
+    /** Returns the lag in one partition, given the consumer's next sequence. */
+    public long of(int partitionId, long next) {
+        long lag = Math.max(0, ends[partitionId] - next);
+        int depth = (int) Math.min(lag, window);
+        if (depth > examined[partitionId] && hasBudget(partitionId)) {
+            examine(partitionId, depth);
+        }
+        return lag - records.get(partitionId * window, partitionId * window + depth).cardinality();
+    }
+
+    private boolean hasBudget(int id) {
+        return examinedBytes[id] < MAX_EXAMINED_BYTES / ends.length;
+    }
+
+    private void examine(int id, int depth) {
+        ScanRange range =
+                new ScanRange(
+                        ends[id] - depth, ends[id] - examined[id] - 1, /* isBackwards= */ true);
+        try {
+            if (reader.scanPartition(id, range, depth, ends[id], this::mark) == ScanRange.NO_MORE
+                    && hasBudget(id)) {
+                records.set(id * window + examined[id], id * window + depth);
+                examined[id] = depth;
+            }
+        } catch (IOException _) {
+            examined[id] = window; // an upper bound is more useful than an error
+        }
+    }
+
+    private boolean mark(EventView event) {
+        byte[] stream = new byte[event.streamIdLengthBytes()];
+        event.copyStreamId(stream, 0);
+        SystemStreamKind kind = SystemStreamKind.of(stream, stream.length);
+        boolean isRecord =
+                SystemStreamKind.Reader.FEED.omits(kind)
+                        && (kind != SystemStreamKind.DEADLINE
+                                || DeadlineStreamContents.of(event)
+                                        != DeadlineStreamContents.ORDINARY_EVENTS);
+        int id = event.partitionId();
+        int depth = (int) (ends[id] - event.partitionSequence());
+        records.set(id * window + examined[id], id * window + depth - (isRecord ? 0 : 1));
+        examined[id] = depth;
+        examinedBytes[id] += (long) event.payloadLengthBytes() + event.metadataLengthBytes();
+        return hasBudget(id);
+    }
+}
