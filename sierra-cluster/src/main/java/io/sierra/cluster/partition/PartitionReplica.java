@@ -220,7 +220,7 @@ public final class PartitionReplica {
         return role instanceof LeaderState leading
                 && commitIndex >= leading.startIndex
                 && leading.successor == null
-                && log.configuration().serveFrom() <= log.configuration().voters().size()
+                && !isFounding()
                 && (log.configuration().serveFrom() == 0
                         || commitIndex >= log.configurationIndex());
     }
@@ -436,10 +436,16 @@ public final class PartitionReplica {
         }
     }
 
-    /** Replaces the timeouts. A running timeout can only become shorter. */
+    /** Replaces the timeouts, including a running election timeout. */
     @Internal
     public void setTimes(long nowMillis, Times changed) {
         now = nowMillis;
+        if (role instanceof ReplicaRole.Follower && leader != null && lastHeardMillis != NEVER) {
+            deadline = Math.max(deadline, lastHeardMillis + changed.election());
+        }
+        if (idleAllowance == times.idleHeartbeat()) {
+            idleAllowance = changed.idleHeartbeat();
+        }
         times = changed;
         deadline = Math.min(deadline, now + idleAllowance + electionTimeout());
     }
@@ -746,9 +752,9 @@ public final class PartitionReplica {
         if (append.term() > promised) {
             promise(append.term()); // rule A2
         }
-        if (idleAllowance == 0 && from.equals(leader) && lastHeardMillis != NEVER) {
+        if (from.equals(leader) && lastHeardMillis != NEVER) {
             // A fraction of the gap, so that nodes do not sustain each other's longer intervals.
-            actions.onDelay((now - lastHeardMillis) / 4);
+            actions.onDelay((now - lastHeardMillis - idleAllowance) / 4);
         }
         boolean isBusy = !append.entries().isEmpty() || append.watermark() < log.end().index();
         idleRounds = isBusy ? 0 : idleRounds + 1;
@@ -994,6 +1000,11 @@ public final class PartitionReplica {
                 members, log.configuration().serveFrom() > 0 && isShort() ? 1 : leading.startIndex);
     }
 
+    /** Returns true if a new partition still has too few voters to serve clients. */
+    private boolean isFounding() {
+        return log.configuration().serveFrom() > log.configuration().voters().size();
+    }
+
     private boolean isShort() {
         return log.end().index() < NEARLY_COMPLETE;
     }
@@ -1029,8 +1040,8 @@ public final class PartitionReplica {
         if (!(role instanceof LeaderState leading)) {
             return;
         }
-        if (log.configuration().serveFrom() > log.configuration().voters().size()) {
-            changeMembers(leading, log.configuration()); // clients wait for a new partition to grow
+        if (isFounding() || retransmitDelay() > 0) {
+            changeMembers(leading, log.configuration()); // the next tick may be far away
         }
         boolean isWanted = leading.isRoundWanted;
         boolean isHeartbeat =
@@ -1191,7 +1202,10 @@ public final class PartitionReplica {
         leading.checkedAtMillis = now;
         copiesAt = Long.MAX_VALUE;
         Configuration configuration = log.configuration();
-        if (!leading.hearsMajority(now - times.election(), configuration, self)) {
+        // A new partition has no clients yet, and a sole follower could not take over.
+        boolean isIrreplaceable = isFounding() && configuration.voters().size() == 2;
+        if (!isIrreplaceable
+                && !leading.hearsMajority(now - times.election(), configuration, self)) {
             follow(null, times.election());
             return;
         }

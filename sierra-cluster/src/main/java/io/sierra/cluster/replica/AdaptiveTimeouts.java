@@ -1,22 +1,25 @@
 package io.sierra.cluster.replica;
 
 import io.sierra.cluster.partition.Times;
+import io.sierra.storage.concurrent.Published;
 
 /**
  * Stretches the replication timeouts of one bucket thread while messages are slow. With fixed
- * timeouts, overloaded nodes repeat elections and heartbeats, which prolongs the overload. The
- * detection of a dead node is not affected. Not thread-safe.
+ * timeouts, overloaded nodes repeat elections and heartbeats, which prolongs the overload. Not
+ * thread-safe.
  */
 final class AdaptiveTimeouts {
     private static final long PERIOD_MILLIS = 500;
     private static final int MAX_FACTOR = 16;
 
-    /** A period without samples lasts this long, because slow responses may be on their way. */
-    private static final long QUIET_PERIOD_MILLIS = 5_000;
-
     private final Times base;
-    private int factor = 1;
+    @Published private volatile int factor = 1;
+    private boolean isClusterOverloaded;
     private long periodStart;
+
+    /** When the current factor was last set or needed. */
+    private long slowMillis;
+
     private long totalMillis;
     private int samples;
 
@@ -37,18 +40,24 @@ final class AdaptiveTimeouts {
         samples++;
     }
 
-    /** Adapts the timeouts at most once per period; returns true after a change. */
+    /** Raises the timeouts quickly and lowers them slowly; returns true after a change. */
     boolean update(long nowMillis) {
-        if (nowMillis - periodStart < (samples == 0 ? QUIET_PERIOD_MILLIS : PERIOD_MILLIS)) {
+        if (nowMillis - periodStart < PERIOD_MILLIS) {
             return false;
         }
         long mean = totalMillis / Math.max(1, samples);
-        long allowance = factor * base.heartbeat();
         int before = factor;
-        if (mean > allowance) {
-            factor = Math.min((mean > 2 * allowance ? 4 : 2) * factor, MAX_FACTOR);
-        } else if (mean < allowance / 4) {
-            factor = Math.max(factor / 2, 1);
+        int next = before;
+        while (mean > next * base.heartbeat() && next < MAX_FACTOR) {
+            next *= 2;
+        }
+        factor = next;
+        if (mean >= next * base.heartbeat() / 4) {
+            slowMillis = nowMillis;
+        } else if (nowMillis - slowMillis
+                >= factor * base.roundTrip()) { // responses may be on their way
+            slowMillis = nowMillis;
+            factor = Math.max(next / 2, 1);
         }
         periodStart = nowMillis;
         totalMillis = 0;
@@ -56,7 +65,25 @@ final class AdaptiveTimeouts {
         return factor != before;
     }
 
+    /** Returns true if this thread measures severe delays. Thread-safe. */
+    boolean isOverloaded() {
+        return factor >= MAX_FACTOR / 2;
+    }
+
+    void setClusterOverloaded(boolean overloaded) {
+        isClusterOverloaded = overloaded;
+    }
+
     Times times() {
+        if (isClusterOverloaded) { // all followers know, so even the heartbeats can be rare
+            long roundTrip = base.roundTrip() * MAX_FACTOR;
+            return new Times(
+                    roundTrip,
+                    2 * roundTrip,
+                    base.election() * MAX_FACTOR,
+                    roundTrip,
+                    base.handOverWait());
+        }
         return new Times(
                 Math.min(base.heartbeat() * factor, base.idleHeartbeat()),
                 base.idleHeartbeat(),

@@ -43,8 +43,13 @@ public final class ReplicaAgent implements Runnable {
 
     private static final int APPEND_LIMIT = 4_096;
 
-    /** Maximum tasks per batch. Each may carry 40 KB of entries, which are resent if acked late. */
-    private static final int TASK_LIMIT = 16;
+    /** Maximum bytes of messages per batch, because entries are resent if they are acked late. */
+    private static final int BATCH_MESSAGE_BYTES = 640_000;
+
+    /**
+     * Maximum tasks per batch. A low limit splits batches, until each small message costs a sync.
+     */
+    private static final int TASK_LIMIT = 4_096;
 
     /** Minimum interval between ticks, which run due timers and retries. */
     private static final long TICK_MILLIS = 20;
@@ -80,6 +85,10 @@ public final class ReplicaAgent implements Runnable {
     @Published private volatile long lastRoundNanos;
 
     private int serveFrom = -1;
+
+    /** Size of the messages that this iteration has processed. */
+    private long batchBytes;
+
     private boolean isQuiescent;
     private boolean mayBeDormant;
     private boolean isFenced;
@@ -234,6 +243,7 @@ public final class ReplicaAgent implements Runnable {
         long arrival = clockMillis(nanoTime.getAsLong());
         mailbox.execute(() -> {
             messageBytes.addAndGet(-lengthBytes);
+            batchBytes += lengthBytes;
             timeouts.onDelay(time - arrival);
             envelopes.forEach(envelope -> onMessage(node, envelope));
         });
@@ -327,6 +337,17 @@ public final class ReplicaAgent implements Runnable {
         mailbox.execute(() -> {
             mayBeDormant = allowed;
             forEachReplica(replica -> replica.allowDormancy(time, allowed));
+        });
+    }
+
+    boolean isOverloaded() {
+        return timeouts.isOverloaded();
+    }
+
+    void setClusterOverloaded(boolean overloaded) {
+        mailbox.execute(() -> {
+            timeouts.setClusterOverloaded(overloaded);
+            forEachReplica(replica -> replica.onTimeoutsChanged(time));
         });
     }
 
@@ -462,9 +483,7 @@ public final class ReplicaAgent implements Runnable {
         lastRoundNanos = nowNanos;
         time = clockMillis(nowNanos);
         nowMillis = context.clock().millis();
-        int work = mailbox.runTasks(TASK_LIMIT);
-        // Queued messages may make timeouts and heartbeats unnecessary.
-        long tickDelay = work < TASK_LIMIT ? 0 : timeouts.times().roundTrip();
+        int work = runTasks();
         for (OwnedBucket owned : buckets) {
             if (!owned.replicas.isEmpty()
                     && owned.bucket.deadlines().isRoundDue(nowNanos, mailbox.size() > 0)) {
@@ -475,7 +494,7 @@ public final class ReplicaAgent implements Runnable {
         if (timeouts.update(time)) {
             forEachReplica(replica -> replica.onTimeoutsChanged(time));
         }
-        if (time >= nextTick + tickDelay) {
+        if (time >= nextTick) {
             tick();
         }
         for (OwnedBucket owned : buckets) {
@@ -489,6 +508,15 @@ public final class ReplicaAgent implements Runnable {
         sinks.flush();
         timeouts.onDelay(clockMillis(nanoTime.getAsLong() - nowNanos));
         return work;
+    }
+
+    private int runTasks() {
+        int tasks = 0;
+        batchBytes = 0;
+        while (tasks < TASK_LIMIT && batchBytes < BATCH_MESSAGE_BYTES && mailbox.runTasks(1) > 0) {
+            tasks++;
+        }
+        return tasks;
     }
 
     private void fireDeadlines(OwnedBucket owned, long nowNanos) {

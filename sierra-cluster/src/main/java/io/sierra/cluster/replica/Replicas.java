@@ -33,6 +33,8 @@ public final class Replicas {
     /** Result of {@link #findEnd} if this node is not the leader. */
     public static final long NO_END = -1;
 
+    private static final int MANY_PARTITIONS = 256;
+
     private final Partitioning partitioning;
     private final List<Bucket> buckets;
     @Published private volatile Member self;
@@ -155,6 +157,21 @@ public final class Replicas {
     @Internal
     public void allowDormancy(boolean allowed) {
         agents.forEach(agent -> agent.allowDormancy(allowed));
+    }
+
+    /**
+     * Returns true if messages are very slow, and the heartbeats of partitions may be the cause.
+     */
+    @Internal
+    public boolean isOverloaded() {
+        return partitioning.partitionCount() >= MANY_PARTITIONS
+                && agents.stream().anyMatch(ReplicaAgent::isOverloaded);
+    }
+
+    /** Selects the longest timeouts and heartbeat intervals while any node is overloaded. */
+    @Internal
+    public void setClusterOverloaded(boolean overloaded) {
+        agents.forEach(agent -> agent.setClusterOverloaded(overloaded));
     }
 
     /** Returns why a bucket cannot store entries (a full, failed or hung disk), or null. */

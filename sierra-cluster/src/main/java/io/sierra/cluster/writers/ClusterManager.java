@@ -179,7 +179,7 @@ final class ClusterManager implements TopologyAdmin {
             ClusterErasureReporter erasures,
             ClusterAvailability availability,
             HeartbeatMonitor heartbeats,
-            DormancyMonitor dormancy,
+            NodeHealthMonitor health,
             ReplicationLagTracker lags,
             ClockSkewEstimator clocks) {}
 
@@ -519,7 +519,7 @@ final class ClusterManager implements TopologyAdmin {
                 components.erasures.followLeftCopies();
             }
             if (ticks % TICKS_PER_HELLO == 0) {
-                if (!components.dormancy.isAllowed()) {
+                if (!components.health.allowsDormancy()) {
                     targets.invalidate();
                 }
                 announce();
@@ -547,11 +547,12 @@ final class ClusterManager implements TopologyAdmin {
 
     /** Runs the periodic checks, which visit the partitions only if something may have changed. */
     private void checkCluster(long now) {
-        components.dormancy.onTick(
+        components.health.onTick(
                 now,
                 allVoters,
                 components.availability.hearsAllLeaders()
-                        && !replicas.isAnyStalled(DormancyMonitor.STALL_TIMEOUT));
+                        && !replicas.isAnyStalled(NodeHealthMonitor.STALL_TIMEOUT),
+                replicas.isOverloaded());
 
         long version = known.version();
         boolean isSteady = (version == checkedVersion && !isLagging) || now - checkAfterNanos < 0;

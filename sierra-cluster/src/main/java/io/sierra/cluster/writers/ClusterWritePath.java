@@ -93,7 +93,7 @@ final class ClusterWritePath implements Writers, PeerTransport.Listener {
     private final HeartbeatMonitor heartbeats;
     private final ClusterConnectivity connectivity;
     private final BrokenLinkDetector links;
-    private final DormancyMonitor dormancy;
+    private final NodeHealthMonitor health;
     private final ClusterAvailability availability;
     private final ReplicationLagTracker lags = new ReplicationLagTracker(Terms.MAX_NODES);
     private final ClockSkewEstimator clocks;
@@ -177,12 +177,14 @@ final class ClusterWritePath implements Writers, PeerTransport.Listener {
                 new ClusterConnectivity(
                         options.nodeIndex(), known, heartbeats, this::voters, options.patience());
         this.links = new BrokenLinkDetector(known, heartbeats::isHeard, System.nanoTime());
-        this.dormancy =
-                new DormancyMonitor(
+        this.health =
+                new NodeHealthMonitor(
                         options.nodeIndex(),
                         heartbeats::isHeard,
                         replicas::allowDormancy,
+                        replicas::setClusterOverloaded,
                         System.nanoTime());
+        heartbeats.tolerate(health::isOverloaded);
         this.availability =
                 new ClusterAvailability(
                         store, known, connectivity, links, readIndex, () -> !stall().isEmpty());
@@ -205,7 +207,7 @@ final class ClusterWritePath implements Writers, PeerTransport.Listener {
                                 erasures,
                                 availability,
                                 heartbeats,
-                                dormancy,
+                                health,
                                 lags,
                                 clocks));
         this.recovery =
@@ -261,7 +263,7 @@ final class ClusterWritePath implements Writers, PeerTransport.Listener {
                 node,
                 clocks.withTimes(
                         node,
-                        dormancy.withHealth(
+                        health.withHealth(
                                 links.withReach(lags.withLag(options.nodeIndex(), heartbeat)))));
     }
 
@@ -421,7 +423,7 @@ final class ClusterWritePath implements Writers, PeerTransport.Listener {
             case MessageKinds.HEARTBEAT -> {
                 clocks.onHeartbeat(node, message);
                 lags.onHeartbeat(node, message);
-                dormancy.onHeartbeat(node, message);
+                health.onHeartbeat(node, message);
                 links.onHeartbeat(node, message, lags.of(node) != null);
             }
             case ProtocolAgreement.MESSAGE_KIND -> manager.onProtocolAgreement(message);

@@ -5,6 +5,7 @@ import io.sierra.cluster.routing.Sender;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLongArray;
 import java.util.function.IntConsumer;
+import java.util.function.IntPredicate;
 
 /**
  * Failure detector for nodes. Idle leaders send too rarely for followers to detect a failure in
@@ -15,6 +16,8 @@ final class HeartbeatMonitor {
 
     /** Silence after which a node is suspected; equals the election timeout for a busy leader. */
     private static final long SILENCE_NANOS = TimeUnit.MILLISECONDS.toNanos(700);
+
+    private static final long OVERLOADED_SILENCE_NANOS = TimeUnit.SECONDS.toNanos(3);
 
     /** Sentinel in {@link #heardNanos} for a node that has timed out. */
     private static final long SILENT = 0;
@@ -29,12 +32,18 @@ final class HeartbeatMonitor {
     private final AtomicLongArray heardNanos;
 
     private long lastSentNanos;
+    private IntPredicate isOverloaded = _ -> false;
 
     /** Creates a monitor that calls {@code onSilent} once each time that a node falls silent. */
     HeartbeatMonitor(int maxNodes, Sender sender, IntConsumer onSilent) {
         this.sender = sender;
         this.onSilent = onSilent;
         this.heardNanos = new AtomicLongArray(maxNodes);
+    }
+
+    /** Allows a longer silence of the nodes that match. Call before the first tick. */
+    void tolerate(IntPredicate overloaded) {
+        isOverloaded = overloaded;
     }
 
     /** Records the arrival of a message from a node. Thread-safe. */
@@ -82,7 +91,8 @@ final class HeartbeatMonitor {
             }
             long heard = heardNanos.get(node);
             if (isTime(heard)
-                    && nowNanos - heard > SILENCE_NANOS
+                    && nowNanos - heard
+                            > (isOverloaded.test(node) ? OVERLOADED_SILENCE_NANOS : SILENCE_NANOS)
                     && heardNanos.compareAndSet(node, heard, SILENT)) {
                 onSilent.accept(node);
             }

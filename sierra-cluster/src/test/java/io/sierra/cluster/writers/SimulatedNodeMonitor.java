@@ -13,7 +13,7 @@ import java.util.TreeSet;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 
-/** The heartbeats, dormancy and metadata of a node, driven as the {@link ClusterManager} does. */
+/** The heartbeats, health and metadata of a node, driven as the {@link ClusterManager} does. */
 public final class SimulatedNodeMonitor {
     private static final int TICKS_PER_CHECK = 4;
     private static final int TICKS_PER_METADATA = 40;
@@ -25,7 +25,7 @@ public final class SimulatedNodeMonitor {
     private final RemotePartitions remote;
     private final Sender sender;
     private final HeartbeatMonitor heartbeats;
-    private final DormancyMonitor dormancy;
+    private final NodeHealthMonitor health;
     private int ticks;
     private long checkedVersion = -1;
     private boolean knowsAllLeaders;
@@ -45,12 +45,18 @@ public final class SimulatedNodeMonitor {
         this.sender = sender;
         this.heartbeats =
                 new HeartbeatMonitor(nodeCount, this::sendHeartbeat, replicas::onNodeGone);
-        this.dormancy =
-                new DormancyMonitor(index, heartbeats::isHeard, replicas::allowDormancy, nowNanos);
+        this.health =
+                new NodeHealthMonitor(
+                        index,
+                        heartbeats::isHeard,
+                        replicas::allowDormancy,
+                        replicas::setClusterOverloaded,
+                        nowNanos);
+        heartbeats.tolerate(health::isOverloaded);
     }
 
     private boolean sendHeartbeat(int node, byte[] heartbeat) {
-        byte[] withHealth = dormancy.withHealth(heartbeat);
+        byte[] withHealth = health.withHealth(heartbeat);
         return sender.send(
                 node, Arrays.copyOf(withHealth, withHealth.length + ClockSkewEstimator.LENGTH));
     }
@@ -63,7 +69,7 @@ public final class SimulatedNodeMonitor {
     public void onMessage(int node, byte[] message, long nowNanos) {
         heartbeats.onMessage(node, nowNanos);
         switch (message[0]) {
-            case MessageKinds.HEARTBEAT -> dormancy.onHeartbeat(node, message);
+            case MessageKinds.HEARTBEAT -> health.onHeartbeat(node, message);
             case MessageKinds.METADATA -> remote.onMessage(node, message);
             default -> replicas.onMessages(node, ByteBuffer.wrap(message));
         }
@@ -78,10 +84,11 @@ public final class SimulatedNodeMonitor {
             remote.tellDue(nowNanos);
         }
         if (++ticks % TICKS_PER_CHECK == 0) {
-            dormancy.onTick(
+            health.onTick(
                     nowNanos,
                     nodes,
-                    knowsAllLeaders() && !replicas.isAnyStalled(DormancyMonitor.STALL_TIMEOUT));
+                    knowsAllLeaders() && !replicas.isAnyStalled(NodeHealthMonitor.STALL_TIMEOUT),
+                    replicas.isOverloaded());
         }
     }
 

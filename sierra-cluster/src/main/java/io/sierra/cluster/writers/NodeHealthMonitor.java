@@ -1,0 +1,113 @@
+package io.sierra.cluster.writers;
+
+import java.time.Duration;
+import java.util.Arrays;
+import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
+import java.util.function.IntPredicate;
+
+/**
+ * Exchanges the health of the nodes, which sets the pace of all partitions. While any node is
+ * overloaded, all use the longest timeouts.
+ *
+ * <p>Idle partitions may stop their heartbeats (rule A11) while every node is healthy and hears
+ * every other node. A leader that fails or steps down makes its node silent or unhealthy, so the
+ * node heartbeats wake all partitions.
+ *
+ * <p>A heartbeat carries the sender's health in one byte after that of the {@link
+ * BrokenLinkDetector}. Older releases send no such byte, so a mixed cluster stays awake. Confined
+ * to one thread, except for {@link #onHeartbeat}.
+ */
+final class NodeHealthMonitor {
+    /** An idle bucket thread runs once a second, so a longer pause means that its disk hangs. */
+    static final Duration STALL_TIMEOUT = Duration.ofMillis(1_500);
+
+    private static final int OFFSET = BrokenLinkDetector.OFFSET + 1;
+
+    private static final byte UNHEALTHY = 0;
+    private static final byte HEALTHY = 1;
+    private static final byte OVERLOADED = 2;
+
+    /** Minimum time for which a problem is reported, so that no peer misses the report. */
+    private static final long HOLD_NANOS = TimeUnit.SECONDS.toNanos(2);
+
+    private final int ownNode;
+    private final IntPredicate hearsNode;
+    private final Consumer<Boolean> onDormancy;
+    private final Consumer<Boolean> onOverload;
+    private final Map<Integer, Byte> states = new ConcurrentHashMap<>();
+    private long problemNanos;
+    private boolean allowsDormancy;
+    private boolean isAnyOverloaded;
+
+    NodeHealthMonitor(
+            int ownNode,
+            IntPredicate hearsNode,
+            Consumer<Boolean> onDormancy,
+            Consumer<Boolean> onOverload,
+            long nowNanos) {
+        this.ownNode = ownNode;
+        this.hearsNode = hearsNode;
+        this.onDormancy = onDormancy;
+        this.onOverload = onOverload;
+        this.problemNanos = nowNanos;
+    }
+
+    byte[] withHealth(byte[] heartbeat) {
+        byte[] extended = Arrays.copyOf(heartbeat, OFFSET + 1);
+        extended[OFFSET] = stateOf(ownNode);
+        return extended;
+    }
+
+    void onHeartbeat(int node, byte[] heartbeat) {
+        boolean hasState = heartbeat.length > OFFSET + ClockSkewEstimator.LENGTH;
+        states.put(node, hasState ? heartbeat[OFFSET] : UNHEALTHY);
+    }
+
+    private byte stateOf(int node) {
+        return states.getOrDefault(node, UNHEALTHY);
+    }
+
+    boolean isOverloaded(int node) {
+        return stateOf(node) == OVERLOADED;
+    }
+
+    private boolean hears(int node) {
+        return node == ownNode || hearsNode.test(node);
+    }
+
+    /**
+     * Updates the decision.
+     *
+     * @param voters the nodes that hold replicas
+     * @param isHealthy whether this node hears all leaders and can write to all its buckets
+     */
+    void onTick(long nowNanos, Set<Integer> voters, boolean isHealthy, boolean isOverloaded) {
+        if (!isHealthy || isOverloaded || !voters.stream().allMatch(this::hears)) {
+            problemNanos = nowNanos;
+        }
+        states.put(
+                ownNode,
+                isOverloaded
+                        ? OVERLOADED
+                        : nowNanos - problemNanos < HOLD_NANOS ? UNHEALTHY : HEALTHY);
+        if (allowsDormancy
+                != (stateOf(ownNode) == HEALTHY
+                        && voters.stream().allMatch(node -> stateOf(node) == HEALTHY))) {
+            allowsDormancy = !allowsDormancy;
+            onDormancy.accept(allowsDormancy);
+        }
+        if (isAnyOverloaded
+                != states.keySet().stream().anyMatch(node -> isOverloaded(node) && hears(node))) {
+            isAnyOverloaded = !isAnyOverloaded;
+            onOverload.accept(isAnyOverloaded);
+        }
+    }
+
+    boolean allowsDormancy() {
+        return allowsDormancy;
+    }
+}

@@ -1,0 +1,48 @@
+package io.sierra.cluster.writers;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Set;
+import java.util.concurrent.TimeUnit;
+import org.junit.jupiter.api.Test;
+
+final class NodeHealthMonitorTest {
+    private static final long LATER = TimeUnit.MINUTES.toNanos(1);
+
+    @Test
+    void heartbeatOfAnOlderRelease_wakesThePartitions() {
+        List<Boolean> changes = new ArrayList<>();
+        NodeHealthMonitor monitor = new NodeHealthMonitor(0, _ -> true, changes::add, _ -> {}, 0);
+        int olderLength = 1 + Long.BYTES + ClockSkewEstimator.LENGTH;
+        for (int length : new int[] {olderLength + 2, olderLength}) {
+            byte[] heartbeat = new byte[length];
+            Arrays.fill(heartbeat, (byte) 1);
+            monitor.onHeartbeat(1, heartbeat);
+            monitor.onTick(LATER, Set.of(0, 1), /* isHealthy= */ true, /* isOverloaded= */ false);
+        }
+
+        assertThat(changes).containsExactly(true, false);
+    }
+
+    @Test
+    void overloadedNode_slowsItsPeers_onlyWhileItIsHeard() {
+        List<Boolean> changes = new ArrayList<>();
+        Set<Integer> heard = new HashSet<>(Set.of(1));
+        NodeHealthMonitor peer =
+                new NodeHealthMonitor(0, heard::contains, _ -> {}, changes::add, 0);
+        NodeHealthMonitor slow = new NodeHealthMonitor(1, _ -> true, _ -> {}, _ -> {}, 0);
+        slow.onTick(LATER, Set.of(0, 1), /* isHealthy= */ true, /* isOverloaded= */ true);
+        byte[] heartbeat = slow.withHealth(new byte[1]);
+        peer.onHeartbeat(1, Arrays.copyOf(heartbeat, heartbeat.length + ClockSkewEstimator.LENGTH));
+
+        peer.onTick(LATER, Set.of(0, 1), /* isHealthy= */ true, /* isOverloaded= */ false);
+        heard.clear();
+        peer.onTick(LATER, Set.of(0, 1), /* isHealthy= */ true, /* isOverloaded= */ false);
+
+        assertThat(changes).containsExactly(true, false);
+    }
+}
