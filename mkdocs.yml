@@ -130,6 +130,7 @@ nav:
           - operate/cold-storage.md
           - operate/gdpr.md
           - operate/import-export.md
+          - operate/migrate.md
       - Problems:
           - operate/troubleshooting.md
           - operate/corruption.md

@@ -19,6 +19,7 @@ import com.tngtech.archunit.junit.AnalyzeClasses;
 import com.tngtech.archunit.junit.ArchTest;
 import com.tngtech.archunit.lang.ArchRule;
 import io.sierra.cluster.LocalNode;
+import io.sierra.protocol.internal.FractionalTime;
 import io.sierra.protocol.internal.Internal;
 import io.sierra.protocol.internal.SystemStreamKind;
 import io.sierra.server.commands.Commands;
@@ -300,7 +301,10 @@ final class ArchitectureTest {
                         .and(DescribedPredicate.not(resideInAnyPackage(allowed)))
                         .and(
                                 DescribedPredicate.not(
-                                        belongToAnyOf(Internal.class, SystemStreamKind.class)));
+                                        belongToAnyOf(
+                                                Internal.class,
+                                                SystemStreamKind.class,
+                                                FractionalTime.class)));
         return noClasses()
                 .that()
                 .resideInAPackage("io.sierra." + part + "..")

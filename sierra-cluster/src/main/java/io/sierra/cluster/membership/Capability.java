@@ -21,7 +21,9 @@ public enum Capability {
     CLOCK_JUMPS(Protocol.WITH_CLOCK_JUMPS, "clock warnings of other nodes in ERETAIN"),
     DEADLINES(Protocol.WITH_DEADLINES, "ELATER"),
     @Internal
-    GROUP_OPTIONS(Protocol.WITH_GROUP_OPTIONS, "the consumer group options of 0.5.0");
+    GROUP_OPTIONS(Protocol.WITH_GROUP_OPTIONS, "the consumer group options of 0.5.0"),
+    @Internal
+    FRACTIONS(Protocol.WITH_FRACTIONS, "EAPPEND FRACTION");
 
     private final int protocol;
     private final String title;

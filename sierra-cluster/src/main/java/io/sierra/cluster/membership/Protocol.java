@@ -85,6 +85,9 @@ public record Protocol(int newest, int oldest) {
     /** First version in which nodes preserve the options of a consumer group. */
     static final int WITH_GROUP_OPTIONS = 8;
 
+    /** First version that tells a client's fraction of a millisecond from an assigned time. */
+    static final int WITH_FRACTIONS = 8;
+
     /** The range that this release supports. */
     public static final Protocol OWN = new Protocol(8, 1);
 

@@ -39,6 +39,7 @@ import io.sierra.protocol.event.internal.Deadline;
 import io.sierra.protocol.id.KeyRule;
 import io.sierra.protocol.id.Partitioning;
 import io.sierra.protocol.id.StreamId;
+import io.sierra.protocol.internal.FractionalTime;
 import io.sierra.protocol.reply.Failure;
 import io.sierra.storage.EventStore;
 import io.sierra.storage.Features;
@@ -311,6 +312,16 @@ final class ClusterWritePath implements Writers, PeerTransport.Listener {
         Capability needed = neededBy(request);
         if (needed != null) {
             String refusal = remote.releases().refusalOf(needed, leader);
+            if (needed
+                    == Capability
+                            .FRACTIONS) { // an older node would take the time for an assigned one
+                for (ClusterStatus.Member member : manager.nodes().members()) {
+                    refusal =
+                            refusal == null
+                                    ? remote.releases().refusalOf(needed, member.index())
+                                    : refusal;
+                }
+            }
             if (refusal != null) {
                 return new Failure.InvalidArgument(refusal);
             }
@@ -350,10 +361,13 @@ final class ClusterWritePath implements Writers, PeerTransport.Listener {
         List<NewEvent> events = request.events();
         Capability needed = request.checks().isEmpty() ? null : Capability.CHECKS;
         for (int i = 0; i < events.size(); i++) {
-            if (Deadline.isRecord(events.get(i), request.partitionKey())) {
-                return Capability.DEADLINES;
+            if (FractionalTime.is(events.get(i).timestampMillis())) {
+                return Capability.FRACTIONS;
             }
-            if (OrderedTime.is(events.get(i).timestampMillis())) {
+            if (Deadline.isRecord(events.get(i), request.partitionKey())) {
+                needed = Capability.DEADLINES;
+            } else if (needed != Capability.DEADLINES
+                    && OrderedTime.is(events.get(i).timestampMillis())) {
                 needed = Capability.ENTRY_TIMES;
             }
         }

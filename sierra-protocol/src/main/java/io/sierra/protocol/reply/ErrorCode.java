@@ -1,6 +1,6 @@
 package io.sierra.protocol.reply;
 
-import java.util.Set;
+import io.sierra.protocol.internal.ErrorKinds;
 
 /** The first word of an error reply. Clients base retries on it, so released names never change. */
 public enum ErrorCode {
@@ -41,24 +41,13 @@ public enum ErrorCode {
     /** A generic error, with the same text as in Redis because clients match on that text. */
     ERR;
 
-    private static final Set<String> TEMPORARY =
-            Set.of(
-                    MAILBOXFULL.name(),
-                    INSUFFICIENTREPLICAS.name(),
-                    TRYAGAIN.name(),
-                    CLUSTERDOWN.name(),
-                    ACTORSTOPPED.name());
-
-    private static final Set<String> UNKNOWN_OUTCOME =
-            Set.of(TIMEOUT.name(), QUORUMFAILED.name(), WRITEERR.name(), UNKNOWN.name());
-
     /** Returns true if the code means that the command had no effect and may succeed on retry. */
     public static boolean isTemporary(String code) {
-        return TEMPORARY.contains(code);
+        return ErrorKinds.TEMPORARY.contains(code);
     }
 
     /** Returns true if the append may have been stored; a retry with its EVENT_ID is safe. */
     public static boolean isOutcomeUnknown(String code) {
-        return UNKNOWN_OUTCOME.contains(code);
+        return ErrorKinds.UNKNOWN_OUTCOME.contains(code);
     }
 }

@@ -216,8 +216,9 @@ public final class ClientAccess {
                 }
             }
             for (StreamCheck check : write.checks()) {
-                // The only check that comes with events is the expected version of ELATER.
-                if (write.events().isEmpty() && !limits.sees(check.streamId())) {
+                // An append reveals the version of its stream anyway.
+                if (!limits.sees(check.streamId())
+                        && (write.events().isEmpty() || !limits.mayAppendTo(check.streamId()))) {
                     return NO_STREAM_PERMISSION;
                 }
             }

@@ -1,15 +1,18 @@
 package io.sierra.server.text;
 
 import io.sierra.protocol.internal.Excerpt;
+import io.sierra.protocol.internal.Internal;
 import java.time.DateTimeException;
 import java.time.LocalDate;
 import java.time.LocalDateTime;
 import java.time.OffsetDateTime;
+import java.time.ZoneId;
 import java.time.ZoneOffset;
 import java.time.format.DateTimeFormatter;
 import java.time.format.DateTimeFormatterBuilder;
 import java.time.format.ResolverStyle;
 import java.util.regex.Pattern;
+import org.jspecify.annotations.Nullable;
 
 /** Parses timestamps: Unix milliseconds, ISO 8601 with an offset, or a date (midnight UTC). */
 public final class TimeText {
@@ -40,6 +43,12 @@ public final class TimeText {
      * @throws IllegalArgumentException if the text is malformed; the message lists the valid forms
      */
     public static long millisOf(String text) {
+        return millisOf(text, /* zone= */ null);
+    }
+
+    /** Like {@link #millisOf(String)}, but reads a date or a time without an offset in a zone. */
+    @Internal
+    public static long millisOf(String text, @Nullable ZoneId zone) {
         if (NUMBER.matcher(text).matches()) {
             try {
                 return Long.parseLong(text);
@@ -50,12 +59,13 @@ public final class TimeText {
         try {
             if (DATE.matcher(text).matches()) {
                 return LocalDate.parse(text)
-                        .atStartOfDay(ZoneOffset.UTC)
+                        .atStartOfDay(zone == null ? ZoneOffset.UTC : zone)
                         .toInstant()
                         .toEpochMilli();
             }
             return switch (ISO_8601.parseBest(text, OffsetDateTime::from, LocalDateTime::from)) {
                 case OffsetDateTime time -> time.toInstant().toEpochMilli();
+                case LocalDateTime time when zone != null -> millisIn(zone, time);
                 default ->
                         throw new IllegalArgumentException(
                                 "must have an offset, as in %s or 2024-05-06T07:08:09+02:00, not %s"
@@ -67,6 +77,15 @@ public final class TimeText {
                             .formatted(EXAMPLE, Excerpt.of(text)),
                     e);
         }
+    }
+
+    private static long millisIn(ZoneId zone, LocalDateTime time) {
+        if (zone.getRules().getTransition(time) != null) {
+            throw new IllegalArgumentException(
+                    "%s needs an offset, because a clock change in %s skips or repeats that time"
+                            .formatted(time, zone));
+        }
+        return time.atZone(zone).toInstant().toEpochMilli();
     }
 
     /** Returns true if the time is in the range of event timestamps. */

@@ -6,6 +6,7 @@ import io.sierra.protocol.id.EventId;
 import io.sierra.protocol.id.OwnStreams;
 import io.sierra.protocol.id.PartitionKey;
 import io.sierra.protocol.id.StreamId;
+import io.sierra.protocol.internal.FractionalTime;
 import io.sierra.protocol.reply.Failure;
 import io.sierra.protocol.version.CurrentVersion;
 import io.sierra.protocol.version.ExpectedVersion;
@@ -95,9 +96,12 @@ final class AppendValidator {
             // A time that was raised to that of the stream's last event may stem from a client.
             boolean isAssigned = requested == NewEvent.NOW && millis == nowMillis;
             transaction.timestampsNanos[i] =
-                    isAssigned ? assignedNanos : millis * BucketStore.NANOS_PER_MILLI;
+                    isAssigned ? assignedNanos : FractionalTime.toNanos(millis);
             if (transaction.hasInternalDependencies()) {
-                earlier.put(stream, new StreamHead(transaction.streamVersions[i], key, 0, millis));
+                long storedMillis = transaction.timestampsNanos[i] / BucketStore.NANOS_PER_MILLI;
+                earlier.put(
+                        stream,
+                        new StreamHead(transaction.streamVersions[i], key, 0, storedMillis));
             }
         }
         Failure failure = validateChecksBefore(transaction, transaction.size(), earlier);
@@ -136,9 +140,13 @@ final class AppendValidator {
             if (head == null) {
                 head = heads.find(partitionId, check.streamId(), stream, key);
             }
-            // A tombstone has its own partition key, but may check a stream with any key.
-            PartitionKey streamKey =
-                    head != null && transaction.isTombstone() ? head.partitionKey() : key;
+            // A tombstone and EAPPEND with AFTER may check a stream with any key.
+            boolean allowsAnyKey =
+                    transaction.isTombstone()
+                            || (event < transaction.size()
+                                    && FractionalTime.is(
+                                            transaction.events().get(event).timestampMillis()));
+            PartitionKey streamKey = head != null && allowsAnyKey ? head.partitionKey() : key;
             failure =
                     validateVersion(
                             partitionId,
@@ -159,7 +167,8 @@ final class AppendValidator {
                     "event name must be at most 255 bytes, but is " + event.name().length);
         }
         if (XaddValidator.requestedMillis(event) < NewEvent.NOW
-                || event.timestampMillis() > MAX_TIMESTAMP_MILLIS) {
+                || (event.timestampMillis() > MAX_TIMESTAMP_MILLIS
+                        && !FractionalTime.is(event.timestampMillis()))) {
             return new Failure.InvalidArgument(
                     "timestamp must be 0 to %d milliseconds, but is %d"
                             .formatted(MAX_TIMESTAMP_MILLIS, event.timestampMillis()));

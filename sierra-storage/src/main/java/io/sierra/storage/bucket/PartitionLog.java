@@ -1,6 +1,6 @@
 package io.sierra.storage.bucket;
 
-import io.sierra.storage.bucket.internal.EventClock;
+import io.sierra.protocol.internal.FractionalTime;
 import io.sierra.storage.concurrent.OwnedBy;
 import io.sierra.storage.concurrent.Published;
 import io.sierra.storage.log.LogFollower;
@@ -148,7 +148,7 @@ final class PartitionLog {
     void onReplicated(FrameReader entry) {
         entry.rewindEvents();
         while (entry.kind().hasEvents() && entry.nextEvent()) {
-            if (EventClock.fractionOf(entry.timestampNanos()) != 0) {
+            if (FractionalTime.isAssigned(entry.timestampNanos())) {
                 replicatedNanos = entry.timestampNanos();
                 break;
             }

@@ -22,6 +22,7 @@ final class EventClockTest {
         assertThat(assignAt(5_000)).isEqualTo(5_000_000_002L);
         assertThat(assignAt(5_001)).isEqualTo(5_001_000_001L);
         assertThat(clock.assign(5_001, 5_001_999_999L)).isEqualTo(5_002_000_001L);
+        assertThat(clock.assign(5_002, 5_002_499_999L)).isEqualTo(5_003_000_001L);
     }
 
     @Test

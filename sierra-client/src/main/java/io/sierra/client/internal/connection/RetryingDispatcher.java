@@ -8,6 +8,7 @@ import io.sierra.client.internal.connection.NodeConnector.OpenedConnection;
 import io.sierra.client.resp.RespConnection;
 import io.sierra.client.resp.RespReader;
 import io.sierra.client.resp.RespValue;
+import io.sierra.protocol.internal.ErrorKinds;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -57,21 +58,8 @@ public final class RetryingDispatcher implements AutoCloseable {
     /** How long a node may keep rejecting a call before the client fails over. */
     private static final long FAILOVER_AFTER_NANOS = 1_000_000_000;
 
-    /** Codes of temporary errors, after which nothing is stored. */
-    private static final Set<String> TEMPORARY =
-            Set.of(
-                    "TRYAGAIN",
-                    "MAILBOXFULL",
-                    "CLUSTERDOWN",
-                    "ACTORSTOPPED",
-                    "INSUFFICIENTREPLICAS");
-
     /** Codes of errors in the request itself, which a retry cannot fix. */
     private static final Set<String> PERMANENT = Set.of("INVALIDARG", "NOPERM", "NOAUTH", "ERR");
-
-    /** Codes of errors after which the write may or may not be stored. */
-    private static final Set<String> UNKNOWN =
-            Set.of("UNKNOWN", "WRITEERR", "TIMEOUT", "QUORUMFAILED");
 
     private static final Pattern CURRENT_VERSION =
             Pattern.compile("current stream version is (empty|\\d+)");
@@ -347,9 +335,10 @@ public final class RetryingDispatcher implements AutoCloseable {
 
     void onRejected(RemoteCall<?> call, NodeSession session, String rejection) {
         String code = new RespValue.Failed(rejection).code();
-        if (UNKNOWN.contains(code)) {
+        if (ErrorKinds.UNKNOWN_OUTCOME.contains(code)) {
             call.mayHaveExecuted = true;
-        } else if (!TEMPORARY.contains(code) && !hasOvertakenEarlierAppends(call, rejection)) {
+        } else if (!ErrorKinds.TEMPORARY.contains(code)
+                && !hasOvertakenEarlierAppends(call, rejection)) {
             call.result.completeExceptionally(failureOf(call, code, rejection));
             return;
         }
@@ -393,7 +382,7 @@ public final class RetryingDispatcher implements AutoCloseable {
     /** Returns true if a retry may succeed, or find that the first attempt did. */
     public static boolean isRetryable(String rejection) {
         String code = new RespValue.Failed(rejection).code();
-        return TEMPORARY.contains(code) || UNKNOWN.contains(code);
+        return ErrorKinds.TEMPORARY.contains(code) || ErrorKinds.UNKNOWN_OUTCOME.contains(code);
     }
 
     private SierraException failureOf(RemoteCall<?> call, String code, String rejection) {
@@ -406,7 +395,7 @@ public final class RetryingDispatcher implements AutoCloseable {
             return exceptions.idConflict(rejection);
         }
         String reason =
-                rejection.startsWith("ERR unknown command 'ELATER'")
+                rejection.startsWith(ErrorKinds.UNKNOWN_COMMAND + " 'ELATER'")
                         ? "ERR unknown command 'ELATER': this server does not support deadlines;"
                                 + " upgrade all nodes"
                         : rejection;

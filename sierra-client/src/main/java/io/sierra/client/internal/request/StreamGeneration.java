@@ -7,6 +7,7 @@ import io.sierra.client.resp.RespConnection;
 import io.sierra.client.resp.RespReader;
 import io.sierra.client.resp.RespValue;
 import io.sierra.protocol.id.PartitionKey;
+import io.sierra.protocol.internal.ErrorKinds;
 import java.io.IOException;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -38,7 +39,7 @@ public record StreamGeneration(long startVersion, long firstRetained, boolean ex
 
     private static boolean isOfOlderServer(Throwable failure) {
         return failure instanceof RefusedException rejection
-                && String.valueOf(rejection.getMessage()).startsWith("ERR unknown command");
+                && ErrorKinds.isUnknownCommand(String.valueOf(rejection.getMessage()));
     }
 
     private static StreamGeneration read(RespReader in) throws IOException {

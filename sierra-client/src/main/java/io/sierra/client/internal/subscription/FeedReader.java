@@ -5,6 +5,7 @@ import io.sierra.client.internal.history.Checkpoint;
 import io.sierra.client.internal.history.HistoryCheck;
 import io.sierra.client.resp.RespReader;
 import io.sierra.client.resp.StoredEvent;
+import io.sierra.protocol.internal.ErrorKinds;
 import io.sierra.protocol.internal.FeedToken;
 import java.io.IOException;
 import java.net.ProtocolException;
@@ -55,7 +56,7 @@ final class FeedReader {
         RespReader in = link.server().reader();
         if (in.peek() == '-') {
             String error = in.error();
-            if (error.startsWith("ERR unknown command")) {
+            if (ErrorKinds.isUnknownCommand(error)) {
                 return false;
             }
             if (error.startsWith("DIVERGED")) {

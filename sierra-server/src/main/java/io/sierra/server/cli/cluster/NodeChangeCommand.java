@@ -1,6 +1,7 @@
 package io.sierra.server.cli.cluster;
 
 import io.sierra.client.resp.RespValue;
+import io.sierra.protocol.internal.ErrorKinds;
 import io.sierra.server.cli.tool.CommandFailedException;
 import io.sierra.server.cli.transfer.RemoteCommand;
 import io.sierra.server.cli.transfer.ServerInfo;
@@ -71,7 +72,7 @@ abstract class NodeChangeCommand extends RemoteCommand {
 
     /** Returns the message for an error reply, without the error code. */
     private String reasonOf(String error) {
-        return error.startsWith("ERR unknown command") || error.startsWith("ERR wrong number")
+        return ErrorKinds.isUnknownCommand(error) || error.startsWith("ERR wrong number")
                 ? "the server at %s is too old to support this command: upgrade all nodes first"
                         .formatted(server())
                 : error.substring(error.indexOf(' ') + 1);

@@ -3,6 +3,7 @@ package io.sierra.server.cli.cluster;
 import io.sierra.client.resp.RespValue;
 import io.sierra.cluster.ClusterStatus;
 import io.sierra.cluster.ClusterStatus.Member;
+import io.sierra.protocol.internal.ErrorKinds;
 import io.sierra.server.cli.transfer.RemoteServer;
 import io.sierra.server.cli.transfer.ServerInfo;
 import io.sierra.server.info.ClusterHealth;
@@ -33,7 +34,7 @@ record UnusedNodeReport(List<Integer> nodes, SortedMap<Integer, String> warnings
             }
         } catch (IOException e) {
             String reason = String.valueOf(e.getMessage());
-            if (!reason.startsWith("ERR unknown command")) { // old releases cannot erase
+            if (!ErrorKinds.isUnknownCommand(reason)) { // old releases cannot erase
                 nodes.forEach(node -> warnings.put(node, unknown(reason)));
             }
         }

@@ -5,7 +5,6 @@ import io.sierra.protocol.id.StreamId;
 import io.sierra.server.cli.tool.Progress;
 import io.sierra.server.config.Host;
 import io.sierra.server.config.SettingsException;
-import io.sierra.storage.Features;
 import io.sierra.storage.check.StoreFiles;
 import java.io.IOException;
 import java.io.PrintWriter;
@@ -138,12 +137,9 @@ final class DumpCommand extends StoreCommand {
         err.flush();
     }
 
-    private FramePrinter printerTo(PrintWriter out) throws IOException, SettingsException {
+    private FramePrinter printerTo(PrintWriter out) throws IOException {
         if (forImport) {
-            try (StoreFiles store = openStore()) {
-                return new ImportLinePrinter(
-                        out, store.meta().features().contains(Features.EXPIRED));
-            }
+            return new ImportLinePrinter(out, /* isOfStream= */ stream != null);
         }
         return json ? new JsonFramePrinter(out) : new TextFramePrinter(out);
     }

@@ -6,10 +6,13 @@ import static io.sierra.server.cli.store.FrameFieldFormatter.name;
 import static io.sierra.server.cli.store.FrameFieldFormatter.partitionKey;
 import static io.sierra.server.cli.store.FrameFieldFormatter.payload;
 import static io.sierra.server.cli.store.FrameFieldFormatter.time;
-import static io.sierra.server.cli.store.FrameFieldFormatter.writeData;
+import static java.nio.charset.StandardCharsets.UTF_8;
 
-import com.fasterxml.jackson.core.JsonGenerator;
+import io.sierra.protocol.event.internal.Deadline;
+import io.sierra.protocol.id.PendingStreams;
+import io.sierra.protocol.id.StreamId;
 import io.sierra.server.cli.tool.JsonText;
+import io.sierra.server.cli.transfer.EventLineWriter;
 import io.sierra.storage.check.Damage;
 import io.sierra.storage.segment.FrameReader;
 import java.io.IOException;
@@ -17,34 +20,44 @@ import java.io.PrintWriter;
 
 /** Prints events in the input format of {@code import}. Only the exit code reports corruption. */
 final class ImportLinePrinter implements FramePrinter {
-    private final PrintWriter out;
-    private final JsonGenerator json;
-    private final boolean withVersions;
+    private final EventLineWriter writer;
+    private final boolean isOfStream;
 
-    /** Set {@code withVersions} if streams may have gaps: import needs them for tombstones. */
-    ImportLinePrinter(PrintWriter out, boolean withVersions) throws IOException {
-        this.withVersions = withVersions;
-        this.out = out;
-        this.json = JsonText.FACTORY.createGenerator(out);
-        json.setRootValueSeparator(null);
+    ImportLinePrinter(PrintWriter out, boolean isOfStream) throws IOException {
+        this.writer =
+                new EventLineWriter(
+                        JsonText.FACTORY.createGenerator(out), /* embedsAllJson= */ false);
+        this.isOfStream = isOfStream;
     }
 
     @Override
     public void event(String file, FrameReader frame) throws IOException {
-        json.writeStartObject();
-        writeData(json, "stream", frame.streamIdBytes());
-        writeData(json, "name", name(frame));
-        json.writeNumberField("timestamp", time(frame).toEpochMilli());
-        writeData(json, "payload", payload(frame));
-        writeData(json, "metadata", metadata(frame));
-        json.writeStringField("event_id", eventId(frame).toString());
-        json.writeStringField("partition_key", partitionKey(frame).toString());
-        if (withVersions) {
-            json.writeNumberField("stream_version", frame.streamVersion());
+        if (isOfStream || !isInternalRecord(frame)) {
+            writer.write(
+                    new EventLineWriter.Event(
+                            frame.streamId().toString(),
+                            new String(name(frame), UTF_8),
+                            frame.isErased(),
+                            time(frame).toEpochMilli(),
+                            payload(frame),
+                            metadata(frame),
+                            eventId(frame).toString(),
+                            partitionKey(frame).toString(),
+                            frame.streamVersion(),
+                            frame.partitionId(),
+                            frame.partitionSequence()));
+            writer.flush();
         }
-        json.writeEndObject();
-        json.flush();
-        out.println();
+    }
+
+    /** Returns true for the records of deadlines and stream groups, which export omits too. */
+    private static boolean isInternalRecord(FrameReader frame) {
+        StreamId stream = frame.streamId();
+        return PendingStreams.contains(stream)
+                || (Deadline.isRecordStream(stream)
+                        && (frame.isErased()
+                                ? Deadline.isRecordKey(stream, frame.partitionKey())
+                                : Deadline.isStoredRecord(name(frame), metadata(frame))));
     }
 
     @Override

@@ -1,10 +1,10 @@
 package io.sierra.server.cli.store;
 
 import io.sierra.server.cli.tool.Progress;
-import java.util.function.LongConsumer;
+import io.sierra.storage.offline.internal.ScanProgress;
 
 /** A thread-safe progress bar for the number of bytes that a command has read. */
-final class ReadProgress implements LongConsumer {
+final class ReadProgress implements ScanProgress {
     private final Progress progress;
     private long plannedBytes;
     private long readBytes;
@@ -13,8 +13,8 @@ final class ReadProgress implements LongConsumer {
         this.progress = progress;
     }
 
-    /** Increases the estimated total of bytes to read. */
-    synchronized void plan(long lengthBytes) {
+    @Override
+    public synchronized void plan(long lengthBytes) {
         plannedBytes += lengthBytes;
     }
 

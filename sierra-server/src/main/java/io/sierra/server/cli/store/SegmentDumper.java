@@ -3,13 +3,14 @@ package io.sierra.server.cli.store;
 import io.sierra.protocol.id.PartitionKey;
 import io.sierra.protocol.id.StreamId;
 import io.sierra.server.cli.tool.CommandFailedException;
-import io.sierra.storage.Features;
 import io.sierra.storage.check.FrameScan;
 import io.sierra.storage.check.FrameScan.Step;
 import io.sierra.storage.check.SegmentFile;
 import io.sierra.storage.check.SegmentFile.Kind;
 import io.sierra.storage.check.StoreFiles;
 import io.sierra.storage.index.SegmentStreams;
+import io.sierra.storage.offline.internal.OfflineLogReader;
+import io.sierra.storage.offline.internal.StandaloneSegmentFile;
 import io.sierra.storage.read.StreamKey;
 import io.sierra.storage.segment.Checkpoint.Position;
 import io.sierra.storage.segment.CorruptSegmentException;
@@ -20,7 +21,6 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
-import java.util.Set;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
@@ -33,14 +33,11 @@ final class SegmentDumper {
     private final Range range;
     private final boolean withEvents;
     private final ReadProgress progress;
-    private final TombstoneFilter tombstones;
+    private final OfflineLogReader reader;
     private boolean foundCorruption;
 
     /** True when dumping frames, false when dumping the events of a partition or stream. */
     private boolean isFrameDump;
-
-    /** File offsets of the segment's replaced log entries, which compaction will remove. */
-    private Set<Long> replacedOffsets = Set.of();
 
     /** The requested range, both ends inclusive. */
     record Range(long first, long last) {
@@ -55,7 +52,7 @@ final class SegmentDumper {
         this.range = range;
         this.withEvents = withEvents;
         this.progress = progress;
-        this.tombstones = new TombstoneFilter(progress);
+        this.reader = new OfflineLogReader(progress);
     }
 
     /** Returns true if a scan found corrupt data or a missing segment. */
@@ -79,21 +76,7 @@ final class SegmentDumper {
             if (logs.isEmpty()) {
                 onIsolated.run();
             }
-            tombstones.loadAll(List.of(segment));
-            Optional<List<Position>> nextCheckpoint = Optional.empty();
-            for (List<StandaloneSegmentFile> log : logs) {
-                tombstones.loadAll(log);
-                for (StandaloneSegmentFile other : log) {
-                    if (nextCheckpoint.isEmpty() && other.id().equals(segment.id().next())) {
-                        nextCheckpoint = other.checkpoint();
-                    }
-                }
-            }
-            if (!tombstones.isEmpty()) {
-                replacedOffsets =
-                        OverwrittenLogEntryFinder.find(
-                                segment.scan(path.toString(), progress), nextCheckpoint);
-            }
+            reader.loadAll(segment, logs);
         }
         walk(path.toString(), segment.scan(path.toString(), progress), this::printFrame);
     }
@@ -141,7 +124,7 @@ final class SegmentDumper {
                             .formatted(bucketId, segmentNumber, segments.size() - 1));
         }
         if (withEvents) {
-            tombstones.loadPending(store, bucketId);
+            reader.loadPending(store, bucketId);
         }
         walk(
                 store,
@@ -152,7 +135,7 @@ final class SegmentDumper {
     /** Prints the events of a partition whose sequences are in the range. */
     void partition(StoreFiles store, int partitionId) throws IOException {
         int bucketId = store.partitioning().bucketOf(partitionId);
-        tombstones.loadPending(store, bucketId);
+        reader.loadPending(store, bucketId);
         List<SegmentFile> segments = new ArrayList<>();
         for (SegmentFile segment : store.segments(bucketId)) {
             if (mayHaveSequences(store, segment, partitionId)) {
@@ -174,7 +157,7 @@ final class SegmentDumper {
     void stream(StoreFiles store, StreamId streamId, PartitionKey key) throws IOException {
         int partitionId = store.partitioning().partitionOf(key);
         int bucketId = store.partitioning().bucketOf(partitionId);
-        tombstones.loadPending(store, bucketId);
+        reader.loadPending(store, bucketId);
         StreamKey stream = StreamKey.of(streamId, partitionId);
         List<SegmentFile> segments = new ArrayList<>();
         for (SegmentFile segment : store.segments(bucketId)) {
@@ -241,7 +224,9 @@ final class SegmentDumper {
         String name = store.describe(segment.id().dataFile());
         switch (segment.kind()) {
             case SEALED, OPEN -> {
-                replacedOffsets = replacedIn(store, segment);
+                if (!printsAsStored()) {
+                    reader.begin(store, segment);
+                }
                 walk(name, store.scan(segment, false, progress), handler);
             }
             case NOT_BEGUN -> {}
@@ -250,20 +235,6 @@ final class SegmentDumper {
                 printer.missing(name);
             }
         }
-    }
-
-    private Set<Long> replacedIn(StoreFiles store, SegmentFile segment) throws IOException {
-        if (tombstones.isEmpty() || !store.meta().features().contains(Features.REPLICAS)) {
-            return Set.of();
-        }
-        SegmentId next = segment.id().next();
-        Optional<List<Position>> nextCheckpoint =
-                segment.kind() == Kind.SEALED && store.device().exists(next.dataFile())
-                        ? store.checkpoint(next)
-                        : Optional.empty();
-        progress.plan(segment.lengthBytes());
-        return OverwrittenLogEntryFinder.find(
-                store.scan(segment, /* uncached= */ false, progress), nextCheckpoint);
     }
 
     private void walk(String name, FrameScan scan, FrameHandler handler) throws IOException {
@@ -294,8 +265,11 @@ final class SegmentDumper {
 
     private void printEvents(String file, FrameReader stored, Predicate<FrameReader> wanted)
             throws IOException {
-        if (stored.kind().isLogEntry() && !replacedOffsets.contains(stored.fileOffset())) {
-            FrameReader frame = tombstones.applyTo(stored);
+        if (!stored.kind().isLogEntry()) {
+            return;
+        }
+        FrameReader frame = printsAsStored() ? stored : reader.interpret(stored);
+        if (frame != null) {
             frame.rewindEvents();
             while (frame.nextEvent()) {
                 if (wanted.test(frame) && !frame.isExpired()) {
@@ -303,5 +277,10 @@ final class SegmentDumper {
                 }
             }
         }
+    }
+
+    /** A frame dump shows the events of replaced entries, unless they may have been deleted. */
+    private boolean printsAsStored() {
+        return isFrameDump && !reader.hasTombstones();
     }
 }

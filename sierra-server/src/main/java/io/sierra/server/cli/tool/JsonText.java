@@ -2,8 +2,8 @@ package io.sierra.server.cli.tool;
 
 import com.fasterxml.jackson.core.JsonFactory;
 import com.fasterxml.jackson.core.JsonParser;
-import com.fasterxml.jackson.core.JsonToken;
 import com.fasterxml.jackson.core.StreamReadConstraints;
+import io.sierra.protocol.internal.Internal;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.CharBuffer;
@@ -58,9 +58,14 @@ public final class JsonText {
                 || text.isEmpty()) {
             return false;
         }
+        return !text.startsWith("\"") && !text.equals("null") && isValue(text);
+    }
+
+    /** Returns true if the text is exactly one JSON value. */
+    @Internal
+    public static boolean isValue(String text) {
         try (JsonParser parser = FACTORY.createParser(text)) {
-            JsonToken first = parser.nextToken();
-            if (first == JsonToken.VALUE_STRING || first == JsonToken.VALUE_NULL) {
+            if (parser.nextToken() == null) {
                 return false;
             }
             parser.skipChildren();

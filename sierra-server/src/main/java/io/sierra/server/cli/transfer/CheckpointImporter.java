@@ -19,7 +19,6 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.UUID;
 import java.util.function.Consumer;
-import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -37,11 +36,6 @@ final class CheckpointImporter {
 
     private static final byte[] BY_IMPORT = OwnEvents.BY_IMPORT.getBytes(UTF_8);
 
-    private static final Pattern CHECKPOINT_PREFIX =
-            Pattern.compile("\\{\"stream\":\"\\$(group|processor)-");
-
-    private static final int PREFIX_BYTES = 24;
-
     /** Above this number of event categories, new events are not categorized by stream prefix. */
     private static final int MAX_CATEGORIES = 100_000;
 
@@ -53,12 +47,6 @@ final class CheckpointImporter {
 
     /** The newest checkpoint line of each consumer's stream. */
     private final Map<String, ImportBatch.Item> newest = new TreeMap<>();
-
-    /** Returns true if the line holds a checkpoint, in the format that export writes. */
-    static boolean isCheckpointLine(ChunkedBuffer line) {
-        byte[] head = line.copy(0, Math.min(line.lengthBytes(), PREFIX_BYTES));
-        return CHECKPOINT_PREFIX.matcher(new String(head, UTF_8)).lookingAt();
-    }
 
     /** Reads the next line for a preliminary pass, or null at the end. Ignores all errors. */
     static @Nullable ChunkedBuffer nextLineOrNull(EventFile file) {
@@ -165,7 +153,7 @@ final class CheckpointImporter {
             ReconnectingClient link,
             Consumer<String> warn)
             throws IOException {
-        long[] start = new long[link.ask(RespClient::partitionCount)];
+        long[] start = new long[link.partitionCount()];
         long[] end = start.clone();
         storedEnds.forEach((partition, next) -> end[partition] = next);
         List<ImportBatch.Item> translated = new ArrayList<>();
@@ -198,7 +186,7 @@ final class CheckpointImporter {
     private static boolean hasOwnCheckpoint(EventLine line, ReconnectingClient link)
             throws IOException {
         StreamRef stream = StreamRef.of(line);
-        RespValue last = link.ask(client -> client.call(stream.command("ESVER").toArray()));
+        RespValue last = link.call(stream.command("ESVER"));
         if (last instanceof RespValue.Null) {
             return false;
         }
@@ -219,7 +207,7 @@ final class CheckpointImporter {
     /** Returns an event's position in the target as "partition.sequence", or null if absent. */
     private static @Nullable String findPosition(UUID id, ReconnectingClient link)
             throws IOException {
-        RespValue found = link.ask(client -> client.call("EGET", id));
+        RespValue found = link.call(List.of("EGET", id));
         return found instanceof RespValue.Dictionary event
                 ? event.number("partition_id") + "." + event.number("partition_sequence")
                 : null;

@@ -17,7 +17,7 @@ import java.util.List;
 
 /** A byte buffer that grows in blocks, so that a long line is never copied by a resize. */
 final class ChunkedBuffer extends OutputStream {
-    private static final int BLOCK_BYTES = 4_096;
+    private static final int BLOCK_BYTES = 512;
 
     private final List<byte[]> blocks = new ArrayList<>();
     private int lengthBytes;
@@ -96,6 +96,21 @@ final class ChunkedBuffer extends OutputStream {
             count += isContinuation ? 0 : 1;
         }
         return count + Math.max(0, end - lengthBytes);
+    }
+
+    /** Counts the pairs of backslashes before a letter of a JSON escape; -1 if one is unpaired. */
+    int doubledBackslashes() {
+        int pairs = 0;
+        boolean isEscaped = false;
+        for (int i = 0; i < lengthBytes - 1; i++) {
+            boolean isBackslash = at(i) == '\\';
+            if (isEscaped && !isBackslash) {
+                return -1;
+            }
+            pairs += isEscaped && "\"\\nrtu".indexOf(at(i + 1)) >= 0 ? 1 : 0;
+            isEscaped = isBackslash && !isEscaped;
+        }
+        return pairs;
     }
 
     boolean isBlank() {

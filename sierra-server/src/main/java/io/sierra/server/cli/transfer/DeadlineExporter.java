@@ -5,12 +5,15 @@ import io.sierra.protocol.event.internal.Deadline;
 import io.sierra.protocol.id.EventId;
 import io.sierra.protocol.id.PartitionKey;
 import io.sierra.protocol.id.StreamId;
+import io.sierra.protocol.internal.ErrorKinds;
 import io.sierra.storage.erase.Erasure;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.UUID;
 import org.agrona.collections.Long2LongHashMap;
 import org.jspecify.annotations.Nullable;
@@ -30,12 +33,12 @@ final class DeadlineExporter {
     private static final int BATCH_BYTES = 8 << 20;
 
     private final ReconnectingClient link;
-    private final RetryBackoff backoff;
+
     private final String prefix;
     private final Selection selection;
 
-    /** By stream hash, the position in the scan of the record of each pending deadline. */
-    private final Long2LongHashMap positions = new Long2LongHashMap(ABSENT);
+    /** By scan and stream hash, the position of the record of each pending deadline. */
+    private final Map<ExportScanSpec, Long2LongHashMap> positions = new HashMap<>();
 
     /** By stream hash, the version that each pending deadline requires. */
     private final Long2LongHashMap versions = new Long2LongHashMap(ABSENT);
@@ -59,10 +62,9 @@ final class DeadlineExporter {
     record Pending(
             StreamRef stream, long version, long dueMillis, String eventId, Deadline event) {}
 
-    DeadlineExporter(
-            ReconnectingClient link, RetryBackoff backoff, String prefix, Selection selection) {
+    DeadlineExporter(ReconnectingClient link, String prefix, Selection selection) {
         this.link = link;
-        this.backoff = backoff;
+
         this.prefix = prefix;
         this.selection = selection;
     }
@@ -84,11 +86,11 @@ final class DeadlineExporter {
             return !isRecord && !(scan.isOfStream() && isOfSelectedStream);
         }
         lastVersion = event.number("stream_version");
-        if (!positions.isEmpty()) {
+        if (!versions.isEmpty()) {
             long hash = streamOf(event, name).hash();
             // A record can precede the events of its own transaction.
             if (versions.get(hash) < lastVersion) {
-                forget(hash);
+                forget(hash, scan);
             }
         }
         return true;
@@ -114,7 +116,7 @@ final class DeadlineExporter {
     private boolean hasOrdinaryEvents(StreamRef stream) throws IOException {
         long next = 0;
         while (true) {
-            RespValue page = call(stream.command("ESCAN", next, "+"));
+            RespValue page = link.call(stream.command("ESCAN", next, "+"));
             List<RespValue.Dictionary> events = StreamRef.eventsOf(page);
             for (RespValue.Dictionary event : events) {
                 if (!isErased(event)) {
@@ -139,17 +141,22 @@ final class DeadlineExporter {
         }
         long hash = ownerOf(record).hash();
         if (pendingIn(record) == null || (scan.isOfStream() && version < lastVersion)) {
-            forget(hash);
+            forget(hash, scan);
         } else {
-            positions.put(hash, record.number(scan.position()));
+            positionsIn(scan).put(hash, record.number(scan.position()));
             versions.put(hash, version);
             maxRecordBytes = Math.max(maxRecordBytes, record.bytes("payload").length);
         }
     }
 
-    private void forget(long hash) {
-        positions.remove(hash);
-        versions.remove(hash);
+    private void forget(long hash, ExportScanSpec scan) {
+        if (versions.remove(hash) != ABSENT) {
+            positionsIn(scan).remove(hash);
+        }
+    }
+
+    private Long2LongHashMap positionsIn(ExportScanSpec scan) {
+        return positions.computeIfAbsent(scan, _ -> new Long2LongHashMap(ABSENT));
     }
 
     /**
@@ -157,18 +164,19 @@ final class DeadlineExporter {
      * that no payload is kept in memory, and none is written that was erased meanwhile.
      */
     void onEnd(ExportScanSpec scan, EventLineWriter writer) throws IOException {
-        long[] sorted = positions.values().stream().mapToLong(Long::longValue).sorted().toArray();
-        positions.clear();
-        versions.clear();
+        long[] sorted =
+                positionsIn(scan).values().stream().mapToLong(Long::longValue).sorted().toArray();
+        positionsIn(scan).forEachLong((hash, _) -> versions.remove(hash));
+        positions.remove(scan);
         int batch = Math.clamp(BATCH_BYTES / maxRecordBytes, 1, Importer.BATCH_LINES);
         for (int start = 0; start < sorted.length; start += batch) {
-            var _ = call(scan.lastPosition()); // makes a follower catch up before the reads
+            var _ = link.call(scan.lastPosition()); // makes a follower catch up before the reads
             List<List<Object>> reads =
                     Arrays.stream(sorted, start, Math.min(start + batch, sorted.length))
                             .mapToObj(scan::eventAt)
                             .toList();
             List<Pending> deadlines = new ArrayList<>();
-            for (RespValue page : link.callAll(reads, backoff)) {
+            for (RespValue page : link.callAll(reads)) {
                 for (RespValue.Dictionary record : StreamRef.eventsOf(page)) {
                     Pending pending = pendingIn(record);
                     if (pending != null) {
@@ -207,13 +215,16 @@ final class DeadlineExporter {
         String after = "";
         boolean hasMore = !hasSeenRecord;
         while (hasMore) {
-            RespValue reply = call(List.of("ELATERS", "PREFIX", prefix, "AFTER", after));
+            RespValue reply =
+                    link.call(
+                            List.of("ELATERS", "PREFIX", prefix, "AFTER", after),
+                            "NOPERM",
+                            ErrorKinds.UNKNOWN_COMMAND);
             if (reply instanceof RespValue.Failed error && error.code().equals("NOPERM")) {
                 refusal = error.message();
                 return;
             }
-            if (reply instanceof RespValue.Failed error
-                    && error.message().startsWith("ERR unknown command")) {
+            if (reply instanceof RespValue.Failed) {
                 return; // an older release has no deadlines
             }
             List<Pending> deadlines = new ArrayList<>();
@@ -247,7 +258,7 @@ final class DeadlineExporter {
                                 next.stream.command(
                                         "ESCAN", next.version, next.version, "PREVIEW", 0))
                         .toList();
-        var pages = link.callAll(reads, backoff).iterator();
+        var pages = link.callAll(reads).iterator();
         for (Pending deadline : deadlines) {
             List<RespValue.Dictionary> last = StreamRef.eventsOf(pages.next());
             if (last.isEmpty()) {
@@ -261,13 +272,10 @@ final class DeadlineExporter {
 
     /** Returns false if an event has cancelled the deadline, even one that has expired since. */
     private boolean isStillAtVersion(Pending deadline) throws IOException {
-        return !(call(deadline.stream.command("ESLIFE")) instanceof RespValue.Dictionary life)
+        return !(link.call(deadline.stream.command("ESLIFE"), "NOPERM")
+                        instanceof RespValue.Dictionary life)
                 || life.get("last_version") instanceof RespValue.Null
                 || life.number("last_version") <= deadline.version;
-    }
-
-    private RespValue call(List<Object> command) throws IOException {
-        return link.callAll(List.of(command), backoff).getFirst();
     }
 
     void report(PrintWriter err) {

@@ -39,31 +39,25 @@ final class DeadlineImporter implements AutoCloseable {
         return true;
     }
 
-    void applyAll(
-            ReconnectingClient link,
-            RetryBackoff backoff,
-            BiConsumer<ImportBatch.Item, String> onRejected)
+    void applyAll(ReconnectingClient link, BiConsumer<ImportBatch.Item, String> onRejected)
             throws IOException {
         while (deferred != null) {
             List<ImportBatch.Item> items = deferred.takeBatch();
             if (items.isEmpty()) {
                 break;
             }
-            apply(items, link, backoff, onRejected);
+            apply(items, link, onRejected);
         }
     }
 
     private void apply(
             List<ImportBatch.Item> items,
             ReconnectingClient link,
-            RetryBackoff backoff,
             BiConsumer<ImportBatch.Item, String> onRejected)
             throws IOException {
         Map<StreamRef, RespValue.Dictionary> lastEvents =
                 StreamRef.lastEvents(
-                        items.stream().map(item -> StreamRef.of(item.event())).toList(),
-                        link,
-                        backoff);
+                        items.stream().map(item -> StreamRef.of(item.event())).toList(), link);
         List<ImportBatch.Item> sent = new ArrayList<>();
         List<List<Object>> commands = new ArrayList<>();
         for (ImportBatch.Item item : items) {
@@ -78,7 +72,7 @@ final class DeadlineImporter implements AutoCloseable {
                 commands.add(commandOf(line, last.number("stream_version")));
             }
         }
-        var replies = link.callAll(commands, backoff).iterator();
+        var replies = link.callAll(commands, ImportBatch.rejections()).iterator();
         for (ImportBatch.Item item : sent) {
             // IDCONFLICT: the store has this deadline, but as a duration instead of a time.
             if (!(replies.next() instanceof RespValue.Failed error)

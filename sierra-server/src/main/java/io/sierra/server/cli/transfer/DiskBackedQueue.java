@@ -23,7 +23,7 @@ final class DiskBackedQueue implements AutoCloseable {
     void add(ImportBatch.Item item) throws IOException {
         EventLine event = item.event();
         Long timestamp = event.timestampMillis();
-        out.writeUTF(item.location().file());
+        out.writeUTF(item.location().label());
         out.writeLong(item.location().lineNumber());
         out.writeUTF(event.stream());
         out.writeUTF(event.name());

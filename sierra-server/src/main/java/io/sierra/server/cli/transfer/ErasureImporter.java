@@ -92,15 +92,12 @@ final class ErasureImporter {
     }
 
     /** Runs the queued erasures, reporting rejected ones; returns the number of events erased. */
-    long applyAll(
-            ReconnectingClient link,
-            RetryBackoff backoff,
-            BiConsumer<ImportBatch.Item, String> onRejected)
+    long applyAll(ReconnectingClient link, BiConsumer<ImportBatch.Item, String> onRejected)
             throws IOException {
         long events = 0;
         for (PendingErasure pending : erasures) {
             for (List<Object> command : commandsOf(pending, link)) {
-                RespValue reply = callWithRetry(command, link, backoff);
+                RespValue reply = link.call(command, ImportBatch.rejections());
                 if (!(reply instanceof RespValue.Failed error)) {
                     events += reply.asDictionary().number("events");
                 } else if (!error.message()
@@ -165,18 +162,5 @@ final class ErasureImporter {
             }
         }
         return last;
-    }
-
-    private static RespValue callWithRetry(
-            List<Object> command, ReconnectingClient link, RetryBackoff backoff)
-            throws IOException {
-        while (true) {
-            RespValue reply = link.ask(client -> client.call(command.toArray()));
-            if (!(reply instanceof RespValue.Failed error) || !ImportBatch.isTemporary(error)) {
-                backoff.onProgress();
-                return reply;
-            }
-            backoff.pause(error.message());
-        }
     }
 }

@@ -1,6 +1,9 @@
 package io.sierra.server.cli.transfer;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
+
 import io.sierra.server.cli.tool.CommandFailedException;
+import io.sierra.server.text.internal.ControlCharacters;
 import io.sierra.storage.internal.HeapPlan;
 import java.io.BufferedInputStream;
 import java.io.FilterInputStream;
@@ -8,10 +11,14 @@ import java.io.IOException;
 import java.io.InputStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Objects;
+import java.util.Set;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
-/** Reads an import file line by line, decompressing gzip if necessary. */
+/** Reads an import file record by record, decompressing gzip if necessary. */
 final class EventFile implements AutoCloseable {
     /**
      * A line may take two fifths of the heap, because its contents are also held as characters and
@@ -22,43 +29,73 @@ final class EventFile implements AutoCloseable {
 
     private static final Pattern GZIP_SUFFIX = Pattern.compile("\\.gz$", Pattern.CASE_INSENSITIVE);
 
+    private static final int HEAD_BYTES = 1 << 15;
+    private static final int MAX_NOTES = 50;
+
     private final String name;
     private final @Nullable String source;
     private final CountingInputStream counting;
     private final InputStream text;
-    private final LineReader lines;
+    private final RecordReader lines;
+    private final String recordName;
+    private final LineSyntax syntax;
+    private final Set<String> notes = new LinkedHashSet<>();
     private final long lengthBytes;
 
-    record Location(String file, long lineNumber) {
+    /** The place of a record; {@code label} is the text before the number. */
+    record Location(String label, long lineNumber) {
         @Override
         public String toString() {
-            return file + ", line " + lineNumber;
+            return label + " " + lineNumber;
         }
     }
 
-    private EventFile(String name, @Nullable String source, InputStream raw, long lengthBytes)
+    private EventFile(
+            String name,
+            @Nullable String source,
+            InputStream raw,
+            long lengthBytes,
+            ImportOptions options)
             throws IOException {
         this.name = name;
         this.source = source;
         this.lengthBytes = lengthBytes;
         counting = new CountingInputStream(raw);
         text = decompressed(new BufferedInputStream(counting));
-        lines = new LineReader(text, MAX_LINE_BYTES);
+        try {
+            LineReader input = new LineReader(text, MAX_LINE_BYTES);
+            String head = headOf(input);
+            ImportFormat format =
+                    Objects.requireNonNullElseGet(options.format(), () -> ImportFormat.of(head));
+            lines =
+                    switch (format) {
+                        case JSONL -> input;
+                        case JSON -> new JsonArrayReader(input.remaining(), MAX_LINE_BYTES);
+                        case CSV, MYSQL ->
+                                new CsvReader(
+                                        input.remaining(), head, options.format(), MAX_LINE_BYTES);
+                    };
+            recordName = format == ImportFormat.JSON ? "element" : "line";
+            syntax = options.syntaxOf(format);
+        } catch (IOException | RuntimeException e) {
+            text.close();
+            throw e;
+        }
     }
 
     /** Opens a file; throws CommandFailedException if it has an {@link UnsupportedImportFormat}. */
-    static EventFile open(Path file) throws IOException {
-        return validateFormat(
-                new EventFile(
-                        file.toString(),
-                        sourceOf(file),
-                        Files.newInputStream(file),
-                        Files.size(file)));
+    static EventFile open(Path file, ImportOptions options) throws IOException {
+        return new EventFile(
+                file.toString(),
+                sourceOf(file),
+                Files.newInputStream(file),
+                Files.size(file),
+                options);
     }
 
     /** Wraps an input stream of unknown length. */
-    static EventFile of(String name, InputStream in) throws IOException {
-        return validateFormat(new EventFile(name, /* source= */ null, in, -1));
+    static EventFile of(String name, InputStream in, ImportOptions options) throws IOException {
+        return new EventFile(name, /* source= */ null, in, -1, options);
     }
 
     /** Returns the source name for derived ids, or null for a pipe such as /dev/fd/63. */
@@ -75,25 +112,41 @@ final class EventFile implements AutoCloseable {
         return isGzip ? new StrictGzipInputStream(in) : in;
     }
 
-    private static EventFile validateFormat(EventFile file) throws IOException {
+    /** Returns the first text. Does not wait for more than the start of JSON Lines in a pipe. */
+    private String headOf(LineReader input) throws IOException {
         try {
-            UnsupportedImportFormat.of(file.head())
+            byte[] head = input.peek(UnsupportedImportFormat.HEAD_BYTES);
+            UnsupportedImportFormat.of(head)
                     .ifPresent(format -> {
-                        throw new CommandFailedException(file.name + " " + format.problem());
+                        throw new CommandFailedException(name + " " + format.problem());
                     });
-            return file;
-        } catch (IOException | RuntimeException e) {
-            file.close();
-            throw e;
+            boolean isObject = new String(head, UTF_8).matches("(?s)\ufeff?\\s*\\{.*");
+            return new String(isObject ? head : input.peek(HEAD_BYTES), UTF_8)
+                    .replace("\ufeff", "")
+                    .stripLeading();
+        } catch (IOException e) {
+            throw unreadable("line 1", e);
         }
     }
 
-    private byte[] head() throws IOException {
-        try {
-            return lines.peek(UnsupportedImportFormat.HEAD_BYTES);
-        } catch (IOException e) {
-            throw unreadable(e);
-        }
+    EventLine parse(ChunkedBuffer line) throws BadLineException {
+        return EventLineReader.read(
+                line,
+                syntax,
+                note -> {
+                    if (notes.size() < MAX_NOTES) {
+                        notes.add(note);
+                    }
+                });
+    }
+
+    /** Returns the distinct warnings about the lines that were parsed. */
+    List<String> notes() {
+        return notes.stream().map(ControlCharacters::escape).toList();
+    }
+
+    boolean isCsv() {
+        return lines instanceof CsvReader;
     }
 
     /** Like {@link LineReader#next}, but an I/O error names the file and the line number. */
@@ -101,14 +154,13 @@ final class EventFile implements AutoCloseable {
         try {
             return lines.next();
         } catch (IOException e) {
-            throw unreadable(e);
+            throw unreadable(recordName + " " + (lines.completeLines() + 1), e);
         }
     }
 
-    private IOException unreadable(IOException cause) {
+    private IOException unreadable(String place, IOException cause) {
         return new IOException(
-                "%s cannot be read from line %d on: %s"
-                        .formatted(name, lines.completeLines() + 1, cause.getMessage()),
+                "%s cannot be read from %s on: %s".formatted(name, place, cause.getMessage()),
                 cause);
     }
 
@@ -118,7 +170,7 @@ final class EventFile implements AutoCloseable {
     }
 
     Location location() {
-        return new Location(name, lines.lineNumber());
+        return new Location(name + ", " + recordName, lines.lineNumber());
     }
 
     /** Returns the fraction of the file read so far, or NaN if the length is unknown. */

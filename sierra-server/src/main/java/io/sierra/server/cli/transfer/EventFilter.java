@@ -3,6 +3,7 @@ package io.sierra.server.cli.transfer;
 import io.sierra.client.resp.RespValue;
 import io.sierra.protocol.internal.SystemStreamKind;
 import io.sierra.protocol.internal.SystemStreamKind.Reader;
+import io.sierra.storage.erase.Erasure;
 import java.io.IOException;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Option;
@@ -42,12 +43,23 @@ final class EventFilter {
             description = "Also export the system stream $users, which contains the user accounts.")
     private boolean withUsers;
 
+    @Option(
+            names = "--events-only",
+            description =
+                    "Export only application events: no snapshots, erased events, deadlines or"
+                            + " system streams.")
+    private boolean isForApplicationEvents;
+
     private long skippedUserEvents;
     private boolean hasStreamOption;
 
     /** Records that {@code --stream} was given, so a consumer group's stream may be exported. */
     void onNamedStream() {
         hasStreamOption = true;
+    }
+
+    boolean isForApplicationEvents() {
+        return isForApplicationEvents;
     }
 
     String prefix() {
@@ -60,6 +72,11 @@ final class EventFilter {
     }
 
     boolean matches(RespValue.Dictionary event) throws IOException {
+        if (isForApplicationEvents
+                && (!StreamRef.hasApplicationEvents(event.text("stream_id"))
+                        || event.text("event_name").equals(Erasure.ERASED_NAME))) {
+            return false;
+        }
         long timestampMillis = event.number("timestamp");
         boolean isMatch =
                 firstMillis <= timestampMillis

@@ -2,8 +2,6 @@ package io.sierra.server.cli.transfer;
 
 import io.sierra.protocol.id.EventId;
 import io.sierra.protocol.id.KeyRule;
-import io.sierra.protocol.id.PartitionKey;
-import io.sierra.protocol.id.StreamId;
 import io.sierra.server.cli.tool.CommandFailedException;
 import io.sierra.storage.internal.HeapPlan;
 import java.nio.ByteBuffer;
@@ -38,22 +36,29 @@ final class EventIdGenerator {
         this.keyRule = keyRule;
     }
 
-    /** Returns the id for a line (without terminator); throws if the heap is too small. */
-    UUID of(EventLine event, ChunkedBuffer line) {
+    /**
+     * Returns the id for a line (without terminator); throws if the heap is too small.
+     *
+     * @param isUnique true if an identical line is the same event, because it has the same version
+     */
+    UUID of(EventLine event, ChunkedBuffer line, boolean isUnique) {
         sha256.update(event.stream().getBytes(StandardCharsets.UTF_8));
         sha256.update((byte) 0); // separator: no stream id contains a zero byte
         line.addTo(sha256);
         byte[] content = sha256.digest();
         long hash = ByteBuffer.wrap(content).getLong();
         long occurrence = occurrences.get(hash);
-        if (occurrence == 0) {
-            requireHeapSpace();
+        if (!isUnique) {
+            if (occurrence == 0) {
+                requireHeapSpace();
+            }
+            occurrences.put(hash, occurrence + 1);
         }
-        occurrences.put(hash, occurrence + 1);
 
         sha256.update(content);
         sha256.update(ByteBuffer.allocate(Long.BYTES).putLong(occurrence).array());
-        return EventId.derive(sha256.digest(source), hashOf(event)).toUuid();
+        return EventId.derive(sha256.digest(source), StreamRef.of(event).keyBy(keyRule).hash())
+                .toUuid();
     }
 
     /** Fails with a clear message if growing the table would run out of heap. */
@@ -68,14 +73,7 @@ final class EventIdGenerator {
         }
     }
 
-    private int hashOf(EventLine event) {
-        UUID key = event.partitionKey();
-        return key == null
-                ? keyRule.keyOf(StreamId.of(event.stream())).hash()
-                : PartitionKey.of(key).hash();
-    }
-
-    private static MessageDigest newSha256() {
+    static MessageDigest newSha256() {
         try {
             return MessageDigest.getInstance("SHA-256");
         } catch (NoSuchAlgorithmException e) {

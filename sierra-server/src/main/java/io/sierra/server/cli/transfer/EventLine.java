@@ -14,7 +14,7 @@ import org.jspecify.annotations.Nullable;
  * @param metadata the bytes to store, possibly empty
  * @param streamVersion the version in the source store, or -1 if absent
  * @param partitionId the partition in the source store, or -1 if absent
- * @param partitionSequence the sequence in the source store, or 0 if absent
+ * @param partitionSequence the sequence in the source store, or -1 if absent
  * @param afterEventId null unless the line is a pending deadline. It is then the id of the stream's
  *     last event, and the timestamp is the due time
  */
@@ -30,6 +30,11 @@ record EventLine(
         int partitionId,
         long partitionSequence,
         @Nullable UUID afterEventId) {
+    /** Returns true if export or dump wrote the line. */
+    boolean isExported() {
+        return partitionSequence >= 0;
+    }
+
     boolean isDeadline() {
         return afterEventId != null;
     }

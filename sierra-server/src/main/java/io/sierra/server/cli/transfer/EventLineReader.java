@@ -18,11 +18,18 @@ import java.io.OutputStreamWriter;
 import java.io.Writer;
 import java.nio.charset.CharacterCodingException;
 import java.nio.charset.StandardCharsets;
+import java.util.ArrayList;
 import java.util.Collections;
 import java.util.HashSet;
+import java.util.HexFormat;
+import java.util.List;
 import java.util.Locale;
+import java.util.Map;
 import java.util.Set;
 import java.util.UUID;
+import java.util.function.Consumer;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -34,9 +41,12 @@ final class EventLineReader {
     /** The field that holds the original name of an erased event. */
     static final String ERASED = "erased";
 
-    /** Informational fields that export writes; the target server assigns its own values. */
-    private static final Set<String> EXPORT_FIELDS =
-            Set.of("stream_version", "partition_id", "partition_sequence", ERASED);
+    private static final Pattern BYTEA = Pattern.compile("\\\\{1,2}x\\p{XDigit}*");
+    private static final Pattern VERSION = Pattern.compile("\\s*(\\d{1,18})(\\.0*)?\\s*");
+
+    static final String COPY_HINT =
+            "the text format of PostgreSQL's \\copy doubles each backslash; export with FORMAT csv,"
+                    + " or with psql -At";
 
     /** The fields that only a deadline's line has. */
     private static final Set<String> DEADLINE_FIELDS = Set.of("deadline", "due", "after_event_id");
@@ -67,7 +77,10 @@ final class EventLineReader {
 
     private final ChunkedBuffer line;
     private final JsonParser parser;
-    private final @Nullable TimestampUnit timestampUnit;
+    private final LineSyntax syntax;
+    private final Consumer<String> notes;
+    private final List<String> columns = new ArrayList<>();
+    private final List<String> unknown = new ArrayList<>();
     private final Set<String> seen = new HashSet<>();
 
     private @Nullable String stream;
@@ -80,23 +93,24 @@ final class EventLineReader {
     private byte[] metadata = NO_BYTES;
     private long streamVersion = -1;
     private long partitionId = -1;
-    private long partitionSequence;
+    private long partitionSequence = -1;
 
     private EventLineReader(
-            ChunkedBuffer line, JsonParser parser, @Nullable TimestampUnit timestampUnit) {
+            ChunkedBuffer line, JsonParser parser, LineSyntax syntax, Consumer<String> notes) {
         this.line = line;
         this.parser = parser;
-        this.timestampUnit = timestampUnit;
+        this.syntax = syntax;
+        this.notes = notes;
     }
 
-    /** Parses a line. Without a unit, a numeric timestamp must be plausible as milliseconds. */
-    static EventLine read(ChunkedBuffer line, @Nullable TimestampUnit timestampUnit)
+    /** Parses a line. Reports to {@code notes} what may not be read as intended. */
+    static EventLine read(ChunkedBuffer line, LineSyntax syntax, Consumer<String> notes)
             throws BadLineException {
         if (!line.isUtf8()) {
             throw new BadLineException("the line is not UTF-8");
         }
         try (JsonParser parser = FACTORY.createParser(line.stream())) {
-            return new EventLineReader(line, parser, timestampUnit).read();
+            return new EventLineReader(line, parser, syntax, notes).read();
         } catch (StreamConstraintsException e) {
             throw new BadLineException(
                     "a string exceeds the memory limit of %,d characters;"
@@ -105,10 +119,11 @@ final class EventLineReader {
                     e);
         } catch (JsonProcessingException e) {
             throw new BadLineException(
-                    "not JSON: %s, column %d"
+                    "not JSON: %s, column %d%s"
                             .formatted(
                                     JsonErrorFormatter.of(e),
-                                    line.countCharacters(e.getLocation().getColumnNr())),
+                                    line.countCharacters(e.getLocation().getColumnNr()),
+                                    line.doubledBackslashes() > 0 ? "; " + COPY_HINT : ""),
                     e);
         } catch (CharacterCodingException e) {
             throw new BadLineException("a string contains an unpaired UTF-16 surrogate", e);
@@ -126,12 +141,16 @@ final class EventLineReader {
                                     : ""));
         }
         while (parser.nextToken() == JsonToken.FIELD_NAME) {
-            String field = parser.currentName();
-            if (!seen.add(field.replace("_base64", ""))) {
+            columns.add(parser.currentName());
+            String field = syntax.fieldOf(parser.currentName());
+            if (!field.isEmpty() && !seen.add(field.replace("_base64", ""))) {
                 throw new BadLineException(field + " is given twice");
             }
             parser.nextToken();
-            readField(field);
+            // A table has null where a line would omit the field.
+            if (!syntax.isTable() || !parser.hasToken(JsonToken.VALUE_NULL)) {
+                readField(field);
+            }
         }
         if (parser.nextToken() != null) {
             boolean hasReturn = parser.currentTokenLocation().getLineNr() > 1; // Jackson counts CR
@@ -147,7 +166,12 @@ final class EventLineReader {
 
     private void readField(String field) throws IOException, BadLineException {
         switch (field) {
-            case "stream" -> stream = string(field);
+            case "stream" ->
+                    stream =
+                            parser.hasToken(JsonToken.VALUE_NUMBER_INT)
+                                            && !syntax.fields().isEmpty()
+                                    ? parser.getText()
+                                    : string(field);
             case "name", "deadline" -> name = string(field);
             case "event_id" -> eventId = uuid(field);
             case "partition_key" -> partitionKey = uuid(field);
@@ -157,16 +181,12 @@ final class EventLineReader {
             case "metadata" -> metadata = data(field);
             case "payload_base64" -> payload = base64(field);
             case "metadata_base64" -> metadata = base64(field);
-            case "stream_version" -> streamVersion = readPosition(streamVersion);
+            case "stream_version" -> streamVersion = readVersion();
             case "partition_id" -> partitionId = readPosition(partitionId);
             case "partition_sequence" -> partitionSequence = readPosition(partitionSequence);
+            case ERASED -> parser.skipChildren();
             default -> {
-                if (!EXPORT_FIELDS.contains(field)) {
-                    throw new BadLineException(
-                            "unknown field %s; the valid fields are stream, name, timestamp, payload, metadata,"
-                                            .formatted(field)
-                                    + " event_id and partition_key");
-                }
+                unknown.add(parser.currentName());
                 parser.skipChildren();
             }
         }
@@ -183,8 +203,14 @@ final class EventLineReader {
                             + " has no name or timestamp");
         }
         if (stream == null || name == null) {
-            throw new BadLineException((stream == null ? "stream" : "name") + " is missing");
+            String field = stream == null ? "stream" : "name";
+            throw new BadLineException(
+                    seen.contains(field)
+                            ? field + " has no value"
+                            : "%s is missing; the columns are %s; select a column with --map %s=COLUMN"
+                                    .formatted(field, columns, field));
         }
+        checkColumns();
         String problem = StreamId.problemWith(JsonText.encode(stream));
         if (problem != null) {
             throw new BadLineException(problem);
@@ -198,12 +224,78 @@ final class EventLineReader {
                 eventId,
                 partitionKey,
                 timestampMillis(),
-                payload,
-                metadata,
+                decoded("payload", payload),
+                decoded("metadata", metadata),
                 streamVersion,
                 (int) partitionId,
                 partitionSequence,
                 afterEventId);
+    }
+
+    private void checkColumns() throws BadLineException {
+        if (!unknown.isEmpty() && syntax.fields().isEmpty()) {
+            throw new BadLineException(
+                    "unknown field %s; the valid fields are %s; --map FIELD=COLUMN renames columns and ignores unknown columns"
+                            .formatted(unknown.getFirst(), String.join(", ", LineSyntax.MAPPABLE)));
+        }
+        unknown.forEach(column -> notes.accept("the column " + column + " is not imported"));
+        for (Map.Entry<String, String> mapped : syntax.fields().entrySet()) {
+            if (!seen.contains(mapped.getValue().replace("_base64", ""))) {
+                throw new BadLineException(
+                        "--map names the column %s, but the columns are %s"
+                                .formatted(mapped.getKey(), columns));
+            }
+        }
+    }
+
+    /** Decodes PostgreSQL's hexadecimal format of bytea, such as {@code \x7b7d}. */
+    private byte[] decoded(String field, byte[] data) throws BadLineException {
+        if (data.length < 2
+                || data[0] != '\\'
+                || isExported()
+                || syntax.bytea() == LineSyntax.Bytea.KEEP
+                || columns.stream().map(syntax::fieldOf).noneMatch(field::equals)) {
+            return data;
+        }
+        String text = new String(data, StandardCharsets.ISO_8859_1);
+        String digits = text.substring(text.indexOf('x') + 1);
+        if (!BYTEA.matcher(text).matches() || digits.length() % 2 != 0) {
+            return data;
+        }
+        boolean isDoubled = data[1] == '\\';
+        if (syntax.bytea() != null && !isDoubled) {
+            return HexFormat.of().parseHex(digits);
+        }
+        String problem =
+                "%s looks like a bytea value of PostgreSQL: %s; to store the text, add --bytea keep"
+                        .formatted(field, isDoubled ? COPY_HINT : "add --bytea decode");
+        if (syntax.bytea() != null || (digits.startsWith("7b") && digits.endsWith("7d"))) {
+            throw new BadLineException(problem);
+        }
+        notes.accept(problem);
+        return data;
+    }
+
+    private boolean isExported() {
+        return afterEventId != null
+                || partitionId >= 0
+                || partitionSequence >= 0
+                || seen.contains(ERASED);
+    }
+
+    /** Reads a version, which CSV and many JSON writers give as a string; -1 if there is none. */
+    private long readVersion() throws IOException {
+        Matcher number = VERSION.matcher(parser.getText());
+        parser.skipChildren();
+        if (number.matches()) {
+            return Long.parseLong(number.group(1));
+        }
+        if (!parser.hasToken(JsonToken.VALUE_NULL)) {
+            notes.accept(
+                    "some values of stream_version are not whole numbers from 0, so their order is"
+                            + " not checked");
+        }
+        return -1;
     }
 
     /** Reads a position field written by export; any value but an integer is ignored. */
@@ -247,18 +339,25 @@ final class EventLineReader {
         if (timestamp == null) {
             return null;
         }
-        boolean isExported =
-                afterEventId != null || seen.stream().anyMatch(EXPORT_FIELDS::contains);
-        TimestampUnit unit = isExported ? TimestampUnit.MILLISECONDS : timestampUnit;
+        // Earlier releases of dump wrote these fields, but no sequence.
+        boolean isDumped = streamVersion >= 0 && eventId != null && partitionKey != null;
+        TimestampUnit unit =
+                isExported() || (isDumped && syntax.unit() == null)
+                        ? TimestampUnit.MILLISECONDS
+                        : syntax.unit();
         String unitProblem = unit == null ? TimestampParser.unitProblemOf(timestamp) : null;
         if (unitProblem != null) {
             throw new BadLineException("timestamp " + unitProblem + TimestampParser.UNIT_HINT);
         }
         try {
             return TimestampParser.parse(
-                    timestamp, unit == null ? TimestampUnit.MILLISECONDS : unit);
+                    timestamp, unit == null ? TimestampUnit.MILLISECONDS : unit, syntax.zone());
         } catch (IllegalArgumentException e) {
-            throw new BadLineException("timestamp " + e.getMessage(), e);
+            String hint =
+                    String.valueOf(e.getMessage()).startsWith("must have an offset")
+                            ? "; specify the zone, for example with --timezone UTC"
+                            : "";
+            throw new BadLineException("timestamp " + e.getMessage() + hint, e);
         }
     }
 

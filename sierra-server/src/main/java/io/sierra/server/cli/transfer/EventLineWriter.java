@@ -4,38 +4,76 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import com.fasterxml.jackson.core.JsonGenerator;
 import io.sierra.client.resp.RespValue;
+import io.sierra.protocol.internal.Internal;
 import io.sierra.server.cli.tool.JsonText;
+import io.sierra.storage.erase.Erasure;
 import java.io.IOException;
-import java.io.OutputStream;
 import java.util.Optional;
 
 /** Writes events as JSON Lines that {@link EventLineReader} parses back into the same events. */
-final class EventLineWriter implements AutoCloseable {
+@Internal
+public final class EventLineWriter implements AutoCloseable {
     private final JsonGenerator generator;
 
-    /** Creates a writer that takes ownership of {@code out}. */
-    EventLineWriter(OutputStream out) throws IOException {
-        generator = JsonText.FACTORY.createGenerator(out);
+    private final boolean embedsAllJson;
+
+    /** A stored event. An erased event has its former name. */
+    public record Event(
+            String stream,
+            String name,
+            boolean isErased,
+            long millis,
+            byte[] payload,
+            byte[] metadata,
+            String id,
+            String partitionKey,
+            long version,
+            long partitionId,
+            long sequence) {
+        static Event of(RespValue.Dictionary reply) throws IOException {
+            boolean isErased = reply.entries().containsKey(EventLineReader.ERASED);
+            return new Event(
+                    reply.text("stream_id"),
+                    reply.text(isErased ? EventLineReader.ERASED : "event_name"),
+                    isErased,
+                    reply.number("timestamp"),
+                    reply.bytes("payload"),
+                    reply.bytes("metadata"),
+                    reply.text("event_id"),
+                    reply.text("partition_key"),
+                    reply.number("stream_version"),
+                    reply.number("partition_id"),
+                    reply.number("partition_sequence"));
+        }
+    }
+
+    /**
+     * Creates a writer that takes ownership of the generator.
+     *
+     * @param embedsAllJson true to embed JSON even if an import would then store other bytes
+     */
+    public EventLineWriter(JsonGenerator generator, boolean embedsAllJson) {
+        this.generator = generator;
+        this.embedsAllJson = embedsAllJson;
         generator.setPrettyPrinter(null);
         generator.setRootValueSeparator(null);
     }
 
-    /** Writes an event from a server reply as one line. */
-    void write(RespValue.Dictionary event) throws IOException {
+    public void write(Event event) throws IOException {
         generator.writeStartObject();
-        generator.writeStringField("stream", event.text("stream_id"));
-        generator.writeStringField("name", event.text("event_name"));
-        if (event.entries().containsKey(EventLineReader.ERASED)) {
-            generator.writeStringField(EventLineReader.ERASED, event.text(EventLineReader.ERASED));
+        generator.writeStringField("stream", event.stream);
+        generator.writeStringField("name", event.isErased ? Erasure.ERASED_NAME : event.name);
+        if (event.isErased) {
+            generator.writeStringField(EventLineReader.ERASED, event.name);
         }
-        generator.writeNumberField("timestamp", event.number("timestamp"));
-        writeData("payload", event.bytes("payload"));
-        writeData("metadata", event.bytes("metadata"));
-        generator.writeStringField("event_id", event.text("event_id"));
-        generator.writeStringField("partition_key", event.text("partition_key"));
-        generator.writeNumberField("stream_version", event.number("stream_version"));
-        generator.writeNumberField("partition_id", event.number("partition_id"));
-        generator.writeNumberField("partition_sequence", event.number("partition_sequence"));
+        generator.writeNumberField("timestamp", event.millis);
+        writeData("payload", event.payload);
+        writeData("metadata", event.metadata);
+        generator.writeStringField("event_id", event.id);
+        generator.writeStringField("partition_key", event.partitionKey);
+        generator.writeNumberField("stream_version", event.version);
+        generator.writeNumberField("partition_id", event.partitionId);
+        generator.writeNumberField("partition_sequence", event.sequence);
         generator.writeEndObject();
         generator.writeRaw('\n');
     }
@@ -66,6 +104,9 @@ final class EventLineWriter implements AutoCloseable {
         } else if (JsonText.standsForItself(text.get())) {
             generator.writeFieldName(field);
             generator.writeRawValue(text.get());
+        } else if (embedsAllJson && JsonText.isValue(text.get())) {
+            generator.writeFieldName(field);
+            generator.writeRawValue(text.get().replace('\n', ' ').replace('\r', ' ').strip());
         } else {
             generator.writeStringField(field, text.get());
         }
@@ -83,6 +124,10 @@ final class EventLineWriter implements AutoCloseable {
             controls += character < ' ' && !hasShortEscape ? 1 : 0;
         }
         return 5 * controls > text.length();
+    }
+
+    public void flush() throws IOException {
+        generator.flush();
     }
 
     @Override

@@ -21,16 +21,14 @@ final class ExistingEventIdProbe {
 
     private ExistingEventIdProbe() {}
 
-    static boolean isStored(EventLine event, ReconnectingClient link, RetryBackoff backoff)
-            throws IOException {
-        return !(probe(List.of(event), link, backoff).getFirst() instanceof RespValue.Failed);
+    static boolean isStored(EventLine event, ReconnectingClient link) throws IOException {
+        return !(probe(List.of(event), link).getFirst() instanceof RespValue.Failed);
     }
 
     /** Returns each event's stored version, {@link #MISSING} or {@link #UNKNOWN_VERSION}. */
-    static List<Long> versionsOf(
-            List<EventLine> events, ReconnectingClient link, RetryBackoff backoff)
+    static List<Long> versionsOf(List<EventLine> events, ReconnectingClient link)
             throws IOException {
-        List<RespValue> replies = probe(events, link, backoff);
+        List<RespValue> replies = probe(events, link);
         List<Long> versions = new ArrayList<>();
         for (int i = 0; i < events.size(); i++) {
             if (replies.get(i) instanceof RespValue.Failed error) {
@@ -45,7 +43,7 @@ final class ExistingEventIdProbe {
 
     /** Looks up the version of an event whose id is stored with different contents. */
     static long versionOfId(EventLine event, ReconnectingClient link) throws IOException {
-        RespValue reply = link.ask(client -> client.call("EGET", String.valueOf(event.eventId())));
+        RespValue reply = link.call(List.of("EGET", String.valueOf(event.eventId())), "NOPERM");
         if (!(reply instanceof RespValue.Dictionary stored)) {
             return UNKNOWN_VERSION;
         }
@@ -54,13 +52,20 @@ final class ExistingEventIdProbe {
                 : MISSING;
     }
 
-    private static List<RespValue> probe(
-            List<EventLine> events, ReconnectingClient link, RetryBackoff backoff)
+    static List<RespValue> probe(List<EventLine> events, ReconnectingClient link)
             throws IOException {
         List<List<Object>> commands =
                 events.stream()
                         .map(event -> ImportBatch.append(event, IMPOSSIBLE_VERSION))
                         .toList();
-        return link.callAll(commands, backoff);
+        List<RespValue> replies = link.callAll(commands, ImportBatch.rejections());
+        for (RespValue reply : replies) {
+            if (reply instanceof RespValue.Failed error
+                    && !ImportBatch.isVersionConflict(error)
+                    && !ImportBatch.affectsOnlyThisEvent(error)) {
+                throw RespValue.unexpected(error);
+            }
+        }
+        return replies;
     }
 }

@@ -4,6 +4,7 @@ import io.sierra.client.resp.RespValue;
 import io.sierra.protocol.event.internal.Deadline;
 import io.sierra.protocol.id.StreamId;
 import io.sierra.server.cli.tool.CommandFailedException;
+import io.sierra.server.cli.tool.JsonText;
 import io.sierra.server.cli.tool.Progress;
 import io.sierra.storage.internal.SnapshotStreamNaming;
 import java.io.BufferedOutputStream;
@@ -29,7 +30,7 @@ import picocli.CommandLine.Option;
         name = "export",
         description = {
             "Export events from a running server as JSON Lines.",
-            "The import command reads this format."
+            "The events are in the order of the feed. The import command reads this format."
         },
         exitCodeList = {"0:Success.", "1:The command failed.", "2:Invalid usage."},
         footer = {
@@ -76,6 +77,13 @@ final class ExportCommand extends RemoteCommand {
                     "Compress the output with gzip. An output file whose name ends in .gz is always"
                             + " compressed.")
     private boolean gzip;
+
+    @Option(
+            names = "--embed-json",
+            description =
+                    "Write every JSON payload and metadata as JSON, for analysis. Line breaks"
+                            + " become spaces, so an import of the file may store different bytes.")
+    private boolean embedsJson;
 
     @Override
     public Integer call() throws IOException {
@@ -152,7 +160,6 @@ final class ExportCommand extends RemoteCommand {
         long partitionId = partition == null ? -1 : ExportScanSpec.idOfPartition(link, partition);
         return new DeadlineExporter(
                 link,
-                new RetryBackoff(RECONNECT_TIMEOUT),
                 stream == null ? filter.prefix() : stream,
                 event ->
                         filter.matches(event)
@@ -166,7 +173,7 @@ final class ExportCommand extends RemoteCommand {
 
     private String keyOf(StreamId base, ReconnectingClient link) throws IOException {
         return partitionKey == null
-                ? link.ask(PartitionKeyMapper::detectKeyRule).keyOf(base).toString()
+                ? PartitionKeyMapper.detectKeyRule(link).keyOf(base).toString()
                 : partitionKey;
     }
 
@@ -219,8 +226,11 @@ final class ExportCommand extends RemoteCommand {
             OutputStream out,
             Progress progress)
             throws IOException {
-        try (EventLineWriter writer = new EventLineWriter(withCompression(out))) {
-            return new Exporter(link, filter, writer, deadlines, progress).export(scans);
+        try (EventLineWriter writer =
+                new EventLineWriter(
+                        JsonText.FACTORY.createGenerator(withCompression(out)), embedsJson)) {
+            return new Exporter(link, filter, writer, deadlines, progress)
+                    .export(scans, err()::println);
         }
     }
 

@@ -25,7 +25,7 @@ record ExportScanSpec(
         boolean isBounded) {
 
     static List<ExportScanSpec> ofStore(ReconnectingClient link) throws IOException {
-        int partitions = link.ask(RespClient::partitionCount);
+        int partitions = link.partitionCount();
         List<ExportScanSpec> scans = new ArrayList<>();
         for (String id : IntStream.range(0, partitions).mapToObj(Integer::toString).toList()) {
             scans.add(ofPartition(link, id));
@@ -35,7 +35,7 @@ record ExportScanSpec(
 
     /** Creates the scan of a partition, given its id or one of its partition keys. */
     static ExportScanSpec ofPartition(ReconnectingClient link, String selector) throws IOException {
-        RespValue last = link.ask(client -> client.call("EPSEQ", selector));
+        RespValue last = link.call(List.of("EPSEQ", selector));
         return new ExportScanSpec(
                 List.of("EPSCAN", selector),
                 List.of(),
@@ -47,9 +47,7 @@ record ExportScanSpec(
     /** Returns the id of a partition, given its id or one of its keys; -1 if it has no events. */
     static long idOfPartition(ReconnectingClient link, String selector) throws IOException {
         List<RespValue.Dictionary> first =
-                StreamRef.eventsOf(
-                        link.ask(
-                                client -> client.call("EPSCAN", selector, "-", "+", "COUNT", "1")));
+                StreamRef.eventsOf(link.call(List.of("EPSCAN", selector, "-", "+", "COUNT", "1")));
         return first.isEmpty() ? -1 : first.getFirst().number("partition_id");
     }
 
@@ -61,7 +59,7 @@ record ExportScanSpec(
                 partitionKey == null ? List.of() : List.of("PARTITION_KEY", partitionKey);
         List<Object> version = new ArrayList<>(List.of("ESVER", stream));
         version.addAll(options);
-        long events = countUpTo(link.ask(client -> client.call(version.toArray())));
+        long events = countUpTo(link.call(version));
         return new ExportScanSpec(
                 List.of("ESCAN", stream),
                 options,
@@ -92,9 +90,12 @@ record ExportScanSpec(
                 .toList();
     }
 
-    /** Returns the inclusive end of the range, as a command argument. */
-    String end() {
-        return isBounded ? Long.toString(events - 1) : "+";
+    /** Returns the command that reads up to {@code count} events from a position. */
+    List<Object> page(long first, int count) {
+        List<Object> range = List.of(first, isBounded ? Long.toString(events - 1) : "+");
+        return Stream.of(command, range, options, List.<Object>of("COUNT", count))
+                .flatMap(List::stream)
+                .toList();
     }
 
     private static long countUpTo(RespValue last) throws IOException {

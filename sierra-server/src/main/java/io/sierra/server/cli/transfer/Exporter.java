@@ -6,16 +6,17 @@ import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
+import java.util.function.Consumer;
 
-/** Reads events from a server page by page and writes them as lines. */
-final class Exporter {
-    private static final String PAGE_EVENTS = "1000";
+/** Writes the events of a server as lines, in the order of the feed. */
+final class Exporter implements ScanMerger.Receiver {
 
     private final ReconnectingClient link;
     private final EventFilter filter;
     private final EventLineWriter writer;
     private final DeadlineExporter deadlines;
     private final Progress progress;
+    private long expected;
     private long read;
     private long written;
 
@@ -32,58 +33,52 @@ final class Exporter {
         this.progress = progress;
     }
 
-    /** Writes the events and deadlines of each scan in order. Returns the number of events. */
-    long export(List<ExportScanSpec> scans) throws IOException {
-        long expected = scans.stream().mapToLong(ExportScanSpec::events).sum();
-        for (ExportScanSpec scan : scans) {
-            export(scan, expected);
-            deadlines.onEnd(scan, writer);
+    /** Writes the events and deadlines of the scans. Returns the number of events. */
+    long export(List<ExportScanSpec> scans, Consumer<String> warn) throws IOException {
+        expected = scans.stream().mapToLong(ExportScanSpec::events).sum();
+        if (scans.getFirst().isOfStream()) {
+            for (ExportScanSpec scan : scans) {
+                var _ = ScanMerger.merge(List.of(scan), link, this);
+            }
+        } else if (!ScanMerger.merge(scans, link, this)) {
+            progress.clear();
+            warn.accept(
+                    "events of the same millisecond may not be in the order of the feed: the exact"
+                            + " order needs the permissions of a backup");
         }
-        deadlines.finish(writer);
+        if (!filter.isForApplicationEvents()) {
+            deadlines.finish(writer);
+        }
         return written;
     }
 
-    private void export(ExportScanSpec scan, long expected) throws IOException {
-        long next = 0;
-        boolean more = true;
-        while (more) {
-            List<Object> command = new ArrayList<>(scan.command());
-            command.addAll(List.of(Long.toString(next), scan.end()));
-            command.addAll(scan.options());
-            command.addAll(List.of("COUNT", PAGE_EVENTS));
-            RespValue.Dictionary page =
-                    link.ask(client -> client.call(command.toArray())).asDictionary();
-            more = page.get("has_more") instanceof RespValue.Bool(boolean value) && value;
-            long start = next;
-            next = writeAll(page, scan, next);
-            if (more && next == start) {
-                throw new IOException(
-                        "the server reports more events after position "
-                                + next
-                                + " but returns none");
+    @Override
+    public List<RespValue.Dictionary> select(ExportScanSpec scan, List<RespValue.Dictionary> page)
+            throws IOException {
+        Set<RespValue> obsolete = ObsoleteSnapshotFinder.in(page, link);
+        List<RespValue.Dictionary> selected = new ArrayList<>();
+        for (RespValue.Dictionary event : page) {
+            if (deadlines.onRead(event, scan)
+                    && !obsolete.contains(event)
+                    && filter.matches(event)) {
+                selected.add(event);
             }
-            progress.update(read, (double) read / Math.max(read, expected));
         }
+        read += page.size();
+        progress.update(read, (double) read / Math.max(read, expected));
+        return selected;
     }
 
-    private long writeAll(RespValue.Dictionary page, ExportScanSpec scan, long next)
-            throws IOException {
-        if (!(page.get("events") instanceof RespValue.Array(List<RespValue> events))) {
-            throw new IOException("unexpected reply: the field events is not an array");
+    @Override
+    public void onEvent(RespValue.Dictionary event) throws IOException {
+        writer.write(EventLineWriter.Event.of(event));
+        written++;
+    }
+
+    @Override
+    public void onEnd(ExportScanSpec scan) throws IOException {
+        if (!filter.isForApplicationEvents()) {
+            deadlines.onEnd(scan, writer);
         }
-        Set<RespValue> obsolete = ObsoleteSnapshotFinder.in(events, link);
-        long end = next;
-        for (RespValue element : events) {
-            RespValue.Dictionary event = element.asDictionary();
-            if (deadlines.onRead(event, scan)
-                    && !obsolete.contains(element)
-                    && filter.matches(event)) {
-                writer.write(event);
-                written++;
-            }
-            end = event.number(scan.position()) + 1;
-            read++;
-        }
-        return end;
     }
 }

@@ -7,6 +7,7 @@ import java.io.IOException;
 import java.util.ArrayList;
 import java.util.BitSet;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
@@ -23,15 +24,13 @@ import org.jspecify.annotations.Nullable;
  * <p>Each append carries the stream's expected version. If one append is rejected, because a queue
  * is full or another client wrote to the stream, the stream's later appends fail too instead of
  * overtaking it, and all are retried in order. The server acknowledges an event that is already
- * stored regardless of its expected version.
+ * stored regardless of its expected version. Likewise, an append with a timestamp requires the
+ * previous append of its partition.
  *
  * <p>A line that an earlier import got past is only probed, not appended, if its stream has lost
  * events or holds snapshots.
  */
 final class ImportBatch {
-    /** Message fragments that identify retryable errors without an error code of their own. */
-    private static final List<String> RETRYABLE_MESSAGES =
-            List.of("database operation failed: disk full", "gets no room on the disk");
 
     /** Error code if the stream's version has changed; the next attempt fetches the new version. */
     private static final String VERSION_CONFLICT = "WRONGVER";
@@ -49,22 +48,27 @@ final class ImportBatch {
     private static final long EMPTY = -1;
 
     /** An event and its line; {@code isAdjusted} marks a snapshot whose version was changed. */
-    record Item(EventFile.Location location, EventLine event, boolean isAdjusted) {
+    record Item(EventFile.Location location, EventLine event, boolean isAdjusted, int fraction) {
         Item(EventFile.Location location, EventLine event) {
-            this(location, event, /* isAdjusted= */ false);
+            this(location, event, /* isAdjusted= */ false, /* fraction= */ 0);
         }
     }
 
     private final BiConsumer<Item, String> onRejected;
     private final ObjLongConsumer<EventLine> onStored;
     private final Predicate<Item> wasReached;
+    private final AppendOrder order;
     private List<Item> pending;
+    private int unanswered;
+
+    /** The events counted as new, because a file may repeat a line. */
+    private final Set<List<Long>> addedPositions = new HashSet<>();
 
     /** Indexes in {@link #pending} of the lines that the current attempt only probes. */
     private final BitSet probed = new BitSet();
 
     private @Nullable Map<StreamRef, Long> versionsBefore;
-    private long added;
+
     private long alreadyStored;
     private long skipped;
     private String lastError = "";
@@ -73,8 +77,8 @@ final class ImportBatch {
     private final Map<Integer, Long> ends = new HashMap<>();
 
     /** Creates a batch that passes each permanently rejected event to {@code onRejected}. */
-    ImportBatch(List<Item> items, BiConsumer<Item, String> onRejected) {
-        this(items, onRejected, (_, _) -> {}, _ -> false);
+    ImportBatch(List<Item> items, AppendOrder order, BiConsumer<Item, String> onRejected) {
+        this(items, order, onRejected, (_, _) -> {}, _ -> false);
     }
 
     /**
@@ -85,17 +89,24 @@ final class ImportBatch {
      */
     ImportBatch(
             List<Item> items,
+            AppendOrder order,
             BiConsumer<Item, String> onRejected,
             ObjLongConsumer<EventLine> onStored,
             Predicate<Item> wasReached) {
         this.wasReached = wasReached;
         this.onStored = onStored;
         this.pending = items;
+        this.order = order;
         this.onRejected = onRejected;
     }
 
     long added() {
-        return added;
+        return addedPositions.size();
+    }
+
+    /** Returns the number of unsettled lines that the server may have stored. */
+    int unanswered() {
+        return Math.min(unanswered, pending.size());
     }
 
     long alreadyStored() {
@@ -122,26 +133,44 @@ final class ImportBatch {
     /** Sends all pending lines once; returns true if at least one was settled. */
     boolean sendOnce(ReconnectingClient link) throws IOException {
         List<Item> sent = pending;
-        List<RespValue> replies = link.ask(client -> send(client, sent));
+        List<RespValue> replies = send(link, sent);
         List<Item> toRetry = new ArrayList<>();
         lastError = "";
+        // A rejection may end the import, so count all stored events first.
         for (int i = 0; i < sent.size(); i++) {
-            if (probed.get(i) && isVersionConflict(replies.get(i))) {
+            if (!(replies.get(i) instanceof RespValue.Failed error)) {
+                count(sent.get(i), replies.get(i).asDictionary());
+            } else if (ErrorCode.isOutcomeUnknown(error.code())) {
+                unanswered++;
+            }
+        }
+        boolean wasOrdered = sent.stream().anyMatch(item -> order.appliesTo(item.event()));
+        boolean fellBack = false;
+        for (int i = 0; i < sent.size(); i++) {
+            if (!(replies.get(i) instanceof RespValue.Failed error)) {
+                onStored.accept(
+                        sent.get(i).event(),
+                        replies.get(i).asDictionary().number("stream_version"));
+            } else if (probed.get(i) && isVersionConflict(error)) {
                 skipped++;
-            } else if (!settle(sent.get(i), replies.get(i), link)) {
+            } else if (wasOrdered && order.fallsBackAfter(error)) {
+                fellBack = true;
+                toRetry.add(sent.get(i));
+            } else if (!settleRejection(sent.get(i), error, link)) {
                 toRetry.add(sent.get(i));
             }
         }
         pending = toRetry;
-        return toRetry.size() < sent.size();
+        return fellBack || toRetry.size() < sent.size();
     }
 
-    private List<RespValue> send(RespClient client, List<Item> items) throws IOException {
-        Map<StreamRef, Long> versions = currentVersions(client, items);
+    private List<RespValue> send(ReconnectingClient link, List<Item> items) throws IOException {
+        Map<StreamRef, Long> versions = currentVersions(link, items);
         if (versionsBefore == null) {
             versionsBefore = Map.copyOf(versions);
         }
-        selectProbes(client, items);
+        selectProbes(link, items);
+        Map<Integer, List<Object>> predecessors = new HashMap<>();
         List<List<Object>> commands = new ArrayList<>();
         for (Item item : items) {
             if (probed.get(commands.size())) {
@@ -149,14 +178,27 @@ final class ImportBatch {
                 continue;
             }
             long version = Objects.requireNonNull(versions.get(StreamRef.of(item.event())));
-            commands.add(append(item.event(), version));
+            List<Object> command = append(item.event(), version);
+            List<Object> after =
+                    predecessors.put(
+                            order.partitionOf(item.event()),
+                            List.of("AFTER", item.event().stream(), version + 1));
+            if (order.appliesTo(item.event())) {
+                addOption(command, "FRACTION", item.fraction());
+                command.addAll(after == null ? List.of() : after);
+            }
+            commands.add(command);
             versions.put(StreamRef.of(item.event()), version + 1);
         }
-        return client.callAll(commands);
+        int before = unanswered;
+        unanswered = commands.size();
+        List<RespValue> replies = link.send(commands);
+        unanswered = before;
+        return replies;
     }
 
     /** Selects the lines to probe. Runs on every attempt, because retention may trim meanwhile. */
-    private void selectProbes(RespClient client, List<Item> items) throws IOException {
+    private void selectProbes(ReconnectingClient link, List<Item> items) throws IOException {
         probed.clear();
         List<StreamRef> streams = new ArrayList<>();
         for (int i = 0; i < items.size(); i++) {
@@ -168,7 +210,7 @@ final class ImportBatch {
         if (streams.isEmpty()) {
             return;
         }
-        Map<StreamRef, StreamBounds> bounds = StreamBounds.of(streams, client);
+        Map<StreamRef, StreamBounds> bounds = StreamBounds.of(streams, link);
         for (int i = probed.nextSetBit(0); i >= 0; i = probed.nextSetBit(i + 1)) {
             EventLine line = items.get(i).event();
             // Clients load the last snapshot, so never append an older snapshot, even if erased.
@@ -179,18 +221,18 @@ final class ImportBatch {
         }
     }
 
-    private static boolean isVersionConflict(RespValue reply) {
+    static boolean isVersionConflict(RespValue reply) {
         return reply instanceof RespValue.Failed error && error.code().equals(VERSION_CONFLICT);
     }
 
-    private static Map<StreamRef, Long> currentVersions(RespClient client, List<Item> items)
+    private static Map<StreamRef, Long> currentVersions(ReconnectingClient link, List<Item> items)
             throws IOException {
         Set<StreamRef> streams = new LinkedHashSet<>();
         items.forEach(item -> streams.add(StreamRef.of(item.event())));
         List<List<Object>> commands =
                 streams.stream().map(stream -> stream.command("ESVER")).toList();
         Map<StreamRef, Long> versions = new HashMap<>();
-        var replies = client.callAll(commands).iterator();
+        var replies = link.callAll(commands).iterator();
         for (StreamRef stream : streams) {
             RespValue reply = replies.next();
             versions.put(stream, reply instanceof RespValue.Null ? EMPTY : reply.asNumber());
@@ -216,26 +258,17 @@ final class ImportBatch {
         }
     }
 
-    private boolean settle(Item item, RespValue reply, ReconnectingClient link) throws IOException {
-        if (reply instanceof RespValue.Failed failed) {
-            return settleRejection(item, failed, link);
-        }
-        RespValue.Dictionary event = reply.asDictionary();
-        ends.merge(
-                (int) event.number("partition_id"),
-                event.number("partition_sequence") + 1,
-                Math::max);
-        long version = event.number("stream_version");
-        onStored.accept(item.event(), version);
-        long before =
-                Objects.requireNonNull(
-                        Objects.requireNonNull(versionsBefore).get(StreamRef.of(item.event())));
-        if (version > before) {
-            added++;
+    private void count(Item item, RespValue.Dictionary event) throws IOException {
+        long partition = event.number("partition_id");
+        long sequence = event.number("partition_sequence");
+        ends.merge((int) partition, sequence + 1, Math::max);
+        Long before = Objects.requireNonNull(versionsBefore).get(StreamRef.of(item.event()));
+        if (event.number("stream_version") > Objects.requireNonNull(before)
+                && addedPositions.add(List.of(partition, sequence))) {
+            order.onAdded(item.event(), (int) partition);
         } else {
             alreadyStored++;
         }
-        return true;
     }
 
     private boolean settleRejection(Item item, RespValue.Failed error, ReconnectingClient link)
@@ -245,7 +278,7 @@ final class ImportBatch {
                 || lastError.isEmpty()) { // a version conflict must not hide its cause
             lastError = error.message();
         }
-        if (isVersionConflict || isTemporary(error)) {
+        if (isVersionConflict || ReconnectingClient.isTemporary(error)) {
             return false;
         }
         if (error.code().equals(ID_CONFLICT) && mayDiffer(item)) {
@@ -278,13 +311,14 @@ final class ImportBatch {
         return snapshot != null && snapshot.hasVersion();
     }
 
-    private static boolean affectsOnlyThisEvent(RespValue.Failed error) {
+    static boolean affectsOnlyThisEvent(RespValue.Failed error) {
         return PER_EVENT_ERRORS.contains(error.code()) || error.message().contains(TOO_LARGE);
     }
 
-    static boolean isTemporary(RespValue.Failed error) {
-        return ErrorCode.isTemporary(error.code())
-                || ErrorCode.isOutcomeUnknown(error.code())
-                || RETRYABLE_MESSAGES.stream().anyMatch(error.message()::contains);
+    /** The errors with which the server may reject one write for its contents or its stream. */
+    static String[] rejections() {
+        return new String[] {
+            VERSION_CONFLICT, ID_CONFLICT, "INVALIDARG", "DBOPFAILED", "NOPERM", "ERR"
+        };
     }
 }

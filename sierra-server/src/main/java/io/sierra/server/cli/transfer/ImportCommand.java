@@ -1,5 +1,8 @@
 package io.sierra.server.cli.transfer;
 
+import io.sierra.client.resp.RespValue;
+import io.sierra.protocol.id.KeyRule;
+import io.sierra.server.cli.tool.CommandFailedException;
 import io.sierra.server.cli.tool.Progress;
 import java.io.IOException;
 import java.io.PrintWriter;
@@ -13,20 +16,23 @@ import picocli.CommandLine.Parameters;
 @Command(
         name = "import",
         description = {
-            "Import events from a JSON Lines file into a running server.",
-            "Each line is a JSON object with the required fields `stream` and `name`. The optional"
-                + " fields are `payload` and `metadata` (any JSON), `event_id`, `partition_key` and"
-                + " `timestamp` (Unix milliseconds, or a time such as 2024-05-06T07:08:09Z).",
+            "Import events from a JSON Lines, JSON or CSV file into a running server.",
+            "Each event has the required fields `stream` and `name`. The optional fields are"
+                    + " `payload` and `metadata` (any JSON), `event_id`, `partition_key` and"
+                    + " `timestamp` (Unix milliseconds, or a time such as 2024-05-06T07:08:09Z).",
+            "The command validates the whole file before it stores an event.",
             "You can import the same file again. The command skips events that are already stored."
         },
         exitCodeList = {
             "0:Success.",
-            "1:The command failed, or a line was invalid or rejected and --skip-bad was not given.",
+            "1:The command failed, --verify found a difference, or a line was invalid or rejected"
+                    + " and --skip-bad was not given.",
             "2:Invalid usage."
         },
         footer = {
             "  sierradb import events.jsonl.gz --address 127.0.0.1:9090",
             "  sierradb import events.jsonl --timestamps s",
+            "  sierradb import events.csv --map stream=stream_id,name=type,payload=data --check",
             "  sierradb import erased.jsonl --erase",
             "  sierradb export --address old:9090 | sierradb import - --address new:9090"
         })
@@ -34,7 +40,7 @@ final class ImportCommand extends RemoteCommand {
     @Parameters(
             paramLabel = "FILE",
             description =
-                    "JSON Lines file, optionally compressed with gzip. Use `-` for standard input.")
+                    "File to import, optionally compressed with gzip. Use `-` for standard input.")
     private String file = ImportInput.STANDARD_INPUT;
 
     @Mixin private ImportOptions options = new ImportOptions();
@@ -48,25 +54,76 @@ final class ImportCommand extends RemoteCommand {
                             + " ${DEFAULT-VALUE}.")
     private int retrySeconds;
 
+    @Option(
+            names = "--check",
+            description =
+                    "Only validate the file, without a server, and print its streams, events, names"
+                            + " and time range.")
+    private boolean checks;
+
+    @Option(
+            names = "--verify",
+            description =
+                    "Store nothing, but compare the events of the store and their order with the"
+                            + " file.")
+    private boolean verifies;
+
     @Override
     public Integer call() throws IOException {
-        Progress progress = progress(Progress.Unit.EVENTS);
-        Duration retryTimeout = Duration.ofSeconds(retrySeconds);
-        try (ImportInput input = new ImportInput(file);
-                ReconnectingClient link = new ReconnectingClient(server(), retryTimeout);
-                Importer importer =
-                        new Importer(
-                                input, link, options, retryTimeout, progress, err()::println)) {
-            importer.check();
-            try (EventFile events = input.open()) {
-                try {
-                    importer.run(events);
-                } finally {
-                    progress.clear();
-                    print(out(), importer.summary(), progress.seconds());
+        if (checks && verifies) {
+            throw wrongUsage("--check cannot be combined with --verify");
+        }
+        if (!options.hasValidMap()) {
+            throw wrongUsage(
+                    "--map must assign different columns to fields among "
+                            + String.join(", ", LineSyntax.MAPPABLE));
+        }
+        Progress total = progress(Progress.Unit.EVENTS);
+        ImportLog log = new ImportLog(() -> progress(Progress.Unit.EVENTS), err());
+        try (ImportInput input = new ImportInput(file, options)) {
+            if (checks || verifies) {
+                input.makeRepeatable();
+            }
+            if (checks) {
+                // With one partition, every reuse of an event id is a conflict.
+                ImportValidator validator =
+                        new ImportValidator(input, options, KeyRule.TAG, /* partitions= */ 1, log);
+                validator.validate(/* isStrict= */ true, ImportValidator.TABLE_BYTES, (_, _) -> {});
+                validator.print(out());
+            } else {
+                try (ReconnectingClient link =
+                        new ReconnectingClient(server(), Duration.ofSeconds(retrySeconds))) {
+                    if (!verifies) {
+                        return store(input, link, log, total);
+                    }
+                    long events = new ImportVerifier(link, options, log).verify(input);
+                    out().printf("%,d events compared: %,d differences%n", events, log.problems());
                 }
             }
-            return importer.summary().failed() == 0 || options.skipsBad() ? 0 : 1;
+            out().flush();
+            return log.problems() == 0 ? 0 : 1;
+        } catch (RespValue.RefusedException e) {
+            throw new CommandFailedException("the server returned an error: " + e.getMessage(), e);
+        }
+    }
+
+    private int store(ImportInput input, ReconnectingClient link, ImportLog log, Progress total)
+            throws IOException {
+        try (Importer importer = new Importer(input, link, options, log)) {
+            boolean isValid = importer.check();
+            try (EventFile events = input.open()) {
+                try {
+                    if (isValid) {
+                        importer.run(events);
+                    } else {
+                        log.warn("nothing was imported");
+                    }
+                } finally {
+                    clearProgress();
+                    print(out(), importer.summary(), total.seconds());
+                }
+            }
+            return isValid && (importer.summary().failed() == 0 || options.skipsBad()) ? 0 : 1;
         }
     }
 

@@ -1,7 +1,6 @@
 package io.sierra.server.cli.transfer;
 
 import java.io.IOException;
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -11,7 +10,6 @@ import java.util.Set;
 /** A dry run of an import: compares the file's lines with the server before anything is stored. */
 final class ImportDryRun {
     private final ReconnectingClient link;
-    private final Duration timeout;
     private final ImportPrescan prescan;
     private final ReimportDetector reimports;
     private final boolean canExpire;
@@ -20,12 +18,10 @@ final class ImportDryRun {
     /** Creates a dry run. Unless events can expire, only streams with snapshots are compared. */
     ImportDryRun(
             ReconnectingClient link,
-            Duration timeout,
             ImportPrescan prescan,
             ReimportDetector reimports,
             boolean canExpire) {
         this.link = link;
-        this.timeout = timeout;
         this.prescan = prescan;
         this.reimports = reimports;
         this.canExpire = canExpire;
@@ -35,15 +31,14 @@ final class ImportDryRun {
         List<ImportBatch.Item> items =
                 batch.stream().filter(item -> needsComparison(item.event())).toList();
         List<StreamRef> streams = items.stream().map(item -> StreamRef.of(item.event())).toList();
-        Map<StreamRef, StreamBounds> bounds = link.ask(client -> StreamBounds.of(streams, client));
+        Map<StreamRef, StreamBounds> bounds = StreamBounds.of(streams, link);
         List<EventLine> probed = new ArrayList<>();
         for (ImportBatch.Item item : items) {
             if (boundsOf(item, bounds).exists()) {
                 probed.add(item.event());
             }
         }
-        var versions =
-                ExistingEventIdProbe.versionsOf(probed, link, new RetryBackoff(timeout)).iterator();
+        var versions = ExistingEventIdProbe.versionsOf(probed, link).iterator();
         for (ImportBatch.Item item : items) {
             StreamBounds streamBounds = boundsOf(item, bounds);
             record(

@@ -12,6 +12,7 @@ final class ImportInput implements AutoCloseable {
     static final String STANDARD_INPUT = "-";
 
     private final String name;
+    private final ImportOptions options;
 
     /** The input file, or null for standard input. */
     private final @Nullable Path path;
@@ -20,14 +21,15 @@ final class ImportInput implements AutoCloseable {
     private @Nullable TempFile copy;
 
     /** Checks, without consuming a pipe, that the input is readable and in a supported format. */
-    ImportInput(String argument) throws IOException {
+    ImportInput(String argument, ImportOptions options) throws IOException {
+        this.options = options;
         path = argument.equals(STANDARD_INPUT) ? null : Path.of(argument);
         name = path == null ? "standard input" : path.toString();
         if (path != null && (!Files.isReadable(path) || Files.isDirectory(path))) {
             throw new CommandFailedException("cannot read " + path);
         }
         if (path != null && Files.isRegularFile(path)) {
-            EventFile.open(path).close();
+            EventFile.open(path, options).close();
             modifiedMillis = Files.getLastModifiedTime(path).toMillis();
         } else {
             modifiedMillis = null;
@@ -58,9 +60,11 @@ final class ImportInput implements AutoCloseable {
 
     EventFile open() throws IOException {
         if (copy != null) {
-            return EventFile.of(name, copy.input());
+            return EventFile.of(name, copy.input(), options);
         }
-        return path == null ? EventFile.of(name, System.in) : EventFile.open(path);
+        return path == null
+                ? EventFile.of(name, System.in, options)
+                : EventFile.open(path, options);
     }
 
     @Override

@@ -8,7 +8,8 @@ import io.sierra.protocol.id.OwnStreams;
 import io.sierra.server.access.Access;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
-import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.UUID;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
@@ -20,7 +21,6 @@ import org.jspecify.annotations.Nullable;
 final class ImportLineSelector {
     private final ReconnectingClient link;
     private final ImportOptions options;
-    private final Duration timeout;
     private final KeyRule keyRule;
     private final TombstoneIndex tombstones;
     private final Consumer<String> warn;
@@ -42,13 +42,11 @@ final class ImportLineSelector {
     ImportLineSelector(
             ReconnectingClient link,
             ImportOptions options,
-            Duration timeout,
             KeyRule keyRule,
             TombstoneIndex tombstones,
             Consumer<String> warn) {
         this.link = link;
         this.options = options;
-        this.timeout = timeout;
         this.keyRule = keyRule;
         this.tombstones = tombstones;
         this.warn = warn;
@@ -62,7 +60,7 @@ final class ImportLineSelector {
         if (line.isBlank()) {
             return null;
         }
-        EventLine read = EventLineReader.read(line, options.timestampUnit());
+        EventLine read = file.parse(line);
         if (ForgedSystemEventDetector.isStray(read)) {
             skippedStrayLines++;
             return null;
@@ -82,6 +80,36 @@ final class ImportLineSelector {
         }
         EventLine selected = surviving == null ? null : select(surviving, line, file);
         return selected == null ? null : new ImportBatch.Item(file.location(), selected);
+    }
+
+    interface BatchHandler {
+        void accept(List<ImportBatch.Item> items) throws IOException;
+    }
+
+    /** Passes all events that an import would append to a handler that compares them. */
+    void forEachBatch(EventFile file, ImportLog log, BatchHandler handler) throws IOException {
+        List<ImportBatch.Item> items = new ArrayList<>();
+        long bytes = 0;
+        ChunkedBuffer line;
+        while ((line = CheckpointImporter.nextLineOrNull(file)) != null) {
+            try {
+                ImportBatch.Item item = itemOf(line, file);
+                if (item != null && !item.event().isDeadline()) {
+                    items.add(item);
+                    bytes += line.lengthBytes();
+                }
+            } catch (BadLineException _) {
+                // The import itself reports the line.
+            }
+            if (!Importer.hasCapacity(items, bytes)) {
+                handler.accept(items);
+                items.clear();
+                log.update(file.location().lineNumber(), file);
+                bytes = 0;
+            }
+        }
+        handler.accept(items);
+        log.endPass("compared with the store");
     }
 
     private @Nullable EventLine select(EventLine event, ChunkedBuffer line, EventFile file)
@@ -116,7 +144,10 @@ final class ImportLineSelector {
             EventIdGenerator ids =
                     derivedIds == null ? chooseIdGenerator(file, event, line) : derivedIds;
             derivedIds = ids;
-            withId = event.with(ids.of(event, line), event.partitionKey());
+            withId =
+                    event.with(
+                            ids.of(event, line, options.checksVersionOf(event)),
+                            event.partitionKey());
         }
         return withId;
     }
@@ -132,10 +163,9 @@ final class ImportLineSelector {
         if (source == null) {
             return new EventIdGenerator("", keyRule);
         }
-        UUID oldId = new EventIdGenerator("", keyRule).of(first, line);
+        UUID oldId = new EventIdGenerator("", keyRule).of(first, line, /* isUnique= */ true);
         if (options.source() == null
-                && ExistingEventIdProbe.isStored(
-                        first.with(oldId, first.partitionKey()), link, new RetryBackoff(timeout))) {
+                && ExistingEventIdProbe.isStored(first.with(oldId, first.partitionKey()), link)) {
             warn.accept(
                     file.location()
                             + " was already imported by an older release or from standard input, so"

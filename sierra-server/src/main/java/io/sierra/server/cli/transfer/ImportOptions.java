@@ -1,5 +1,9 @@
 package io.sierra.server.cli.transfer;
 
+import java.time.ZoneId;
+import java.util.LinkedHashMap;
+import java.util.Map;
+import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Option;
 
@@ -8,6 +12,42 @@ final class ImportOptions {
             names = "--skip-bad",
             description = "Skip lines that are not valid events or that the server rejects.")
     private boolean skipBad;
+
+    @Option(
+            names = "--format",
+            paramLabel = "FORMAT",
+            description =
+                    "Format of the file: jsonl, json (one array), csv, or mysql (CSV with backslash"
+                            + " escapes). By default, the format is detected.")
+    private @Nullable ImportFormat format;
+
+    @Option(
+            names = "--map",
+            paramLabel = "FIELD=COLUMN",
+            split = ",",
+            description = "Read fields from columns with other names, and ignore unknown columns.")
+    private Map<String, String> columns = new LinkedHashMap<>();
+
+    @Option(
+            names = "--timezone",
+            paramLabel = "ZONE",
+            description = "Zone of times without an offset, such as UTC or Europe/Berlin.")
+    private @Nullable ZoneId zone;
+
+    @Option(
+            names = "--bytea",
+            paramLabel = "decode|keep",
+            description =
+                    "Whether to decode payloads and metadata in the hexadecimal format of"
+                            + " PostgreSQL. Default: decode, except in JSON Lines without --map.")
+    private LineSyntax.@Nullable Bytea bytea;
+
+    @Option(
+            names = "--ignore-versions",
+            description =
+                    "Append in the order of the file, even if stream_version contradicts that"
+                            + " order.")
+    private boolean ignoresVersions;
 
     @Option(
             names = "--timestamps",
@@ -75,9 +115,35 @@ final class ImportOptions {
         return skipBad;
     }
 
-    /** Returns the unit of numeric timestamps, or null if the user specified none. */
-    @Nullable TimestampUnit timestampUnit() {
-        return timestampUnit;
+    /** Returns the format of the file, or null to detect it. */
+    @Nullable ImportFormat format() {
+        return format;
+    }
+
+    boolean hasValidMap() {
+        return LineSyntax.MAPPABLE.containsAll(columns.keySet())
+                && fieldsByColumn().size() == columns.size();
+    }
+
+    private Map<String, String> fieldsByColumn() {
+        Map<String, String> fields = new TreeMap<>(String.CASE_INSENSITIVE_ORDER);
+        columns.forEach((field, column) -> fields.put(column, field));
+        return fields;
+    }
+
+    LineSyntax syntaxOf(ImportFormat actual) {
+        boolean isTable = actual != ImportFormat.JSONL || !columns.isEmpty();
+        return new LineSyntax(
+                timestampUnit,
+                zone,
+                fieldsByColumn(),
+                bytea == null && isTable ? LineSyntax.Bytea.DECODE : bytea,
+                isTable);
+    }
+
+    /** Returns true if the line's version must follow the earlier versions of its stream. */
+    boolean checksVersionOf(EventLine line) {
+        return !ignoresVersions && line.streamVersion() >= 0 && !line.isExported();
     }
 
     boolean includesUsers() {

@@ -1,16 +1,18 @@
 package io.sierra.server.cli.transfer;
 
+import io.sierra.client.resp.RespValue;
 import io.sierra.protocol.id.KeyRule;
-import io.sierra.server.cli.tool.Progress;
+import io.sierra.protocol.internal.SystemStreamKind;
+import io.sierra.server.cli.tool.CommandFailedException;
 import io.sierra.server.text.internal.ControlCharacters;
 import java.io.IOException;
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.function.Consumer;
 import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
 
 /** Appends the events of a file to a server, preserving their order within each stream. */
 final class Importer implements AutoCloseable {
@@ -22,9 +24,8 @@ final class Importer implements AutoCloseable {
 
     private final ReconnectingClient link;
     private final ImportOptions options;
-    private final Duration retryTimeout;
-    private final Progress progress;
-    private final Consumer<String> messages;
+    private final ImportLog log;
+    private final AppendOrder order;
     private final KeyRule keyRule;
     private final ImportInput input;
     private final ImportPrescan prescan = new ImportPrescan();
@@ -33,7 +34,15 @@ final class Importer implements AutoCloseable {
     private final DeadlineImporter deadlines = new DeadlineImporter();
     private final ImportLineSelector selector;
     private final Map<Integer, Long> ends = new HashMap<>();
+
+    /** Checks the versions of a pipe, which is not validated. */
+    private @Nullable LineConflicts pipeVersions;
+
+    /** The size of the largest payload or metadata that the server is known to accept. */
+    private int acceptedBytes = 1 << 10;
+
     private long renumbered;
+    private long displaced;
     private long skipped;
     private long added;
     private long alreadyStored;
@@ -59,30 +68,22 @@ final class Importer implements AutoCloseable {
         }
     }
 
-    /** Creates an importer that reports warnings and bad lines to {@code messages}. */
-    Importer(
-            ImportInput input,
-            ReconnectingClient link,
-            ImportOptions options,
-            Duration retryTimeout,
-            Progress progress,
-            Consumer<String> messages)
+    /** Creates an importer that reports warnings and bad lines to {@code log}. */
+    Importer(ImportInput input, ReconnectingClient link, ImportOptions options, ImportLog log)
             throws IOException {
         this.link = link;
         this.options = options;
-        this.retryTimeout = retryTimeout;
-        this.progress = progress;
-        this.messages = messages;
-        this.keyRule = link.ask(PartitionKeyMapper::detectKeyRule);
+        this.log = log;
+        this.keyRule = PartitionKeyMapper.detectKeyRule(link);
         this.input = input;
+        this.order = new AppendOrder(link, keyRule, log);
         this.reimports = new ReimportDetector(input.modifiedMillis());
         this.snapshots = new SnapshotImporter(prescan, reimports, options.renumbers());
-        this.selector = newSelector(this::warn);
+        this.selector = newSelector(log::warn);
     }
 
     private ImportLineSelector newSelector(Consumer<String> warn) {
-        return new ImportLineSelector(
-                link, options, retryTimeout, keyRule, prescan.tombstones(), warn);
+        return new ImportLineSelector(link, options, keyRule, prescan.tombstones(), warn);
     }
 
     /** Returns true if a batch with these lines and bytes can take another line. */
@@ -91,28 +92,43 @@ final class Importer implements AutoCloseable {
     }
 
     /**
-     * Throws, before anything is stored, if the import needs an option from the user. A pipe is
-     * validated only if the store or the options require it.
+     * Validates the input before anything is stored. Returns false if it has bad lines, and throws
+     * if the import needs an option from the user. A pipe is read in advance only if the store or
+     * the options require it.
      */
-    void check() throws IOException {
-        boolean canExpire = link.ask(StreamBounds::canExpire);
+    boolean check() throws IOException {
+        boolean canExpire = StreamBounds.canExpire(link);
         if (canExpire || options.renumbers() || options.erases()) {
             input.makeRepeatable();
         }
         if (!input.isRepeatable()) {
-            return;
+            pipeVersions = new LineConflicts(options, keyRule, 0, 1);
+            return true;
         }
-        try (EventFile file = input.open()) {
-            prescan.read(file, new PartitionKeyMapper(keyRule));
+        boolean isStrict = !options.skipsBad() && input.modifiedMillis() != null;
+        PartitionKeyMapper keys = new PartitionKeyMapper(keyRule);
+        new ImportValidator(input, options, keyRule, link.partitionCount(), log)
+                .validate(
+                        isStrict,
+                        ImportValidator.TABLE_BYTES,
+                        (location, event) -> {
+                            prescan.add(location, event, keys);
+                            if (isStrict) {
+                                checkSize(event);
+                            }
+                        });
+        failed = log.problems();
+        if (failed > 0) {
+            return false;
         }
         boolean validatesCheckpoints = options.unfinished() == null && prescan.hasCheckpoints();
         if (!canExpire && !prescan.hasSnapshots() && !validatesCheckpoints) {
-            return;
+            return true;
         }
         ImportLineSelector lines = newSelector(_ -> {});
-        ImportDryRun dryRun = new ImportDryRun(link, retryTimeout, prescan, reimports, canExpire);
+        ImportDryRun dryRun = new ImportDryRun(link, prescan, reimports, canExpire);
         try (EventFile file = input.open()) {
-            dryRun(file, lines, dryRun);
+            lines.forEachBatch(file, log, dryRun::compare);
         }
         if (validatesCheckpoints) {
             lines.checkpoints().requireCaughtUp(link);
@@ -121,75 +137,70 @@ final class Importer implements AutoCloseable {
             reimports.requireNewer();
         }
         snapshots.expectMismatches(dryRun.mismatchedSnapshots());
+        return true;
     }
 
-    private static void dryRun(EventFile file, ImportLineSelector lines, ImportDryRun dryRun)
-            throws IOException {
-        List<ImportBatch.Item> items = new ArrayList<>();
-        long bytes = 0;
-        ChunkedBuffer line;
-        while ((line = CheckpointImporter.nextLineOrNull(file)) != null) {
-            try {
-                ImportBatch.Item item = lines.itemOf(line, file);
-                if (item != null && !item.event().isDeadline()) {
-                    items.add(item);
-                    bytes += line.lengthBytes();
-                }
-            } catch (BadLineException _) {
-                // The import itself reports the line.
+    /** Asks the server whether it accepts an event that is larger than all events before. */
+    private void checkSize(EventLine event) throws IOException, BadLineException {
+        int bytes = Math.max(event.payload().length, event.metadata().length);
+        if (bytes > acceptedBytes && SystemStreamKind.of(event.stream()) == null) {
+            if (ExistingEventIdProbe.probe(List.of(event), link).getFirst()
+                            instanceof RespValue.Failed error
+                    && error.code().equals("ERR")) {
+                throw new BadLineException(error.message());
             }
-            if (!hasCapacity(items, bytes)) {
-                dryRun.compare(items);
-                items.clear();
-                bytes = 0;
-            }
+            acceptedBytes = bytes;
         }
-        dryRun.compare(items);
     }
 
     /** Imports the lines up to the end, a read error, or a bad line that may not be skipped. */
     void run(EventFile file) throws IOException {
         try {
             while (sendNextBatch(file)) {
-                progress.update(summary().total(), file.fractionRead());
+                log.update(summary().total(), file);
             }
             if (failed == 0 || options.skipsBad()) {
                 List<ImportBatch.Item> released;
                 while ((released = snapshots.release(link)) != null) {
                     send(released);
                 }
-                erased =
-                        selector.erasureImporter()
-                                .applyAll(link, new RetryBackoff(retryTimeout), this::onRejected);
+                erased = selector.erasureImporter().applyAll(link, this::onRejected);
                 importCheckpoints();
-                snapshots.report(this::warn);
-                deadlines.applyAll(link, new RetryBackoff(retryTimeout), this::onRejected);
+                snapshots.report(log::warn);
+                deadlines.applyAll(link, this::onRejected);
             }
         } catch (ImportAbortedException _) {
             // The summary counts the line as failed.
         } finally {
             selector.report();
-            deadlines.report(this::warn);
-            if (renumbered > 0) {
-                warn(
-                        "%,d events received lower versions than in the file, because the file lacks earlier events: versions that applications have recorded are not valid in this store"
-                                .formatted(renumbered));
+            deadlines.report(log::warn);
+            order.report(/* wasValidated= */ pipeVersions == null);
+            if (pipeVersions != null) {
+                file.notes().forEach(log::warn);
             }
-            if (skipped > 0) {
-                warn(
-                        "%,d lines were skipped: a later line of their stream is already stored, so they were imported before and have expired"
-                                .formatted(skipped));
-            }
+            log.warn(
+                    renumbered,
+                    "events received lower versions than in the file, because the file lacks"
+                        + " earlier events: versions that applications have recorded are not valid"
+                        + " in this store");
+            log.warn(
+                    displaced,
+                    "events received higher versions than in the file, because their streams have"
+                            + " other events in this store");
+            log.warn(
+                    skipped,
+                    "lines were skipped: a later line of their stream is already stored, so they"
+                            + " were imported before and have expired");
         }
     }
 
     private void importCheckpoints() throws IOException {
         CheckpointImporter checkpoints = selector.checkpoints();
         List<ImportBatch.Item> translated =
-                checkpoints.translate(ends, options.unfinished(), link, this::warn);
+                checkpoints.translate(ends, options.unfinished(), link, log::warn);
         if (!translated.isEmpty()) {
-            sendAll(new ImportBatch(translated, this::onRejected));
-            warn(
+            sendAll(new ImportBatch(translated, order, this::onRejected));
+            log.warn(
                     translated.stream()
                             .map(item -> item.event().stream())
                             .collect(
@@ -226,6 +237,7 @@ final class Importer implements AutoCloseable {
                 bytes += line.lengthBytes();
                 ImportBatch.Item item = selector.itemOf(line, file);
                 if (item != null && !deadlines.defer(item)) {
+                    checkVersion(item, items);
                     if (isErasureTarget(item.event())) {
                         selector.erasureImporter().onRead(item.event());
                     }
@@ -242,13 +254,51 @@ final class Importer implements AutoCloseable {
         return true;
     }
 
+    /** Ends the import of a pipe at a version that goes back, unless its event is stored. */
+    private void checkVersion(ImportBatch.Item item, List<ImportBatch.Item> unsent)
+            throws IOException {
+        EventLine line = item.event();
+        if (pipeVersions == null || !options.checksVersionOf(line)) {
+            return;
+        }
+        if (pipeVersions.sizeBytes() > ImportValidator.TABLE_BYTES) {
+            log.warn(
+                    item.location()
+                            + ": too many streams to compare further versions with earlier lines;"
+                            + " import a file instead of a pipe");
+            pipeVersions = new LineConflicts(options, keyRule, 0, 1);
+        }
+        if (!pipeVersions.advances(line)) {
+            List<ImportBatch.Item> earlier = List.copyOf(unsent);
+            unsent.clear();
+            send(earlier);
+            if (!ExistingEventIdProbe.isStored(line, link)) {
+                failed++;
+                throw new CommandFailedException(
+                        "%s: version %d does not follow the earlier lines of its stream: %s"
+                                .formatted(
+                                        item.location(),
+                                        line.streamVersion(),
+                                        LineConflicts.REMEDY));
+            }
+        }
+    }
+
     private void send(List<ImportBatch.Item> items) throws IOException {
         ImportBatch batch =
-                new ImportBatch(items, this::onRejected, this::onStored, reimports::wasReached);
+                new ImportBatch(
+                        order.number(items),
+                        order,
+                        this::onRejected,
+                        this::onStored,
+                        reimports::wasReached);
         try {
             sendAll(batch);
         } finally {
             added += batch.added();
+            log.warn(
+                    batch.unanswered(),
+                    "more lines may have been stored; repeat the import to complete it");
             alreadyStored += batch.alreadyStored();
             skipped += batch.skipped();
             batch.ends().forEach((partition, end) -> ends.merge(partition, end, Math::max));
@@ -256,18 +306,20 @@ final class Importer implements AutoCloseable {
     }
 
     private void sendAll(ImportBatch batch) throws IOException {
-        RetryBackoff backoff = new RetryBackoff(retryTimeout);
+        RetryBackoff backoff = link.newBackoff();
         while (!batch.isDone()) {
             if (batch.sendOnce(link)) {
                 backoff.onProgress();
             } else {
-                backoff.pause(batch.lastError());
+                backoff.pause("appends", batch.lastError());
             }
         }
     }
 
     private void onStored(EventLine line, long version) {
-        renumbered += version < line.streamVersion() ? 1 : 0;
+        // The versions of other stores may start at 1.
+        renumbered += version + (line.isExported() ? 0 : 1) < line.streamVersion() ? 1 : 0;
+        displaced += options.checksVersionOf(line) && version > line.streamVersion() ? 1 : 0;
         snapshots.onStored(line, version);
         if (isErasureTarget(line)) {
             selector.erasureImporter().onStored(line, version);
@@ -287,13 +339,8 @@ final class Importer implements AutoCloseable {
 
     private boolean reportBad(EventFile.Location location, String reason) {
         failed++;
-        warn(location + ": " + ControlCharacters.escape(reason));
+        log.warn(location + ": " + ControlCharacters.escape(reason));
         return options.skipsBad();
-    }
-
-    private void warn(String text) {
-        progress.clear();
-        messages.accept(text);
     }
 
     @Override

@@ -1,7 +1,9 @@
 package io.sierra.server.cli.transfer;
 
+import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.io.InputStream;
+import java.io.SequenceInputStream;
 import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
 
@@ -9,7 +11,7 @@ import org.jspecify.annotations.Nullable;
  * Splits UTF-8 input into lines ending in LF or CRLF; the last line may be unterminated. A
  * byte-order mark is skipped at the start of any line, since files may have been concatenated.
  */
-final class LineReader {
+final class LineReader implements RecordReader {
     private static final int BUFFER_BYTES = 1 << 16;
     private static final byte[] BYTE_ORDER_MARK = {(byte) 0xEF, (byte) 0xBB, (byte) 0xBF};
 
@@ -27,12 +29,13 @@ final class LineReader {
         this.maxLineBytes = maxLineBytes;
     }
 
-    /** Returns the 1-based number of the last line that was read. */
-    long lineNumber() {
+    @Override
+    public long lineNumber() {
         return lineNumber;
     }
 
-    long completeLines() {
+    @Override
+    public long completeLines() {
         return isInLine ? lineNumber - 1 : lineNumber;
     }
 
@@ -49,7 +52,8 @@ final class LineReader {
      *
      * @throws BadLineException if the line is too long; the next call skips to the following line
      */
-    @Nullable ChunkedBuffer next() throws IOException, BadLineException {
+    @Override
+    public @Nullable ChunkedBuffer next() throws IOException, BadLineException {
         while (isInLine) {
             drainInto(new ChunkedBuffer());
         }
@@ -71,6 +75,15 @@ final class LineReader {
         }
         line.removeLast('\r');
         return line;
+    }
+
+    /** Returns the unread input, without a byte-order mark, for a reader of another format. */
+    InputStream remaining() throws IOException {
+        next +=
+                Arrays.equals(peek(BYTE_ORDER_MARK.length), BYTE_ORDER_MARK)
+                        ? BYTE_ORDER_MARK.length
+                        : 0;
+        return new SequenceInputStream(new ByteArrayInputStream(buffer, next, end - next), in);
     }
 
     /** Moves buffered bytes into {@code line}, up to the end of the line. */

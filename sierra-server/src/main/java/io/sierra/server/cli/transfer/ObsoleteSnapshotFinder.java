@@ -21,10 +21,10 @@ final class ObsoleteSnapshotFinder {
 
     private ObsoleteSnapshotFinder() {}
 
-    static Set<RespValue> in(List<RespValue> events, ReconnectingClient link) throws IOException {
+    static Set<RespValue> in(List<RespValue.Dictionary> events, ReconnectingClient link)
+            throws IOException {
         List<Snapshot> snapshots = new ArrayList<>();
-        for (RespValue element : events) {
-            RespValue.Dictionary event = element.asDictionary();
+        for (RespValue.Dictionary event : events) {
             String stream = event.text("stream_id");
             if (StreamRef.isSnapshotStream(stream)) {
                 UUID key = UUID.fromString(event.text("partition_key"));
@@ -32,7 +32,7 @@ final class ObsoleteSnapshotFinder {
                 SnapshotStreamNaming.Header header =
                         SnapshotStreamNaming.headerOf(event.bytes("metadata"));
                 if (base != null && header != null) {
-                    snapshots.add(new Snapshot(element, base, header.coveredVersion()));
+                    snapshots.add(new Snapshot(event, base, header.coveredVersion()));
                 }
             }
         }
@@ -41,7 +41,7 @@ final class ObsoleteSnapshotFinder {
             return obsolete;
         }
         List<StreamRef> streams = snapshots.stream().map(Snapshot::base).toList();
-        Map<StreamRef, StreamBounds> bounds = link.ask(client -> StreamBounds.of(streams, client));
+        Map<StreamRef, StreamBounds> bounds = StreamBounds.of(streams, link);
         for (Snapshot snapshot : snapshots) {
             long begins = Objects.requireNonNull(bounds.get(snapshot.base())).begins();
             if (begins > 0 && snapshot.coveredVersion() < begins) {

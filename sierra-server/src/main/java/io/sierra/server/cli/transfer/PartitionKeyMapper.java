@@ -5,6 +5,7 @@ import io.sierra.protocol.id.KeyRule;
 import io.sierra.protocol.id.PartitionKey;
 import io.sierra.protocol.id.StreamId;
 import java.io.IOException;
+import java.util.List;
 import java.util.UUID;
 import org.agrona.collections.Long2LongHashMap;
 import org.jspecify.annotations.Nullable;
@@ -26,8 +27,12 @@ final class PartitionKeyMapper {
     private final Long2LongHashMap oldKeys = new Long2LongHashMap(NONE);
 
     /** Detects the server's key rule by testing whether a tagged stream may have any key. */
-    static KeyRule detectKeyRule(RespClient client) throws IOException {
-        RespValue reply = client.call("ESVER", "{tag}", "PARTITION_KEY", new UUID(0, 0));
+    static KeyRule detectKeyRule(ReconnectingClient link) throws IOException {
+        RespValue reply =
+                link.call(
+                        List.of("ESVER", "{tag}", "PARTITION_KEY", new UUID(0, 0)),
+                        "INVALIDARG",
+                        "NOPERM");
         return reply instanceof RespValue.Failed error && error.code().equals("INVALIDARG")
                 ? KeyRule.TAG
                 : KeyRule.NAME;

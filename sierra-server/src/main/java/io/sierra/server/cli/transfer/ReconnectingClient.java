@@ -1,50 +1,76 @@
 package io.sierra.server.cli.transfer;
 
 import io.sierra.client.resp.RespValue;
+import io.sierra.protocol.reply.ErrorCode;
 import io.sierra.server.cli.tool.CommandFailedException;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/** A connection that reconnects and resends automatically, so all requests must be idempotent. */
+/**
+ * The connection of a tool. It reconnects, and repeats a command after a temporary error, so all
+ * commands must be idempotent.
+ */
 final class ReconnectingClient implements AutoCloseable {
     private static final long FIRST_PAUSE_MILLIS = 50;
     private static final long MAX_PAUSE_MILLIS = 2_000;
 
+    /** Message fragments that identify temporary errors without an error code of their own. */
+    private static final List<String> DISK_FULL =
+            List.of("database operation failed: disk full", "gets no room on the disk");
+
     private final RemoteServer server;
     private final Duration reconnectTimeout;
+    private final int partitionCount;
     private @Nullable RespClient client;
-
-    @FunctionalInterface
-    interface Request<T> {
-        T send(RespClient client) throws IOException;
-    }
 
     /** Connects, or throws at once. Later failures are retried for {@code reconnectTimeout}. */
     ReconnectingClient(RemoteServer server, Duration reconnectTimeout) {
         this.server = server;
         this.reconnectTimeout = reconnectTimeout;
         try {
-            client = new RespClient(server);
+            partitionCount = connected().partitionCount();
         } catch (IOException e) {
             throw server.failure(e);
         }
     }
 
-    /** Sends a request, reconnecting until the timeout. An error reply is thrown, not retried. */
-    <T> T ask(Request<T> request) throws IOException {
+    private RespClient connected() throws IOException {
+        RetryBackoff backoff = newBackoff();
+        while (client == null) {
+            try {
+                client = new RespClient(server);
+            } catch (RespValue.RefusedException e) {
+                RespValue.Failed error = new RespValue.Failed(String.valueOf(e.getMessage()));
+                if (!isTemporary(error)) {
+                    throw e;
+                }
+                backoff.pause("requests", error.message());
+            }
+        }
+        return client;
+    }
+
+    int partitionCount() {
+        return partitionCount;
+    }
+
+    RetryBackoff newBackoff() {
+        return new RetryBackoff(reconnectTimeout);
+    }
+
+    /** Pipelines commands and returns all errors, for a caller that must order its retries. */
+    List<RespValue> send(List<List<Object>> commands) throws IOException {
         @Nullable Long firstFailureNanos = null;
         for (long pause = FIRST_PAUSE_MILLIS; ; pause = nextPause(pause)) {
             try {
-                RespClient current = client;
-                if (current == null) {
-                    current = new RespClient(server);
-                    client = current;
-                }
-                return request.send(current);
+                return commands.size() == 1
+                        ? List.of(connected().call(commands.getFirst().toArray()))
+                        : connected().callAll(commands);
             } catch (RespValue.RefusedException e) {
                 throw e;
             } catch (IOException e) {
@@ -61,19 +87,48 @@ final class ReconnectingClient implements AutoCloseable {
         }
     }
 
-    /** Sends commands in a pipeline, and repeats each one that fails with a temporary error. */
-    List<RespValue> callAll(List<List<Object>> commands, RetryBackoff backoff) throws IOException {
-        List<RespValue> replies = new ArrayList<>(ask(current -> current.callAll(commands)));
+    /** Like {@link #callAll}, for one command. */
+    RespValue call(List<Object> command, String... expectedErrors) throws IOException {
+        return callAll(List.of(command), expectedErrors).getFirst();
+    }
+
+    /**
+     * Pipelines commands, and repeats each command that fails with a temporary error.
+     *
+     * @param expectedErrors the codes or first words of the errors to return as replies
+     * @throws RespValue.RefusedException for any other error
+     */
+    List<RespValue> callAll(List<List<Object>> commands, String... expectedErrors)
+            throws IOException {
+        List<RespValue> replies = new ArrayList<>(send(commands));
         for (int i = 0; i < replies.size(); i++) {
-            Object[] command = commands.get(i).toArray();
-            while (replies.get(i) instanceof RespValue.Failed error
-                    && ImportBatch.isTemporary(error)) {
-                backoff.pause(error.message());
-                replies.set(i, ask(current -> current.call(command)));
+            if (replies.get(i) instanceof RespValue.Failed error) {
+                replies.set(i, retry(commands.get(i), error, expectedErrors));
             }
-            backoff.onProgress();
         }
         return replies;
+    }
+
+    private RespValue retry(List<Object> command, RespValue failure, String... expectedErrors)
+            throws IOException {
+        RetryBackoff backoff = newBackoff();
+        RespValue reply = failure;
+        while (reply instanceof RespValue.Failed error && isTemporary(error)) {
+            backoff.pause(
+                    command.getFirst().equals("EAPPEND") ? "appends" : "requests", error.message());
+            reply = send(List.of(command)).getFirst();
+        }
+        if (reply instanceof RespValue.Failed error
+                && Stream.of(expectedErrors).noneMatch(error.message()::startsWith)) {
+            throw RespValue.unexpected(error);
+        }
+        return reply;
+    }
+
+    static boolean isTemporary(RespValue.Failed error) {
+        return ErrorCode.isTemporary(error.code())
+                || ErrorCode.isOutcomeUnknown(error.code())
+                || DISK_FULL.stream().anyMatch(error.message()::contains);
     }
 
     static long nextPause(long pauseMillis) {

@@ -85,7 +85,7 @@ final class ReimportDetector {
                 commands.add(scan);
             }
         }
-        Iterator<RespValue> replies = link.ask(client -> client.callAll(commands)).iterator();
+        Iterator<RespValue> replies = link.callAll(commands, "INVALIDARG", "NOPERM").iterator();
         for (Candidate candidate : batch) {
             long limit = latestTrimmedMillis(replies.next());
             if (candidate.bounds().hasLiveEvents()) {
@@ -101,8 +101,7 @@ final class ReimportDetector {
 
     /** Parses the last trimmed time from ESLIFE; Long.MIN_VALUE if unsupported or not permitted. */
     private static long latestTrimmedMillis(RespValue reply) throws IOException {
-        if (reply instanceof RespValue.Failed error
-                && List.of("INVALIDARG", "NOPERM").contains(error.code())) {
+        if (reply instanceof RespValue.Failed) {
             return Long.MIN_VALUE;
         }
         RespValue millis = reply.asDictionary().get("latest_trimmed_time");

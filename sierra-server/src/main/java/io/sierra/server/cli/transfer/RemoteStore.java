@@ -16,7 +16,6 @@ import io.sierra.storage.read.StreamKey;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
-import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
@@ -52,7 +51,7 @@ public final class RemoteStore implements EventBackup.Source, AutoCloseable {
     public RemoteStore(RemoteServer server) throws IOException {
         link = new ReconnectingClient(server, TIMEOUT);
         try {
-            cut = read(link.ask(client -> client.call("ECUT")).asDictionary());
+            cut = read(link.call(List.of("ECUT")).asDictionary());
         } catch (RespValue.RefusedException e) {
             link.close();
             throw new CommandFailedException("the server returned an error: " + e.getMessage(), e);
@@ -102,15 +101,15 @@ public final class RemoteStore implements EventBackup.Source, AutoCloseable {
 
     @Override
     public EventBackup.Cut cutAgain() throws IOException {
-        Cut later = read(link.ask(client -> client.call("ECUT")).asDictionary());
+        Cut later = read(link.call(List.of("ECUT")).asDictionary());
         return new EventBackup.Cut(later.store().features(), later.ends(), later.isOfOneInstant());
     }
 
     /** Tells the server that the backup is complete. Ignores errors, as from older servers. */
     public void noteCompleted() {
         try {
-            RespValue _ = link.ask(client -> client.call("ECUT", "DONE"));
-        } catch (IOException _) {
+            RespValue _ = link.call(List.of("ECUT", "DONE"));
+        } catch (IOException | CommandFailedException _) {
             // The backup is valid even if the server is not told.
         }
     }
@@ -125,11 +124,10 @@ public final class RemoteStore implements EventBackup.Source, AutoCloseable {
             Object[] command = {
                 "EPSCAN", "" + partitionId, "" + next, "" + (end - 1), "COUNT", "" + PAGE_EVENTS
             };
-            List<RespValue> events =
-                    elements(link.ask(client -> client.call(command)).asDictionary(), "events");
-            Map<Long, Integer> fractions = fractionsOf(partitionId, events);
-            for (RespValue element : events) {
-                EventBackup.Event event = event(element.asDictionary());
+            List<RespValue.Dictionary> events = StreamRef.eventsOf(link.call(List.of(command)));
+            Map<Long, Integer> fractions = StoredFractions.of(events, link);
+            for (RespValue.Dictionary element : events) {
+                EventBackup.Event event = event(element);
                 receiver.receive(event, fractions.getOrDefault(event.sequence(), 0));
                 next = event.sequence() + 1;
             }
@@ -149,37 +147,6 @@ public final class RemoteStore implements EventBackup.Source, AutoCloseable {
         }
     }
 
-    /**
-     * Returns the fractions of a millisecond in the times of a page's events, by sequence. Events
-     * that have expired since are missing, as are all events if the server is too old to tell.
-     */
-    private Map<Long, Integer> fractionsOf(int partitionId, List<RespValue> page)
-            throws IOException {
-        Map<Long, Integer> fractions = new HashMap<>();
-        if (page.isEmpty()) {
-            return fractions;
-        }
-        long first = page.getFirst().asDictionary().number("partition_sequence");
-        long end = page.getLast().asDictionary().number("partition_sequence") + 1;
-        RespValue reply =
-                link.ask(client ->
-                        client.call("ECUT", "FRACTIONS", "" + partitionId, "" + first, "" + end));
-        if (reply instanceof RespValue.Array(var pairs)) {
-            for (int i = 0; i + 1 < pairs.size(); i += 2) {
-                fractions.put(
-                        pairs.get(i).asNumber(), Math.toIntExact(pairs.get(i + 1).asNumber()));
-            }
-        } else if (!isUnsupported(reply)) {
-            throw RespValue.unexpected(reply);
-        }
-        return fractions;
-    }
-
-    /** Returns true if the reply is that of an older server to an unknown form of ECUT. */
-    private static boolean isUnsupported(RespValue reply) {
-        return reply instanceof RespValue.Failed error && error.message().contains("syntax error");
-    }
-
     /** Returns true if the node has the partition's events up to {@code end} (exclusive). */
     private boolean reaches(int partitionId, long end) throws IOException {
         ExpiredRange last = gone(partitionId, end - 1, end);
@@ -189,11 +156,9 @@ public final class RemoteStore implements EventBackup.Source, AutoCloseable {
     @Override
     public @Nullable ExpiredRange gone(int partitionId, long first, long end) throws IOException {
         RespValue reply =
-                link.ask(client -> {
-                    RespValue range =
-                            client.call("ECUT", "GONE", "" + partitionId, "" + first, "" + end);
-                    return isUnsupported(range) ? range : range.asDictionary();
-                });
+                link.call(
+                        List.of("ECUT", "GONE", partitionId, first, end),
+                        StoredFractions.UNSUPPORTED);
         if (!(reply instanceof RespValue.Dictionary range)) {
             return null;
         }
@@ -226,8 +191,7 @@ public final class RemoteStore implements EventBackup.Source, AutoCloseable {
                 "COUNT",
                 "" + PAGE_EVENTS
             };
-            List<RespValue> events =
-                    elements(link.ask(client -> client.call(command)).asDictionary(), "events");
+            List<RespValue> events = elements(link.call(List.of(command)).asDictionary(), "events");
             if (events.isEmpty()) {
                 return;
             }

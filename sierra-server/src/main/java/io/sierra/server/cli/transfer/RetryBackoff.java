@@ -24,10 +24,10 @@ final class RetryBackoff {
     }
 
     /** Sleeps before the next attempt, or throws with {@code error} if the timeout expired. */
-    void pause(String error) throws IOException {
+    void pause(String what, String error) throws IOException {
         if (System.nanoTime() - lastProgressNanos > timeout.toNanos()) {
             throw new CommandFailedException(
-                    "timed out while the server was rejecting appends: " + error);
+                    "timed out while the server was rejecting " + what + ": " + error);
         }
         ReconnectingClient.pause(pauseMillis);
         pauseMillis = ReconnectingClient.nextPause(pauseMillis);

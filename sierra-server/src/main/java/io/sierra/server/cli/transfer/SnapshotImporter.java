@@ -101,7 +101,7 @@ final class SnapshotImporter implements AutoCloseable {
             return null;
         }
         List<StreamRef> streams = items.stream().map(item -> snapshotOf(item).base()).toList();
-        Map<StreamRef, StreamBounds> bounds = link.ask(client -> StreamBounds.of(streams, client));
+        Map<StreamRef, StreamBounds> bounds = StreamBounds.of(streams, link);
         List<ImportBatch.Item> released = new ArrayList<>();
         for (ImportBatch.Item item : items) {
             SnapshotLine snapshot = snapshotOf(item);
@@ -114,7 +114,8 @@ final class SnapshotImporter implements AutoCloseable {
                                 item.location(),
                                 line,
                                 /* isAdjusted= */ !Arrays.equals(
-                                        line.metadata(), item.event().metadata())));
+                                        line.metadata(), item.event().metadata()),
+                                item.fraction()));
             }
         }
         return released;

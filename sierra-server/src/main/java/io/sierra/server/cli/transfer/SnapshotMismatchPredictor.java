@@ -85,7 +85,7 @@ final class SnapshotMismatchPredictor {
         for (int start = 0; start < all.size(); start += Importer.BATCH_LINES) {
             List<StreamRef> part =
                     all.subList(start, Math.min(all.size(), start + Importer.BATCH_LINES));
-            for (var stream : link.ask(client -> StreamBounds.of(part, client)).entrySet()) {
+            for (var stream : StreamBounds.of(part, link).entrySet()) {
                 if (!matches(stream.getKey(), stream.getValue(), link)) {
                     mismatched.add(stream.getKey());
                 }
@@ -123,7 +123,7 @@ final class SnapshotMismatchPredictor {
     /** Returns true if an earlier import stored the snapshot with a different covered version. */
     private static boolean wasAdjusted(Snapshot snapshot, ReconnectingClient link)
             throws IOException {
-        RespValue reply = link.ask(client -> client.call("EGET", String.valueOf(snapshot.id())));
+        RespValue reply = link.call(List.of("EGET", String.valueOf(snapshot.id())));
         if (!(reply instanceof RespValue.Dictionary stored)) {
             return false;
         }

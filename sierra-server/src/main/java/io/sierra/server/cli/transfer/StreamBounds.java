@@ -1,6 +1,7 @@
 package io.sierra.server.cli.transfer;
 
 import io.sierra.client.resp.RespValue;
+import io.sierra.protocol.internal.ErrorKinds;
 import java.io.IOException;
 import java.util.Collection;
 import java.util.HashMap;
@@ -16,28 +17,33 @@ import java.util.Map;
  */
 record StreamBounds(long begins, long first, long last) {
     /** Returns true if events can expire in the store, or if the server withholds the answer. */
-    static boolean canExpire(RespClient client) throws IOException {
-        RespValue reply = client.call("ESLIFE", "any");
+    static boolean canExpire(ReconnectingClient link) throws IOException {
+        RespValue reply =
+                link.call(
+                        List.of("ESLIFE", "any"), "NOPERM", "READERR", ErrorKinds.UNKNOWN_COMMAND);
         return reply instanceof RespValue.Dictionary fields
                 ? fields.get("can_expire").equals(new RespValue.Bool(true))
                 : !isUnknownCommand(reply);
     }
 
     /** Reads the bounds of several streams in one round trip. */
-    static Map<StreamRef, StreamBounds> of(Collection<StreamRef> streams, RespClient client)
+    static Map<StreamRef, StreamBounds> of(Collection<StreamRef> streams, ReconnectingClient link)
             throws IOException {
         List<StreamRef> distinct = streams.stream().distinct().toList();
         List<RespValue> replies =
-                client.callAll(distinct.stream().map(stream -> stream.command("ESLIFE")).toList());
+                link.callAll(
+                        distinct.stream().map(stream -> stream.command("ESLIFE")).toList(),
+                        "NOPERM",
+                        ErrorKinds.UNKNOWN_COMMAND);
         Map<StreamRef, StreamBounds> bounds = new HashMap<>();
         for (int i = 0; i < distinct.size(); i++) {
             StreamRef stream = distinct.get(i);
-            bounds.put(stream, read(replies.get(i), stream, client));
+            bounds.put(stream, read(replies.get(i), stream, link));
         }
         return bounds;
     }
 
-    private static StreamBounds read(RespValue reply, StreamRef stream, RespClient client)
+    private static StreamBounds read(RespValue reply, StreamRef stream, ReconnectingClient link)
             throws IOException {
         if (reply instanceof RespValue.Dictionary fields) {
             long last = versionOr(fields.get("last_version"), -1);
@@ -47,7 +53,7 @@ record StreamBounds(long begins, long first, long last) {
                     last);
         }
         // Older servers expire nothing. Without permission for ESLIFE, any event may have expired.
-        long last = versionOr(client.call(stream.command("ESVER").toArray()), -1);
+        long last = versionOr(link.call(stream.command("ESVER")), -1);
         return new StreamBounds(0, isUnknownCommand(reply) ? 0 : last + 1, last);
     }
 
@@ -57,7 +63,7 @@ record StreamBounds(long begins, long first, long last) {
 
     private static boolean isUnknownCommand(RespValue reply) {
         return reply instanceof RespValue.Failed failed
-                && failed.message().startsWith("ERR unknown command");
+                && ErrorKinds.isUnknownCommand(failed.message());
     }
 
     /** Returns true if the stream has ever had an event. */

@@ -1,7 +1,10 @@
 package io.sierra.server.cli.transfer;
 
 import io.sierra.client.resp.RespValue;
+import io.sierra.protocol.id.KeyRule;
+import io.sierra.protocol.id.PartitionKey;
 import io.sierra.protocol.id.StreamId;
+import io.sierra.protocol.internal.SystemStreamKind;
 import io.sierra.server.text.internal.ControlCharacters;
 import io.sierra.storage.erase.Expiry;
 import io.sierra.storage.internal.SnapshotStreamNaming;
@@ -42,6 +45,15 @@ record StreamRef(String name, @Nullable UUID partitionKey) {
         return name.endsWith(Expiry.SNAPSHOTS_SUFFIX) && !name.startsWith("$");
     }
 
+    /** Returns true unless the name is that of a system stream or a snapshot stream. */
+    static boolean hasApplicationEvents(String name) {
+        return SystemStreamKind.of(name) == null && !isSnapshotStream(name);
+    }
+
+    PartitionKey keyBy(KeyRule rule) {
+        return partitionKey == null ? rule.keyOf(StreamId.of(name)) : PartitionKey.of(partitionKey);
+    }
+
     /** Returns the stream whose snapshots this stream holds, or null if it holds no snapshots. */
     @Nullable StreamRef base() {
         StreamId base = SnapshotStreamNaming.baseOf(StreamId.of(name));
@@ -57,8 +69,7 @@ record StreamRef(String name, @Nullable UUID partitionKey) {
     /** Reads the first page of the events in an inclusive range of versions. */
     List<RespValue.Dictionary> firstPage(long first, long last, ReconnectingClient link)
             throws IOException {
-        Object[] scan = command("ESCAN", first, last).toArray();
-        return eventsOf(link.ask(client -> client.call(scan)));
+        return eventsOf(link.call(command("ESCAN", first, last)));
     }
 
     static List<RespValue.Dictionary> eventsOf(RespValue page) throws IOException {
@@ -79,16 +90,15 @@ record StreamRef(String name, @Nullable UUID partitionKey) {
 
     /** Returns the current last event of each stream that has one, without its contents. */
     static Map<StreamRef, RespValue.Dictionary> lastEvents(
-            List<StreamRef> streams, ReconnectingClient link, RetryBackoff backoff)
-            throws IOException {
+            List<StreamRef> streams, ReconnectingClient link) throws IOException {
         List<List<Object>> versions =
                 streams.stream().map(stream -> stream.command("ESVER")).toList();
-        var _ = link.callAll(versions, backoff); // makes a follower catch up before the scans
+        var _ = link.callAll(versions); // makes a follower catch up before the scans
         List<List<Object>> scans =
                 streams.stream()
                         .map(stream -> stream.command("ESCAN", "+", "-", "COUNT", 1, "PREVIEW", 0))
                         .toList();
-        var pages = link.callAll(scans, backoff).iterator();
+        var pages = link.callAll(scans).iterator();
         Map<StreamRef, RespValue.Dictionary> last = new HashMap<>();
         for (StreamRef stream : streams) {
             eventsOf(pages.next()).forEach(event -> last.put(stream, event));

@@ -2,6 +2,7 @@ package io.sierra.server.cli.transfer;
 
 import io.sierra.server.text.TimeText;
 import java.math.BigDecimal;
+import java.time.ZoneId;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.ITypeConverter;
@@ -44,12 +45,14 @@ final class TimestampParser {
     }
 
     /** Parses a timestamp into Unix milliseconds; throws IllegalArgumentException if invalid. */
-    static long parse(String text, TimestampUnit unit) {
+    static long parse(String text, TimestampUnit unit, @Nullable ZoneId zone) {
         boolean isNumber = NUMBER.matcher(text).matches();
         long millis =
                 isNumber
                         ? unit.toMillis(new BigDecimal(text)).min(MAX_MILLIS).longValue()
-                        : TimeText.millisOf(text);
+                        : TimeText.millisOf(
+                                text.replace(" UTC", "Z").replace(" +", "+").replace(" -", "-"),
+                                zone);
         if (!TimeText.isOfEvents(millis)) {
             throw new IllegalArgumentException(
                     TimeText.outOfRange(text + (isNumber ? " " + unit + UNIT_HINT : "")));

@@ -1,18 +1,23 @@
 package io.sierra.server.commands.events;
 
 import io.sierra.protocol.command.Command;
+import io.sierra.protocol.event.StreamCheck;
 import io.sierra.protocol.id.PartitionKey;
+import io.sierra.protocol.id.StreamId;
+import io.sierra.protocol.version.ExpectedVersion;
 import io.sierra.server.commands.Client;
 import io.sierra.server.commands.ServerCommand;
 import io.sierra.server.commands.Words;
+import io.sierra.server.connection.AppendReply;
 import io.sierra.server.connection.Request;
 import io.sierra.server.resp.Arguments;
+import java.util.List;
 
 /**
  * {@code EAPPEND <stream_id> <event_name> [EVENT_ID <uuid>] [PARTITION_KEY <uuid>]
- * [EXPECTED_VERSION <version|any|exists|empty>] [TIMESTAMP <ms>] [PAYLOAD <data>] [METADATA
- * <data>]}, or {@code EAPPEND <stream_id> <event_name> <payload>} followed by options other than
- * PAYLOAD.
+ * [EXPECTED_VERSION <version|any|exists|empty>] [TIMESTAMP <ms> [FRACTION <n> [AFTER <stream_id>
+ * <version>]]] [PAYLOAD <data>] [METADATA <data>]}, or {@code EAPPEND <stream_id> <event_name>
+ * <payload>} followed by options other than PAYLOAD.
  */
 public final class AppendCommand implements ServerCommand {
     private static final String FORM =
@@ -28,11 +33,15 @@ public final class AppendCommand implements ServerCommand {
         EventArguments draft = EventArguments.take(words, "stream id");
         boolean hasPositionalPayload = draft.takePositionalPayload(words);
         PartitionKey explicitKey = null;
+        StreamCheck after = null;
         while (!words.atEnd()) {
             if (words.takeKeyword(EventArguments.PARTITION_KEY)) {
                 PartitionKey key = words.takeOptionalKey();
                 Words.requireFirst(explicitKey == null, "partition key");
                 explicitKey = key;
+            } else if (words.takeKeyword("FRACTION")) {
+                draft.takeFraction(words);
+                after = words.takeKeyword("AFTER") ? takePredecessor(words) : null;
             } else if (hasPositionalPayload && words.isKeyword(EventArguments.PAYLOAD)) {
                 throw Words.invalidArgument("payload already specified as third value: " + FORM);
             } else if (!draft.takeOption(words)) {
@@ -43,7 +52,19 @@ public final class AppendCommand implements ServerCommand {
         }
         draft.requireVersion(words.options());
         PartitionKey key = words.keyOf(draft.streamId(), explicitKey);
-        return new Request.Append(new Command.Append(key, draft.toEvent()));
+        Command.Append append = new Command.Append(key, draft.toEvent());
+        return after == null
+                ? new Request.Append(append)
+                : new Request.Append(
+                        new Command.AppendMany(key, append.events(), List.of(after)),
+                        (_, result, leader, out) ->
+                                AppendReply.OF_EVENTS.write(append, result, leader, out));
+    }
+
+    private static StreamCheck takePredecessor(Words words) {
+        StreamId stream = words.takeStreamId("stream id after AFTER");
+        long version = words.takeNumber("version after AFTER <stream_id>");
+        return new StreamCheck(stream, new ExpectedVersion.Exactly(version), /* eventsBefore= */ 0);
     }
 
     @Override

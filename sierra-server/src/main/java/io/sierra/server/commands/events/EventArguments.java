@@ -3,6 +3,7 @@ package io.sierra.server.commands.events;
 import io.sierra.protocol.event.NewEvent;
 import io.sierra.protocol.id.EventId;
 import io.sierra.protocol.id.StreamId;
+import io.sierra.protocol.internal.FractionalTime;
 import io.sierra.protocol.version.ExpectedVersion;
 import io.sierra.server.access.Access;
 import io.sierra.server.commands.WordOptions;
@@ -90,6 +91,19 @@ final class EventArguments {
             return false;
         }
         return true;
+    }
+
+    /** Consumes the value of EAPPEND's option FRACTION. */
+    void takeFraction(Words words) {
+        long fraction = words.takeNumber("number after FRACTION");
+        Words.requireFirst(!FractionalTime.is(timestampMillis), "fraction");
+        if (timestampMillis == NewEvent.NOW || timestampMillis >= FractionalTime.END_MILLIS) {
+            throw Words.invalidArgument("FRACTION must follow a TIMESTAMP before the year 2262");
+        }
+        if (fraction < 0 || fraction >= FractionalTime.FRACTIONS) {
+            throw Words.invalidArgument("FRACTION must be 0 to " + (FractionalTime.FRACTIONS - 1));
+        }
+        timestampMillis = FractionalTime.of(timestampMillis, (int) fraction);
     }
 
     /** Consumes and discards a value of the option, to test whether the option was misspelt. */

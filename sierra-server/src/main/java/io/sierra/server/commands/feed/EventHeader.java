@@ -1,6 +1,8 @@
 package io.sierra.server.commands.feed;
 
 import io.sierra.protocol.internal.EventHash;
+import io.sierra.protocol.internal.FractionalTime;
+import io.sierra.protocol.internal.SystemStreamKind;
 import io.sierra.storage.read.EventReader;
 import io.sierra.storage.read.EventView;
 import io.sierra.storage.read.EventVisitor;
@@ -11,6 +13,7 @@ import java.io.IOException;
  *
  * @param sizeBytes an estimate of the event's size in a reply
  * @param isSelected true if the event passes the filter and the permissions
+ * @param isSkippedState true for an undelivered record of users, policies or checkpoints
  */
 record EventHeader(
         long sequence,
@@ -20,7 +23,8 @@ record EventHeader(
         long transactionHigh,
         long transactionLow,
         long sizeBytes,
-        boolean isSelected) {
+        boolean isSelected,
+        boolean isSkippedState) {
     /** Upper bound on the encoded size of an event's fixed-length fields. */
     static final int FIXED_BYTES = 512;
 
@@ -50,7 +54,17 @@ record EventHeader(
                         + event.nameLengthBytes()
                         + event.metadataLengthBytes()
                         + event.payloadLengthBytes(),
-                isSelected);
+                isSelected,
+                !isSelected && isState(event));
+    }
+
+    private static boolean isState(EventView event) {
+        byte[] stream = new byte[event.streamIdLengthBytes()];
+        event.copyStreamId(stream, 0);
+        SystemStreamKind kind = SystemStreamKind.of(stream, stream.length);
+        // The records that subscriptions omit can share a transaction with application events.
+        return SystemStreamKind.Reader.FEED.omits(kind)
+                && !SystemStreamKind.Reader.SUBSCRIPTION.omits(kind);
     }
 
     /** Returns the hash of the event before a position; unknown if that event has expired. */
@@ -73,9 +87,9 @@ record EventHeader(
         return EventHash.of(idHigh, idLow, Math.floorDiv(timestampNanos, NANOS_PER_MILLI));
     }
 
-    /** Returns true if the server assigned the time. Other times are whole milliseconds. */
+    /** Returns true if the server assigned the time. */
     boolean hasServerTime() {
-        return timestampNanos % NANOS_PER_MILLI != 0;
+        return FractionalTime.isAssigned(timestampNanos);
     }
 
     boolean isInTransactionOf(EventHeader other) {

@@ -51,6 +51,10 @@ final class PartitionLookahead {
      * so that an event dated in the future does not hold the partition back.
      */
     long sortTime(EventHeader first, EventReader reader, long end) throws IOException {
+        if (first.isSkippedState()) {
+            return Long
+                    .MIN_VALUE; // or a user created before an import would delay the older events
+        }
         if (first.hasServerTime()) {
             return first.timestampNanos();
         }

@@ -189,7 +189,10 @@ final class DumpCommandTest extends FilledStoreTestBase {
                         "payload",
                         "metadata_base64",
                         "event_id",
-                        "partition_key");
+                        "partition_key",
+                        "stream_version",
+                        "partition_id",
+                        "partition_sequence");
         assertThat(line.at("/stream").asText()).isEqualTo("stream-0");
         assertThat(run("--bucket", "0", "--for-import").exitCode()).isEqualTo(2);
     }

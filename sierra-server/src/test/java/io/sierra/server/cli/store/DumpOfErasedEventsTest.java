@@ -73,31 +73,26 @@ final class DumpOfErasedEventsTest {
         return EventStore.openReplica(FileDevice.open(home.resolve(name)), OPTIONS);
     }
 
+    @ParameterizedTest(name = "replaced in the next segment: {0}")
+    @ValueSource(booleans = {false, true})
+    void forImport_omitsReplacedEntriesAndKeepsTheTail(boolean isSealed) throws IOException {
+        failOver(isSealed, /* erases= */ false);
+
+        assertThat(
+                        CommandLineResult.onStore(
+                                        home, "data", "dump", "--partition=0", "--for-import")
+                                .out()
+                                .lines())
+                .satisfiesExactly(
+                        line -> assertThat(line).contains("public"),
+                        line -> assertThat(line).contains("secret"));
+    }
+
     /** An append is retried with a new leader, gets another sequence there, and is erased. */
     @ParameterizedTest(name = "replaced in the next segment: {0}")
     @ValueSource(booleans = {false, true})
     void omitsTheReplacedCopyOfAnErasedEvent(boolean isSealed) throws IOException {
-        try (EventStore newLeader = openReplica("leader");
-                EventStore oldLeader = openReplica("data")) {
-            BucketStore replica = oldLeader.bucket(0);
-            stage(replica, KEY, event(USER, "secret".getBytes(UTF_8)), 1);
-            sync(replica);
-            if (isSealed) {
-                replica.endSegmentSoon(0);
-                replica.runMaintenance();
-                sync(replica);
-                assertThat(replica.status().segments()).isEqualTo(2);
-            }
-            BucketStore leader = newLeader.bucket(0);
-            List<EncodedEntry> entries = new ArrayList<>();
-            leader.onAppended(entries::add);
-            stage(leader, KEY, event(OTHER, "public".getBytes(UTF_8)), 2);
-            stage(leader, KEY, event(USER, "secret".getBytes(UTF_8)), 2);
-            byte[] tombstone = Erasure.payload(USER, KEY, 0, 0, 1, 1, /* user= */ null);
-            stage(leader, Erasure.keyOf(0), event(Erasure.STREAM, tombstone), 2);
-            assertThat(entries).allMatch(replica.replicatedLogs()::append);
-            sync(replica);
-        }
+        failOver(isSealed, /* erases= */ true);
 
         for (String what : List.of(FILE, "--bucket=0", "--partition=0", "--stream=user-1")) {
             CommandLineResult run =
@@ -157,5 +152,31 @@ final class DumpOfErasedEventsTest {
         assertThat(run.exitCode()).isEqualTo(1);
         assertThat(run.out()).isEmpty();
         assertThat(run.err()).contains("does not belong to the store in");
+    }
+
+    private void failOver(boolean isSealed, boolean erases) throws IOException {
+        try (EventStore newLeader = openReplica("leader");
+                EventStore oldLeader = openReplica("data")) {
+            BucketStore replica = oldLeader.bucket(0);
+            stage(replica, KEY, event(USER, "secret".getBytes(UTF_8)), 1);
+            sync(replica);
+            if (isSealed) {
+                replica.endSegmentSoon(0);
+                replica.runMaintenance();
+                sync(replica);
+                assertThat(replica.status().segments()).isEqualTo(2);
+            }
+            BucketStore leader = newLeader.bucket(0);
+            List<EncodedEntry> entries = new ArrayList<>();
+            leader.onAppended(entries::add);
+            stage(leader, KEY, event(OTHER, "public".getBytes(UTF_8)), 2);
+            stage(leader, KEY, event(USER, "secret".getBytes(UTF_8)), 2);
+            byte[] tombstone = Erasure.payload(USER, KEY, 0, 0, 1, 1, /* user= */ null);
+            if (erases) {
+                stage(leader, Erasure.keyOf(0), event(Erasure.STREAM, tombstone), 2);
+            }
+            assertThat(entries).allMatch(replica.replicatedLogs()::append);
+            sync(replica);
+        }
     }
 }

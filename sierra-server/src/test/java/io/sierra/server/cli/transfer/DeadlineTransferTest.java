@@ -152,7 +152,8 @@ final class DeadlineTransferTest {
         Path file = aged(export());
         String lines = Files.readString(file);
         String payment = "{\"stream\":\"paid\",\"name\":\"Paid\",\"payload\":\"paid\"}\n";
-        Files.writeString(file, lines + "interrupted\n" + payment);
+        String rejected = "{\"stream\":\"$pending-a\",\"name\":\"Requests\"}\n";
+        Files.writeString(file, lines + rejected);
         assertThat(target.importFrom(file).err()).contains("2 deadlines were not imported");
 
         Files.writeString(file, lines + payment);
@@ -332,7 +333,7 @@ final class DeadlineTransferTest {
                         {"stream":"a","deadline":"Expired","due":1}
                         """);
 
-        assertThat(target.importFrom(file).err())
+        assertThat(target.importFrom(file, "--skip-bad").err())
                 .contains(
                         "skipped 1 lines of $deadline- system streams",
                         "a deadline needs the fields");

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
 
 import java.nio.charset.StandardCharsets;
+import java.util.Map;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -126,7 +127,7 @@ final class EventLineReaderTest {
     @Test
     void read_exportedTimestamp_isAlwaysMilliseconds() throws Exception {
         String line =
-                "{\"stream\":\"s\",\"name\":\"n\",\"timestamp\":1700000000,\"stream_version\":0}";
+                "{\"stream\":\"s\",\"name\":\"n\",\"timestamp\":1700000000,\"partition_sequence\":0}";
 
         assertThat(read(line).timestampMillis()).isEqualTo(1_700_000_000L);
         assertThat(read(line, TimestampUnit.SECONDS).timestampMillis()).isEqualTo(1_700_000_000L);
@@ -148,7 +149,8 @@ final class EventLineReaderTest {
         byte[] line = "{\"stream\":\"é\",\"name\":\"n\"}".getBytes(StandardCharsets.ISO_8859_1);
 
         assertThatExceptionOfType(BadLineException.class)
-                .isThrownBy(() -> EventLineReader.read(ChunkedBuffer.of(line), null))
+                .isThrownBy(
+                        () -> EventLineReader.read(ChunkedBuffer.of(line), syntax(null), _ -> {}))
                 .withMessage("the line is not UTF-8");
     }
 
@@ -179,6 +181,11 @@ final class EventLineReaderTest {
 
     private static EventLine read(String line, @Nullable TimestampUnit unit)
             throws BadLineException {
-        return EventLineReader.read(ChunkedBuffer.of(line.getBytes(StandardCharsets.UTF_8)), unit);
+        return EventLineReader.read(
+                ChunkedBuffer.of(line.getBytes(StandardCharsets.UTF_8)), syntax(unit), _ -> {});
+    }
+
+    private static LineSyntax syntax(@Nullable TimestampUnit unit) {
+        return new LineSyntax(unit, null, Map.of(), null, false);
     }
 }

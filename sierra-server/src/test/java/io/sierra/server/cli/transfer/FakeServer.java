@@ -151,7 +151,7 @@ final class FakeServer implements AutoCloseable {
         long version = count(event -> isIn(event, stream, key));
         StoredEvent event =
                 new StoredEvent(
-                        UUID.fromString(string(options, "EVENT_ID", "")),
+                        UUID.fromString(string(options, "EVENT_ID", UUID.randomUUID().toString())),
                         key,
                         partition,
                         count(other -> other.partition == partition),
@@ -198,7 +198,10 @@ final class FakeServer implements AutoCloseable {
             ByteArrayOutputStream out)
             throws IOException {
         String from = arguments.get(2).toString();
-        int start = from.equals("-") ? 0 : Math.min(found.size(), Integer.parseInt(from));
+        int start =
+                from.equals("+")
+                        ? Math.max(0, found.size() - 1)
+                        : from.equals("-") ? 0 : Math.min(found.size(), Integer.parseInt(from));
         int count = Math.min(3, Integer.parseInt(string(options, "COUNT", "100")));
         int end = Math.min(found.size(), start + count);
         text(out, "%2\r\n+has_more\r\n" + (end < found.size() ? "#t" : "#f") + "\r\n+events\r\n");
@@ -233,7 +236,9 @@ final class FakeServer implements AutoCloseable {
 
     private static Map<String, byte[]> options(List<RespValue> arguments) {
         Map<String, byte[]> options = new HashMap<>();
-        for (int i = arguments.size() - 2; i >= 2; i -= 2) {
+        for (int i = arguments.getFirst().toString().equals("EAPPEND") ? 3 : 2;
+                i + 1 < arguments.size();
+                i += 2) {
             if (arguments.get(i + 1) instanceof RespValue.Text(byte[] bytes)) {
                 options.put(arguments.get(i).toString(), bytes);
             }

@@ -226,15 +226,17 @@ final class ImportExportTest {
     }
 
     @Test
-    void import_invalidLine_stopsAtThatLine() throws Exception {
+    void import_invalidLine_storesNothing() throws Exception {
         Path file = write(line("a", 0), "{\"stream\":\"a\"}", line("a", 1));
 
         CommandLineResult run = importFile(file);
 
         assertThat(run.exitCode()).isEqualTo(1);
-        assertThat(run.err()).isEqualToIgnoringNewLines(file + ", line 2: name is missing");
-        assertThat(run.out()).contains("1 new, 0 already there, 1 failed");
-        assertThat(server.events()).hasSize(1);
+        assertThat(run.err())
+                .startsWith(file + ", line 2: name is missing; the columns are [stream]")
+                .contains("--map name=COLUMN", "nothing was imported");
+        assertThat(run.out()).contains("0 new, 0 already there, 1 failed");
+        assertThat(server.events()).isEmpty();
     }
 
     @Test
@@ -277,7 +279,7 @@ final class ImportExportTest {
     }
 
     @Test
-    void import_gzipWithTrailingGarbage_failsAfterImportingValidLines() throws Exception {
+    void import_gzipWithTrailingGarbage_storesValidLinesOnlyWithSkipBad() throws Exception {
         Path file = directory.resolve("events.jsonl.gz");
         try (OutputStream out = new GZIPOutputStream(Files.newOutputStream(file))) {
             out.write((line("a", 0) + "\n").getBytes(StandardCharsets.UTF_8));
@@ -290,7 +292,8 @@ final class ImportExportTest {
         assertThat(run.err())
                 .startsWith("sierradb: %s cannot be read from line 2 on: ".formatted(file))
                 .contains(" at offset " + offset + " ");
-        assertThat(run.out()).contains(": 1 new, ");
+        assertThat(server.events()).isEmpty();
+        assertThat(importFile(file, "--skip-bad").out()).contains(": 1 new, ");
         assertThat(server.events()).hasSize(1);
     }
 
@@ -313,6 +316,8 @@ final class ImportExportTest {
 
         CommandLineResult stopped = importFile(file);
         assertThat(stopped.exitCode()).isEqualTo(1);
+        assertThat(stopped.out())
+                .contains(server.events().size() + " new, 0 already there, 1 failed");
         assertThat(stopped.err()).contains("line 2: INVALIDARG no");
 
         CommandLineResult skipped = importFile(file, "--skip-bad");

@@ -76,13 +76,10 @@ final class RepeatedImportScenario {
         }
     }
 
-    /** Imports a file, interrupting the import with an invalid line after {@code end} lines. */
+    /** Imports the first {@code end} lines of a file, as an interrupted import does. */
     private void importUpTo(int file, int end) throws IOException {
         List<Event> events = files.get(file);
-        List<String> lines = new ArrayList<>(events.stream().map(Event::line).toList());
-        if (end < lines.size()) {
-            lines.add(end, "interrupted");
-        }
+        List<String> lines = events.stream().limit(end).map(Event::line).toList();
         CommandLineResult run =
                 store.importFrom(Files.write(directory.resolve(file + ".jsonl"), lines));
         trace.note(
@@ -91,10 +88,10 @@ final class RepeatedImportScenario {
         if (run.err().contains("--append-older")) {
             assertThat(STREAMS)
                     .as("a reason to refuse")
-                    .anyMatch(stream -> isAmbiguous(events, stream));
+                    .anyMatch(stream -> isAmbiguous(events.subList(0, end), stream));
             files.set(file, new ArrayList<>(events.stream().filter(imported::contains).toList()));
         } else {
-            assertThat(run.exitCode()).as(run.err()).isEqualTo(end < events.size() ? 1 : 0);
+            assertThat(run.exitCode()).as(run.err()).isZero();
             events.subList(0, end).stream().filter(imported::add).forEach(live::add);
         }
         for (String stream : STREAMS) {

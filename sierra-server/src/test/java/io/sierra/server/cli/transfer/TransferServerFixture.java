@@ -38,10 +38,14 @@ final class TransferServerFixture implements AutoCloseable {
 
     /** Starts a server that compacts immediately, or else keeps expired events for an hour. */
     TransferServerFixture(Path directory, boolean compacts) throws IOException {
+        this(directory, compacts, /* partitions= */ 2);
+    }
+
+    TransferServerFixture(Path directory, boolean compacts, int partitions) throws IOException {
         this.directory = Files.createDirectories(directory);
         StoreOptions options =
                 StoreOptions.defaults()
-                        .withPartitioning(2, 1)
+                        .withPartitioning(partitions, 1)
                         .withSegmentSizeBytes(StoreOptions.MIN_SEGMENT_BYTES);
         server = RealServer.with(compacts ? options.withEraseDelayMillis(0) : options, directory);
         client = new RespClient(server.address());
@@ -61,6 +65,13 @@ final class TransferServerFixture implements AutoCloseable {
 
     CommandLineResult importFrom(Object file, String... options) {
         return run("import", file.toString(), options);
+    }
+
+    /** Returns a field of each event of the feed, in the order of a replay. */
+    List<String> feed(String field) throws IOException {
+        return call("EFEED", "COUNT", 2_000).events().stream()
+                .map(event -> event.get(field).text())
+                .toList();
     }
 
     Path exportTo(Path file, String... options) {

@@ -1,5 +1,6 @@
 package io.sierra.storage.bucket.internal;
 
+import io.sierra.protocol.internal.FractionalTime;
 import java.time.Instant;
 import java.time.InstantSource;
 import java.util.concurrent.atomic.AtomicLong;
@@ -7,7 +8,7 @@ import java.util.concurrent.atomic.AtomicLong;
 /**
  * The clock of a store, which also assigns the times of new events. Assigned times increase
  * strictly across all buckets, and always have a non-zero fraction of a millisecond. The fraction
- * is a counter, not a measurement. A time that a client supplied has no fraction.
+ * is a counter, not a measurement. {@link FractionalTime} tells it from the fraction of a client.
  *
  * <p>Assigned times stay in order if the underlying clock goes back by up to {@value
  * #MAX_LEAD_MILLIS} ms. After a larger step they follow the clock, so that a wrong date does not
@@ -32,7 +33,7 @@ public final class EventClock implements InstantSource {
         return clock instanceof EventClock shared ? shared : new EventClock(clock);
     }
 
-    /** Returns an event time's fraction of a millisecond, which is non-zero if it was assigned. */
+    /** Returns an event time's fraction of a millisecond. */
     public static int fractionOf(long timestampNanos) {
         return Math.floorMod(timestampNanos, (int) NANOS_PER_MILLI);
     }
@@ -52,8 +53,8 @@ public final class EventClock implements InstantSource {
         while (true) {
             long last = lastNanos.get();
             long next = (hasGoneBack(last, nowMillis) ? floor : Math.max(floor, last)) + 1;
-            if (fractionOf(next) == 0) {
-                next++;
+            if (!FractionalTime.isAssigned(next)) {
+                next = Math.ceilDiv(next, NANOS_PER_MILLI) * NANOS_PER_MILLI + 1;
             }
             if (lastNanos.compareAndSet(last, next)) {
                 return next;

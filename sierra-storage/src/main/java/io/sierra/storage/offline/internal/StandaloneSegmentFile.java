@@ -1,4 +1,4 @@
-package io.sierra.server.cli.store;
+package io.sierra.storage.offline.internal;
 
 import io.sierra.storage.backup.internal.BackupDirectoryLayout;
 import io.sierra.storage.bucket.internal.ArchiveOwnerFile;
@@ -23,9 +23,9 @@ import java.util.Optional;
 import java.util.stream.Stream;
 
 /** A segment file that is read by its path, without opening a store or a backup target. */
-record StandaloneSegmentFile(Path path, SegmentId id) {
+public record StandaloneSegmentFile(Path path, SegmentId id) {
     /** Reads the segment id from the file; throws CorruptSegmentException on a bad header. */
-    static StandaloneSegmentFile of(Path path) throws IOException {
+    public static StandaloneSegmentFile of(Path path) throws IOException {
         ByteBuffer head = ByteBuffer.allocate(SegmentHeader.LENGTH_BYTES);
         try (DeviceFile file = open(path)) {
             file.read(head, 0);
@@ -35,7 +35,7 @@ record StandaloneSegmentFile(Path path, SegmentId id) {
     }
 
     /** Opens a scan of the segment's frames, using {@code name} in messages. */
-    FrameScan scan(String name, ReadProgress progress) throws IOException {
+    public FrameScan scan(String name, ScanProgress progress) throws IOException {
         DeviceFile file = open(path);
         progress.plan(file.size());
         return FrameScan.of(file, id, name, SegmentFile.UNKNOWN_END, progress);
@@ -61,7 +61,7 @@ record StandaloneSegmentFile(Path path, SegmentId id) {
      * Finds this segment and its successors in the enclosing store, cold storage directory or
      * backup target. Each returned list is one consistent log.
      */
-    List<List<StandaloneSegmentFile>> enclosingLogs() throws IOException {
+    public List<List<StandaloneSegmentFile>> enclosingLogs() throws IOException {
         for (Path root = path.getParent(); root != null; root = root.getParent()) {
             List<StandaloneSegmentFile> log = logIn(ArchiveOwnerFile.ownerOf(root).orElse(root));
             if (!log.isEmpty()) {
@@ -76,7 +76,7 @@ record StandaloneSegmentFile(Path path, SegmentId id) {
     }
 
     /** Returns the store's segments from this one on, or none if it belongs to another store. */
-    List<StandaloneSegmentFile> logIn(Path store) throws IOException {
+    public List<StandaloneSegmentFile> logIn(Path store) throws IOException {
         List<StandaloneSegmentFile> log = new ArrayList<>();
         for (String name : list(store.resolve(SegmentId.segmentsDirectory(id.bucketId())))) {
             int number = SegmentId.numberOf(name);

@@ -1,0 +1,28 @@
+package io.sierra.protocol.internal;
+
+import java.util.Set;
+
+/** Classifies error replies for the server, its tools and the client. */
+public final class ErrorKinds {
+    /** The start of the reply to a command that the server's release does not have. */
+    public static final String UNKNOWN_COMMAND = "ERR unknown command";
+
+    /** Codes that mean that the command had no effect and may succeed on retry. */
+    public static final Set<String> TEMPORARY =
+            Set.of(
+                    "MAILBOXFULL",
+                    "INSUFFICIENTREPLICAS",
+                    "TRYAGAIN",
+                    "CLUSTERDOWN",
+                    "ACTORSTOPPED");
+
+    /** Codes after which a write may or may not be stored. */
+    public static final Set<String> UNKNOWN_OUTCOME =
+            Set.of("TIMEOUT", "QUORUMFAILED", "WRITEERR", "UNKNOWN");
+
+    private ErrorKinds() {}
+
+    public static boolean isUnknownCommand(String error) {
+        return error.startsWith(UNKNOWN_COMMAND);
+    }
+}

@@ -1,0 +1,186 @@
+package io.sierra.server.cli.transfer;
+
+import static java.nio.charset.StandardCharsets.ISO_8859_1;
+
+import com.fasterxml.jackson.core.JsonGenerator;
+import com.fasterxml.jackson.core.JsonParser;
+import com.fasterxml.jackson.core.JsonProcessingException;
+import com.fasterxml.jackson.core.JsonToken;
+import com.fasterxml.jackson.core.StreamReadConstraints;
+import com.fasterxml.jackson.dataformat.csv.CsvFactory;
+import com.fasterxml.jackson.dataformat.csv.CsvParser;
+import com.fasterxml.jackson.dataformat.csv.CsvSchema;
+import io.sierra.server.cli.tool.JsonText;
+import java.io.BufferedInputStream;
+import java.io.IOException;
+import java.io.InputStream;
+import java.io.InputStreamReader;
+import java.io.OutputStreamWriter;
+import java.io.Reader;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Locale;
+import java.util.Set;
+import java.util.regex.Pattern;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/** Reads CSV with a header. Bytes pass through as ISO 8859-1, and are validated with the record. */
+final class CsvReader implements RecordReader {
+    /** Added to a byte that had a backslash before it. */
+    private static final int ESCAPED = 0x100;
+
+    private static final Set<String> NULLS = Set.of("", "NULL", "\\N");
+    private static final Pattern BACKSLASH = Pattern.compile("\\\\[\\\\nrt0\"]");
+
+    private final JsonParser parser;
+    private final boolean hasEscapes;
+
+    /** True if the file may have escapes, although the user has not said so. */
+    private boolean isAmbiguous;
+
+    private final boolean isDetected;
+    private List<String> header = List.of();
+    private boolean hasRows;
+    private long lineNumber;
+    private long nextLineNumber = 1;
+
+    /** Creates a reader that detects the separator, and without a format also the escapes. */
+    CsvReader(InputStream in, String head, @Nullable ImportFormat format, int maxBytes)
+            throws IOException {
+        String first = head.lines().findFirst().orElse("");
+        char separator =
+                Stream.of(',', ';', '\t', '|')
+                        .max(
+                                Comparator.comparingLong(
+                                        c -> first.chars().filter(next -> next == c).count()))
+                        .orElseThrow();
+        isDetected = format == null;
+        isAmbiguous = isDetected && separator == '\t' && !head.contains("\"{\"\"");
+        hasEscapes =
+                isDetected ? head.contains(separator + "\"{\\\"") : format == ImportFormat.MYSQL;
+        CsvFactory factory =
+                CsvFactory.builder()
+                        .configure(CsvParser.Feature.TRIM_SPACES, first.contains(separator + " "))
+                        .streamReadConstraints(
+                                StreamReadConstraints.builder()
+                                        .maxStringLength(maxBytes / 8)
+                                        .build())
+                        .build();
+        parser =
+                factory.createParser(
+                        hasEscapes
+                                ? maskingEscapes(new BufferedInputStream(in))
+                                : new InputStreamReader(in, ISO_8859_1));
+        CsvSchema schema = CsvSchema.emptySchema().withColumnSeparator(separator);
+        boolean isUnquoted = hasEscapes && separator == '\t' && !first.startsWith("\"");
+        parser.setSchema(isUnquoted ? schema.withoutQuoteChar() : schema);
+    }
+
+    /** Hides escaped bytes from the parser, whose own unescaping would turn a null into "N". */
+    private static Reader maskingEscapes(InputStream in) {
+        return new InputStreamReader(in, ISO_8859_1) {
+            @Override
+            public int read(char[] target, int offset, int length) throws IOException {
+                for (int i = 0; i < length; i++) {
+                    int next = in.read();
+                    if (next < 0) {
+                        return i == 0 ? -1 : i;
+                    }
+                    target[offset + i] = (char) (next == '\\' ? ESCAPED + in.read() : next);
+                }
+                return length;
+            }
+        };
+    }
+
+    private static String unescaped(String value) {
+        if (value.equals(Character.toString(ESCAPED + 'N'))) {
+            return "";
+        }
+        StringBuilder text = new StringBuilder();
+        value.chars()
+                .forEach(next -> {
+                    int control = "0bfnrtvZ".indexOf(next - ESCAPED);
+                    text.append(
+                            control < 0
+                                    ? (char) (next % ESCAPED)
+                                    : "\0\b\f\n\r\t\13\32".charAt(control));
+                });
+        return text.toString();
+    }
+
+    @Override
+    public @Nullable ChunkedBuffer next() throws IOException, BadLineException {
+        List<String> row = readRow();
+        if (row == null) {
+            if (!hasRows && !header.stream().allMatch(column -> column.matches("[\\w ]*"))) {
+                hasRows = true;
+                throw new BadLineException(
+                        "the file is neither JSON nor CSV with a header and rows");
+            }
+            return null;
+        }
+        ChunkedBuffer record = new ChunkedBuffer();
+        boolean namesSeparator = lineNumber == 1 && row.contains("sep="); // Excel
+        if (namesSeparator || row.stream().allMatch(String::isBlank)) {
+            return record;
+        }
+        if (header.isEmpty() || row.equals(header)) { // concatenated files repeat the header
+            header = row;
+            return record;
+        }
+        hasRows = true;
+        if (row.size() != header.size()) {
+            throw new BadLineException(
+                    "the row has %d values, but the header has the columns %s"
+                            .formatted(row.size(), header));
+        }
+        isAmbiguous |= isDetected && row.contains("\\N");
+        if (isAmbiguous && !hasEscapes && row.stream().anyMatch(BACKSLASH.asPredicate())) {
+            throw new BadLineException(
+                    "a backslash may be an escape, as MySQL and the text format of \\copy write it;"
+                            + " specify --format mysql, or --format csv to keep backslashes");
+        }
+        try (JsonGenerator json =
+                JsonText.FACTORY.createGenerator(new OutputStreamWriter(record, ISO_8859_1))) {
+            json.writeStartObject();
+            for (int i = 0; i < row.size(); i++) {
+                String column = header.get(i).strip();
+                String lower = column.toLowerCase(Locale.ROOT).replace(' ', '_');
+                json.writeStringField(
+                        LineSyntax.MAPPABLE.contains(lower) ? lower : column,
+                        NULLS.contains(row.get(i)) ? null : row.get(i));
+            }
+            json.writeEndObject();
+        }
+        return record;
+    }
+
+    private @Nullable List<String> readRow() throws IOException {
+        lineNumber = nextLineNumber++;
+        try {
+            if (parser.nextToken() == null) {
+                return null;
+            }
+            List<String> row = new ArrayList<>();
+            while (parser.nextToken() == JsonToken.VALUE_STRING) {
+                String value = parser.getText();
+                nextLineNumber += value.chars().filter(next -> next % ESCAPED == '\n').count();
+                row.add(hasEscapes ? unescaped(value) : value);
+            }
+            return row;
+        } catch (JsonProcessingException e) {
+            throw new IOException(
+                    "not CSV: %s; if backslashes escape the quotation marks, specify --format mysql"
+                            .formatted(e.getOriginalMessage()),
+                    e);
+        }
+    }
+
+    @Override
+    public long lineNumber() {
+        return lineNumber;
+    }
+}

@@ -1,0 +1,162 @@
+package io.sierra.server.cli.transfer;
+
+import io.sierra.client.resp.RespValue;
+import io.sierra.protocol.id.KeyRule;
+import io.sierra.protocol.internal.SystemStreamKind;
+import java.io.IOException;
+import java.util.Arrays;
+import java.util.List;
+import java.util.Objects;
+import java.util.UUID;
+import org.agrona.collections.Long2LongHashMap;
+import org.jspecify.annotations.Nullable;
+
+/** Compares a store with an import file, and reports each difference to the log. */
+final class ImportVerifier implements ScanMerger.Receiver {
+    private final ReconnectingClient link;
+    private final ImportOptions options;
+    private final ImportLog log;
+    private final KeyRule keyRule;
+    private final TimeOrder times = new TimeOrder();
+
+    /** By stream hash, the stored version of the last line. */
+    private final Long2LongHashMap versions = new Long2LongHashMap(-1);
+
+    /** A sparse bit set of the positions of the stored events that the file has. */
+    private final Long2LongHashMap matched = new Long2LongHashMap(0);
+
+    /** Hashes of the order of the application's events. */
+    private long fileOrder;
+
+    private long feedOrder;
+    private long events;
+
+    ImportVerifier(ReconnectingClient link, ImportOptions options, ImportLog log)
+            throws IOException {
+        this.link = link;
+        this.options = options;
+        this.log = log;
+        this.keyRule = PartitionKeyMapper.detectKeyRule(link);
+    }
+
+    /** Returns the number of lines that were compared. */
+    long verify(ImportInput input) throws IOException {
+        ImportPrescan prescan = new ImportPrescan();
+        PartitionKeyMapper keys = new PartitionKeyMapper(keyRule);
+        new ImportValidator(input, options, keyRule, link.partitionCount(), log)
+                .validate(
+                        !options.skipsBad(),
+                        ImportValidator.TABLE_BYTES,
+                        (location, event) -> prescan.add(location, event, keys));
+        List<ExportScanSpec> scans = ExportScanSpec.ofStore(link); // makes a follower catch up
+        try (EventFile file = input.open()) {
+            new ImportLineSelector(link, options, keyRule, prescan.tombstones(), log::warn)
+                    .forEachBatch(file, log, this::compare);
+        }
+        if (!ScanMerger.merge(scans, link, this) || !times.isTotal()) {
+            log.warn(
+                    "the order of the feed was not compared, which needs a file in time order and"
+                            + " the permissions of a backup");
+        } else if (log.problems() == 0 && fileOrder != feedOrder) {
+            log.problem("the feed", "the events are not in the order of the file");
+        }
+        return events;
+    }
+
+    private void compare(List<ImportBatch.Item> items) throws IOException {
+        var replies =
+                link.callAll(
+                                items.stream()
+                                        .map(item ->
+                                                List.<Object>of(
+                                                        "EGET",
+                                                        String.valueOf(item.event().eventId())))
+                                        .toList())
+                        .iterator();
+        for (ImportBatch.Item item : items) {
+            events++;
+            String difference = differenceOf(item, replies.next());
+            if (difference != null) {
+                log.problem(item.location(), difference);
+            }
+        }
+    }
+
+    private @Nullable String differenceOf(ImportBatch.Item item, RespValue reply)
+            throws IOException {
+        EventLine line = item.event();
+        UUID id = Objects.requireNonNull(line.eventId());
+        StreamRef stream = new StreamRef(line.stream(), StreamRef.of(line).keyBy(keyRule).toUuid());
+        long previous = versions.get(stream.hash());
+        if (reply instanceof RespValue.Null) {
+            return "the store has no event " + id;
+        }
+        RespValue.Dictionary stored = reply.asDictionary();
+        if (!stream.equals(
+                new StreamRef(
+                        stored.text("stream_id"), UUID.fromString(stored.text("partition_key"))))) {
+            // Two partitions can have the same id, and EGET returns either event.
+            List<RespValue.Dictionary> next = stream.firstPage(previous + 1, previous + 1, link);
+            if (next.isEmpty() || !next.getFirst().text("event_id").equals(id.toString())) {
+                return "the stored event has another stream or partition key";
+            }
+            stored = next.getFirst();
+        }
+        if (mark(stored)) {
+            var _ = times.next(item.location(), line);
+            fileOrder =
+                    StreamRef.hasApplicationEvents(line.stream())
+                            ? LineConflicts.mix(fileOrder, id)
+                            : fileOrder;
+            versions.put(stream.hash(), stored.number("stream_version"));
+            if (stored.number("stream_version") < previous) {
+                return "the stored event precedes the previous line of its stream";
+            }
+        }
+        String field = differingField(line, stored);
+        return field == null ? null : "the stored event differs in its " + field;
+    }
+
+    private @Nullable String differingField(EventLine line, RespValue.Dictionary stored)
+            throws IOException {
+        if (!line.name().equals(stored.text("event_name"))) {
+            return "name";
+        }
+        if (line.timestampMillis() != null
+                && line.timestampMillis() != stored.number("timestamp")) {
+            return "timestamp";
+        }
+        if (!Arrays.equals(line.payload(), stored.bytes("payload"))) {
+            return "payload";
+        }
+        boolean isAdjusted = options.renumbers() && SnapshotLine.of(line) != null;
+        return isAdjusted || Arrays.equals(line.metadata(), stored.bytes("metadata"))
+                ? null
+                : "metadata";
+    }
+
+    /** Marks a stored event as matched; returns false if it already was. */
+    private boolean mark(RespValue.Dictionary event) throws IOException {
+        long sequence = event.number("partition_sequence");
+        long word = sequence / Long.SIZE * link.partitionCount() + event.number("partition_id");
+        long bit = 1L << (sequence % Long.SIZE);
+        return (matched.put(word, matched.get(word) | bit) & bit) == 0;
+    }
+
+    @Override
+    public List<RespValue.Dictionary> select(ExportScanSpec scan, List<RespValue.Dictionary> page) {
+        return page;
+    }
+
+    @Override
+    public void onEvent(RespValue.Dictionary event) throws IOException {
+        String stream = event.text("stream_id");
+        if (SystemStreamKind.of(stream) == null && mark(event)) {
+            log.problem(
+                    "stream %s, version %d".formatted(stream, event.number("stream_version")),
+                    "the file does not have this event");
+        } else if (StreamRef.hasApplicationEvents(stream)) {
+            feedOrder = LineConflicts.mix(feedOrder, UUID.fromString(event.text("event_id")));
+        }
+    }
+}

@@ -1,0 +1,195 @@
+package io.sierra.server.cli.transfer;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.sierra.protocol.id.KeyRule;
+import io.sierra.server.cli.CommandLineResult;
+import io.sierra.server.cli.tool.Progress;
+import java.io.IOException;
+import java.io.PrintWriter;
+import java.io.StringWriter;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.UUID;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.MethodSource;
+import org.junit.jupiter.params.provider.ValueSource;
+import picocli.CommandLine;
+
+/** Tests how files are read and validated, without a server. */
+final class ImportFormatTest {
+    private static final String JSON = "{\"a\":\"é\\n\"}";
+
+    @TempDir private Path directory;
+
+    /** Files of one event, with apostrophes for quotation marks, and their options. */
+    @SuppressWarnings("StringConcatToTextBlock") // the line endings are under test
+    static Stream<List<String>> equalFiles() {
+        return Stream.of(
+                List.of(
+                        "stream, name, timestamp, payload\n"
+                            + "s, N, 1714979289123, '{''a'':''é\\n''}'"),
+                List.of(
+                        "stream,name,timestamp,payload,metadata\n"
+                                + "s,N,2024-05-06 09:08:09.123456+02,'{''a'':''é\\n''}',\n"),
+                List.of(
+                        "\ufeffStream;Name;Timestamp;Payload\r\n"
+                                + ";;;\r\n"
+                                + "s;N;2024-05-06 09:08:09.123;'{''a'':''é\\n''}'",
+                        "--timezone=Europe/Berlin"),
+                List.of(
+                        "'stream','name','timestamp','payload','metadata'\n"
+                                + "'s','N','2024-05-06 07:08:09.123"
+                                + " UTC','{\\'a\\':\\'é\\\\n\\'}',\\N\n"),
+                List.of(
+                        "stream\tname\ttimestamp\tpayload\tmetadata\n"
+                                + "s\tN\t1714979289123\t{'a':'é\\\\n'}\tNULL\n",
+                        "--format=mysql"),
+                List.of(
+                        "id,name,type,timestamp,data\n"
+                                + "s,other,N,1714979289123,\\x7b2261223a22c3a95c6e227d\n",
+                        "--map=stream=id,name=type,payload=data"),
+                List.of(
+                        "[\n"
+                            + "  {'stream':'s',\n"
+                            + "'name':'N','timestamp':1714979289123,'event_id':null,'payload':{'a':'é\\n'}}\n"
+                            + "]\n"),
+                List.of(
+                        "{'stream':'s','name':'N','timestamp':1714979289.123,'stream_version':1,'payload':'\\\\x7b2261223a22c3a95c6e227d'}",
+                        "--timestamps=s",
+                        "--bytea=decode"));
+    }
+
+    @ParameterizedTest
+    @MethodSource("equalFiles")
+    void formats_giveTheSameEvent(List<String> file) throws IOException {
+        List<EventLine> events = new ArrayList<>();
+
+        assertThat(validate(file, Long.MAX_VALUE, events)).doesNotContain("line");
+        assertThat(events)
+                .singleElement()
+                .satisfies(event -> {
+                    assertThat(event.stream() + event.name()).isEqualTo("sN");
+                    assertThat(event.timestampMillis()).isEqualTo(1_714_979_289_123L);
+                    assertThat(event.payload()).asString(UTF_8).isEqualTo(JSON);
+                    assertThat(event.metadata()).isEmpty();
+                });
+    }
+
+    /** The expected message, the file and its options. */
+    static Stream<List<String>> badFiles() {
+        return Stream.of(
+                List.of(
+                        "the columns are [id, type]; select a column with --map stream=",
+                        "id,type\ns,N"),
+                List.of(
+                        "--map names the column dta",
+                        "stream,name,data\ns,N,1",
+                        "--map=payload=dta"),
+                List.of("line 4: the row has 1 values", "stream,name\ns,'a\nb'\ns"),
+                List.of("neither JSON nor CSV", "order-1,Placed"),
+                List.of("line 3: name has no value", "sep=;\nstream;name\ns;"),
+                List.of("not CSV", "stream,name\ns,'N"),
+                List.of("--timezone", "stream,name,timestamp\ns,N,2024-05-06 07:08:09"),
+                List.of(
+                        "clock change",
+                        "stream,name,timestamp\ns,N,2024-10-27 02:30",
+                        "--timezone=Europe/Berlin"),
+                List.of("--format mysql", "stream\tname\tpayload\ns\tN\ta\\nb"),
+                List.of("--bytea decode", "{'stream':'s','name':'N','payload':'\\\\x7b7d'}"),
+                List.of("doubles each backslash", "{'stream':'s','name':'27\\\\' screen'}"),
+                List.of(
+                        "element 2: name is missing",
+                        "[{'stream':'],','name':'\\''},{'stream':'s'}]"),
+                List.of("does not end", "[{'stream':'s','name':'N'},"),
+                List.of(
+                        "line 3: version 1 of stream s follows version 2 in line 2",
+                        "stream,name,stream_version\ns,B,2\ns,A,1"),
+                List.of("--ignore-versions", "stream,name,stream_version\ns,A,1\ns,B,1"),
+                List.of(
+                        "line 3: line 2 has the same event_id",
+                        "stream,name,event_id\ns,A,%1$s\ns,B,%1$s".formatted(new UUID(0, 1))));
+    }
+
+    @ParameterizedTest
+    @MethodSource("badFiles")
+    void check_namesTheCause(List<String> file) throws IOException {
+        CommandLineResult run = check(file.subList(1, file.size()));
+
+        assertThat(run.err()).contains(file.getFirst());
+        assertThat(run.exitCode()).isEqualTo(1);
+    }
+
+    @Test
+    void check_describesTheFileAndWarnsOfLateLines() throws IOException {
+        CommandLineResult run =
+                check(
+                        List.of(
+                                "stream,name,timestamp,stream_version,partition_key\n"
+                                        + "s,A,2024-01-02,1,\n"
+                                        + "s,B,2024-01-03,2,\n"
+                                        + "s,A,2024-01-01,1,"
+                                        + new UUID(0, 1)));
+
+        assertThat(run.exitCode()).isZero();
+        assertThat(run.out())
+                .contains(
+                        "3 events in 2 streams",
+                        "2024-01-01T00:00:00Z to 2024-01-03T00:00:00Z",
+                        "2  A");
+        assertThat(run.err()).startsWith("1 lines are older").contains("line 4", "ORDER BY");
+    }
+
+    @ParameterizedTest
+    @ValueSource(longs = {4_000, Long.MAX_VALUE})
+    void conflicts_areFoundWithAnyAmountOfMemory(long tableBytes) throws IOException {
+        String rows =
+                IntStream.range(0, 600)
+                        .mapToObj(i -> "s%d,N,%d\n".formatted(i % 300, i / 300))
+                        .collect(Collectors.joining());
+        List<String> file = List.of("stream,name,stream_version\n" + rows + "s1,N,0\ns299,Other,0");
+
+        assertThat(validate(file, tableBytes, new ArrayList<>()))
+                .hasLineCount(1)
+                .contains("line 603: version 0 of stream s299");
+    }
+
+    private String write(String text) throws IOException {
+        return Files.writeString(directory.resolve("events"), text.replace('\'', '"')).toString();
+    }
+
+    private CommandLineResult check(List<String> file) throws IOException {
+        return CommandLineResult.of(
+                directory,
+                Stream.concat(
+                                Stream.of("import", "--check", write(file.getFirst())),
+                                file.stream().skip(1))
+                        .toArray(String[]::new));
+    }
+
+    private String validate(List<String> file, long tableBytes, List<EventLine> events)
+            throws IOException {
+        ImportOptions options = new ImportOptions();
+        new CommandLine(options)
+                .setCaseInsensitiveEnumValuesAllowed(true)
+                .parseArgs(file.stream().skip(1).toArray(String[]::new));
+        StringWriter text = new StringWriter();
+        PrintWriter err = new PrintWriter(text);
+        ImportLog log =
+                new ImportLog(
+                        () -> new Progress(err, Progress.Unit.EVENTS, () -> false, () -> 0), err);
+        try (ImportInput input = new ImportInput(write(file.getFirst()), options)) {
+            new ImportValidator(input, options, KeyRule.TAG, 1, log)
+                    .validate(true, tableBytes, (_, event) -> events.add(event));
+        }
+        return text.toString();
+    }
+}

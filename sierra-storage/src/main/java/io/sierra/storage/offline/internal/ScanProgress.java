@@ -1,0 +1,9 @@
+package io.sierra.storage.offline.internal;
+
+import java.util.function.LongConsumer;
+
+/** Receives the number of bytes that each read of a segment has returned. */
+public interface ScanProgress extends LongConsumer {
+    /** Increases the estimated total of bytes to read. */
+    void plan(long lengthBytes);
+}

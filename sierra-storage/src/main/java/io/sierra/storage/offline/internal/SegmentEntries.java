@@ -1,0 +1,88 @@
+package io.sierra.storage.offline.internal;
+
+import io.sierra.storage.check.FrameScan;
+import io.sierra.storage.check.FrameScan.Step;
+import io.sierra.storage.erase.Erasure;
+import io.sierra.storage.log.LogWalk;
+import io.sierra.storage.log.UnconfirmedEntry;
+import io.sierra.storage.segment.Checkpoint.Position;
+import io.sierra.storage.segment.FrameReader;
+import java.io.IOException;
+import java.util.Collection;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Determines which log entries of a segment count: all entries except those that a later leader
+ * replaced, or that were carried over to the next segment. A log's uncommitted tail counts.
+ */
+final class SegmentEntries implements LogWalk.Listener {
+    /** File offsets of the entries that the walk has not confirmed. */
+    private final Set<Long> replaced = new HashSet<>();
+
+    private final Map<Long, Erasure> tombstones = new TreeMap<>();
+    private final @Nullable Map<Integer, Position> ends;
+    private boolean isAtTail;
+
+    /**
+     * Reads a segment, and closes the scan.
+     *
+     * @param nextCheckpoint committed positions at the start of the next segment; empty if unknown
+     */
+    SegmentEntries(FrameScan scan, Optional<List<Position>> nextCheckpoint) throws IOException {
+        ends =
+                nextCheckpoint
+                        .map(all ->
+                                all.stream()
+                                        .collect(
+                                                Collectors.toMap(
+                                                        Position::partitionId, end -> end)))
+                        .orElse(null);
+        LogWalk walk = new LogWalk(List.of(), this);
+        try (scan) {
+            for (Step step = scan.next(); step != Step.END; step = scan.next()) {
+                if (step == Step.FRAME) {
+                    walk.followAllIn(scan.frame());
+                    walk.follow(scan.frame());
+                }
+            }
+        }
+        isAtTail = true;
+        walk.endSegment(null);
+        tombstones.keySet().removeAll(replaced);
+    }
+
+    @Override
+    public void onEntry(FrameReader entry) {
+        replaced.add(entry.fileOffset());
+        Erasure tombstone = Erasure.in(entry);
+        if (tombstone != null) {
+            tombstones.put(entry.fileOffset(), tombstone);
+        }
+    }
+
+    @Override
+    public void onConfirmed(int partitionId, UnconfirmedEntry entry) {
+        Position end =
+                isAtTail && ends != null
+                        ? ends.getOrDefault(partitionId, Position.none(partitionId))
+                        : null;
+        if (end == null || end.damaged() || entry.logIndex() <= end.lastLogIndex()) {
+            replaced.remove(entry.fileOffset());
+        }
+    }
+
+    Set<Long> replacedOffsets() {
+        return replaced;
+    }
+
+    Collection<Erasure> tombstones() {
+        return tombstones.values();
+    }
+}
