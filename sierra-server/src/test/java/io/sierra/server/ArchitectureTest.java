@@ -61,7 +61,7 @@ final class ArchitectureTest {
                     "sierra-storage",
                     177,
                     "sierra-cluster",
-                    113,
+                    120,
                     "sierra-server",
                     86);
 

@@ -62,6 +62,7 @@ public final class PartitionReplica {
     private final ReplicaLog log;
     private final ReplicaActions actions;
 
+    private final Times baseTimes;
     private final RandomGenerator random;
     private final CopyLimits copyLimits;
     private final LogCopyPermit copyPermit;
@@ -167,6 +168,7 @@ public final class PartitionReplica {
         this.log = log;
         this.actions = actions;
         this.times = times;
+        this.baseTimes = times;
         this.random = random;
         this.copyLimits = copyLimits;
         this.copyPermit = new LogCopyPermit(copyLimits);
@@ -220,7 +222,7 @@ public final class PartitionReplica {
         return role instanceof LeaderState leading
                 && commitIndex >= leading.startIndex
                 && leading.successor == null
-                && !isFounding()
+                && !isGrowingToServe()
                 && (log.configuration().serveFrom() == 0
                         || commitIndex >= log.configurationIndex());
     }
@@ -552,6 +554,8 @@ public final class PartitionReplica {
     private void onProbe(Member from, Message.Probe probe) {
         if (role instanceof LeaderState) {
             idleRounds = 0; // the sender misses the heartbeats
+        } else if (from.equals(leader) && probe.term() >= promised) {
+            lastHeardMillis = NEVER; // the leader has stepped down
         }
         boolean isAskedFor = probe.handOver() && probe.term() == promised;
         boolean hearsLeader =
@@ -569,10 +573,7 @@ public final class PartitionReplica {
 
     /** Counts a pre-vote response, and campaigns if a quorum hears no leader (rule E3). */
     private void onProbeOk(Member from, Message.ProbeOk answer) {
-        if (probedMillis != NEVER) {
-            actions.onDelay(now - probedMillis);
-            probedMillis = NEVER;
-        }
+        probedMillis = NEVER;
         highestTerm = Math.max(highestTerm, answer.promised());
         Configuration configuration = log.configuration();
         if (!(role instanceof ReplicaRole.Probing probing)
@@ -1001,7 +1002,7 @@ public final class PartitionReplica {
     }
 
     /** Returns true if a new partition still has too few voters to serve clients. */
-    private boolean isFounding() {
+    private boolean isGrowingToServe() {
         return log.configuration().serveFrom() > log.configuration().voters().size();
     }
 
@@ -1040,7 +1041,7 @@ public final class PartitionReplica {
         if (!(role instanceof LeaderState leading)) {
             return;
         }
-        if (isFounding() || retransmitDelay() > 0) {
+        if (isGrowingToServe() || times.roundTrip() > baseTimes.roundTrip()) {
             changeMembers(leading, log.configuration()); // the next tick may be far away
         }
         boolean isWanted = leading.isRoundWanted;
@@ -1067,7 +1068,7 @@ public final class PartitionReplica {
 
     /** Returns how long a heartbeat waits for an earlier response: 0 unless responses are slow. */
     private long retransmitDelay() {
-        return times.roundTrip() - Times.DEFAULT.roundTrip();
+        return times.roundTrip() - baseTimes.roundTrip();
     }
 
     /** Returns true if the member can be sent entries now, and not only heartbeats. */
@@ -1203,7 +1204,7 @@ public final class PartitionReplica {
         copiesAt = Long.MAX_VALUE;
         Configuration configuration = log.configuration();
         // A new partition has no clients yet, and a sole follower could not take over.
-        boolean isIrreplaceable = isFounding() && configuration.voters().size() == 2;
+        boolean isIrreplaceable = isGrowingToServe() && configuration.voters().size() == 2;
         if (!isIrreplaceable
                 && !leading.hearsMajority(now - times.election(), configuration, self)) {
             follow(null, times.election());

@@ -108,7 +108,7 @@ final class MetadataBroadcaster {
         return hasListeners;
     }
 
-    /** Returns true if {@link #tellDue} would send a new end at once. */
+    /** Returns true if {@link #broadcastDue} would send a new end at once. */
     boolean isPrompt() {
         return isPrompt;
     }
@@ -126,7 +126,7 @@ final class MetadataBroadcaster {
     }
 
     /** Sends the changes that are urgent or fit the budget. */
-    void tellDue(long nowNanos) {
+    void broadcastDue(long nowNanos) {
         long elapsed = Math.clamp(nowNanos - debtAtNanos, 0, READER_NANOS);
         debtAtNanos = nowNanos;
         debtNanos = Math.max(debtNanos - elapsed, -BURST_NANOS);

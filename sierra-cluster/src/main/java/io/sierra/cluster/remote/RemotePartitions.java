@@ -341,13 +341,13 @@ public final class RemotePartitions implements AutoCloseable {
 
     /** Broadcasts the changes that are urgent or fit the message budget. Not thread-safe. */
     @Internal
-    public void tellDue(long nowNanos) {
-        metadata.tellDue(nowNanos);
+    public void broadcastDue(long nowNanos) {
+        metadata.broadcastDue(nowNanos);
     }
 
-    /** Returns true if {@link #tellDue} should run soon after a commit. */
+    /** Returns true if {@link #broadcastDue} should run soon after a commit. */
     @Internal
-    public boolean tellsPromptly() {
+    public boolean broadcastsPromptly() {
         return metadata.isPrompt();
     }
 

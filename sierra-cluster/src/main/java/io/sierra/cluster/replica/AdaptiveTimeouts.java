@@ -5,12 +5,15 @@ import io.sierra.storage.concurrent.Published;
 
 /**
  * Stretches the replication timeouts of one bucket thread while messages are slow. With fixed
- * timeouts, overloaded nodes repeat elections and heartbeats, which prolongs the overload. Not
- * thread-safe.
+ * timeouts, overloaded nodes repeat elections and heartbeats, which prolongs the overload. Confined
+ * to that thread, except for {@link #isOverloaded}.
  */
 final class AdaptiveTimeouts {
     private static final long PERIOD_MILLIS = 500;
     private static final int MAX_FACTOR = 16;
+
+    /** Limits the effect of a single pause. */
+    private static final int MAX_STEP = 4;
 
     private final Times base;
     @Published private volatile int factor = 1;
@@ -18,7 +21,7 @@ final class AdaptiveTimeouts {
     private long periodStart;
 
     /** When the current factor was last set or needed. */
-    private long slowMillis;
+    private long lastSlowAtMillis;
 
     private long totalMillis;
     private int samples;
@@ -40,7 +43,7 @@ final class AdaptiveTimeouts {
         samples++;
     }
 
-    /** Raises the timeouts quickly and lowers them slowly; returns true after a change. */
+    /** Adapts the timeouts once per period; returns true after a change. */
     boolean update(long nowMillis) {
         if (nowMillis - periodStart < PERIOD_MILLIS) {
             return false;
@@ -48,15 +51,16 @@ final class AdaptiveTimeouts {
         long mean = totalMillis / Math.max(1, samples);
         int before = factor;
         int next = before;
-        while (mean > next * base.heartbeat() && next < MAX_FACTOR) {
+        while (mean > next * base.heartbeat() && next < Math.min(MAX_STEP * before, MAX_FACTOR)) {
             next *= 2;
         }
         factor = next;
         if (mean >= next * base.heartbeat() / 4) {
-            slowMillis = nowMillis;
-        } else if (nowMillis - slowMillis
-                >= factor * base.roundTrip()) { // responses may be on their way
-            slowMillis = nowMillis;
+            lastSlowAtMillis = nowMillis;
+        } else if (samples > 0
+                || nowMillis - lastSlowAtMillis
+                        >= factor * base.roundTrip()) { // responses may be on their way
+            lastSlowAtMillis = nowMillis;
             factor = Math.max(next / 2, 1);
         }
         periodStart = nowMillis;

@@ -130,7 +130,7 @@ final class LocalReplica implements ReplicaActions {
                         self,
                         log,
                         this,
-                        timeouts.times(),
+                        context.times(),
                         context.random(),
                         context.copyLimits(),
                         store.replicatedLogs().promised(partitionId),

@@ -60,6 +60,8 @@ public final class ReplicaAgent implements Runnable {
     /** Interval at which the durable end is recorded while a bucket is written continuously. */
     private static final long DURABLE_END_MILLIS = 10_000;
 
+    private static final long HUNG_NANOS = TimeUnit.SECONDS.toNanos(8);
+
     /** How long shutdown waits for leadership transfers. */
     private static final long HAND_OVER_NANOS = TimeUnit.MILLISECONDS.toNanos(500);
 
@@ -340,8 +342,9 @@ public final class ReplicaAgent implements Runnable {
         });
     }
 
+    /** Returns false for a thread that hangs, whose partitions must fail over instead. */
     boolean isOverloaded() {
-        return timeouts.isOverloaded();
+        return timeouts.isOverloaded() && nanoTime.getAsLong() - lastRoundNanos < HUNG_NANOS;
     }
 
     void setClusterOverloaded(boolean overloaded) {
@@ -629,6 +632,9 @@ public final class ReplicaAgent implements Runnable {
             LocalReplica replica = context.open(id, store, outgoing, sinks::answer, timeouts, time);
             replica.setTarget(targets.getOrDefault(id, List.of()));
             replica.setResting(isQuiescent);
+            if (!timeouts.times().equals(context.times())) {
+                replica.onTimeoutsChanged(time);
+            }
 
             if (mayBeDormant) {
                 replica.allowDormancy(time, /* allowed= */ true);

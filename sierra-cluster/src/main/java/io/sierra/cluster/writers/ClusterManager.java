@@ -162,6 +162,8 @@ final class ClusterManager implements TopologyAdmin {
     /** Tick until which all partition metadata is resent at short intervals. */
     private int metadataUntil;
 
+    private long metadataDueNanos = startedAtNanos;
+
     private Consumer<Hello.Layout> onOtherLayout = _ -> {};
 
     /** The handshake that this node announced last. */
@@ -443,7 +445,7 @@ final class ClusterManager implements TopologyAdmin {
 
     /** Schedules a metadata broadcast, so that nodes without a replica learn of new commits. */
     void onCommitted() {
-        if (remote.tellsPromptly() && isBroadcastDue.compareAndSet(false, true)) {
+        if (remote.broadcastsPromptly() && isBroadcastDue.compareAndSet(false, true)) {
             try {
                 var _ =
                         thread.schedule(
@@ -534,11 +536,14 @@ final class ClusterManager implements TopologyAdmin {
         var _ = SendRound.begin();
         try {
             components.heartbeats.onTick(now, membership.known(), isQuiescent);
-            if (ticks % TICKS_PER_METADATA == 0
+            // By the clock, because metadata expires even if the ticks are late.
+            if (now - metadataDueNanos >= 0
                     || (ticks % TICKS_PER_RECONCILE == 0 && ticks < metadataUntil)) {
+                metadataDueNanos =
+                        now + TimeUnit.MILLISECONDS.toNanos(TICKS_PER_METADATA * TICK_MILLIS);
                 remote.tell(/* everything= */ true);
             } else {
-                remote.tellDue(now);
+                remote.broadcastDue(now);
             }
         } finally {
             SendRound.end();
@@ -589,7 +594,7 @@ final class ClusterManager implements TopologyAdmin {
 
     private void broadcastChanges() {
         isBroadcastDue.set(false);
-        remote.tellDue(System.nanoTime());
+        remote.broadcastDue(System.nanoTime());
     }
 
     // ---- Membership

@@ -18,8 +18,8 @@ import java.util.function.IntPredicate;
  * node heartbeats wake all partitions.
  *
  * <p>A heartbeat carries the sender's health in one byte after that of the {@link
- * BrokenLinkDetector}. Older releases send no such byte, so a mixed cluster stays awake. Confined
- * to one thread, except for {@link #onHeartbeat}.
+ * BrokenLinkDetector}. Older releases send no such byte, so a mixed cluster keeps its usual pace.
+ * Confined to one thread, except for {@link #onHeartbeat}.
  */
 final class NodeHealthMonitor {
     /** An idle bucket thread runs once a second, so a longer pause means that its disk hangs. */
@@ -27,6 +27,7 @@ final class NodeHealthMonitor {
 
     private static final int OFFSET = BrokenLinkDetector.OFFSET + 1;
 
+    private static final byte OLDER_RELEASE = -1;
     private static final byte UNHEALTHY = 0;
     private static final byte HEALTHY = 1;
     private static final byte OVERLOADED = 2;
@@ -64,7 +65,7 @@ final class NodeHealthMonitor {
 
     void onHeartbeat(int node, byte[] heartbeat) {
         boolean hasState = heartbeat.length > OFFSET + ClockSkewEstimator.LENGTH;
-        states.put(node, hasState ? heartbeat[OFFSET] : UNHEALTHY);
+        states.put(node, hasState ? heartbeat[OFFSET] : OLDER_RELEASE);
     }
 
     private byte stateOf(int node) {
@@ -73,6 +74,10 @@ final class NodeHealthMonitor {
 
     boolean isOverloaded(int node) {
         return stateOf(node) == OVERLOADED;
+    }
+
+    private boolean hearsAny(byte state) {
+        return states.keySet().stream().anyMatch(node -> stateOf(node) == state && hears(node));
     }
 
     private boolean hears(int node) {
@@ -100,8 +105,7 @@ final class NodeHealthMonitor {
             allowsDormancy = !allowsDormancy;
             onDormancy.accept(allowsDormancy);
         }
-        if (isAnyOverloaded
-                != states.keySet().stream().anyMatch(node -> isOverloaded(node) && hears(node))) {
+        if (isAnyOverloaded != (hearsAny(OVERLOADED) && !hearsAny(OLDER_RELEASE))) {
             isAnyOverloaded = !isAnyOverloaded;
             onOverload.accept(isAnyOverloaded);
         }

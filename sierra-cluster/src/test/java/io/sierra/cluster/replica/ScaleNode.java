@@ -168,13 +168,13 @@ final class ScaleNode implements AutoCloseable {
     }
 
     private void onCommitted() {
-        if (remote.tellsPromptly() && !isBroadcastDue) {
+        if (remote.broadcastsPromptly() && !isBroadcastDue) {
             isBroadcastDue = true;
             time.after(
                     2 * MILLI,
                     () -> {
                         isBroadcastDue = false;
-                        remote.tellDue(time.now());
+                        remote.broadcastDue(time.now());
                     });
         }
     }

@@ -29,7 +29,7 @@ final class NodeHealthMonitorTest {
     }
 
     @Test
-    void overloadedNode_slowsItsPeers_onlyWhileItIsHeard() {
+    void overloadedNode_slowsItsPeers_onlyWhileItIsHeard_andNoOlderReleaseIs() {
         List<Boolean> changes = new ArrayList<>();
         Set<Integer> heard = new HashSet<>(Set.of(1));
         NodeHealthMonitor peer =
@@ -39,10 +39,14 @@ final class NodeHealthMonitorTest {
         byte[] heartbeat = slow.withHealth(new byte[1]);
         peer.onHeartbeat(1, Arrays.copyOf(heartbeat, heartbeat.length + ClockSkewEstimator.LENGTH));
 
-        peer.onTick(LATER, Set.of(0, 1), /* isHealthy= */ true, /* isOverloaded= */ false);
-        heard.clear();
-        peer.onTick(LATER, Set.of(0, 1), /* isHealthy= */ true, /* isOverloaded= */ false);
+        peer.onHeartbeat(2, new byte[1]);
 
-        assertThat(changes).containsExactly(true, false);
+        for (Set<Integer> nodes : List.of(Set.of(1), Set.of(1, 2), Set.of(1), Set.<Integer>of())) {
+            heard.clear();
+            heard.addAll(nodes);
+            peer.onTick(LATER, Set.of(0, 1), /* isHealthy= */ true, /* isOverloaded= */ false);
+        }
+
+        assertThat(changes).containsExactly(true, false, true, false);
     }
 }

@@ -81,7 +81,7 @@ public final class SimulatedNodeMonitor {
         if (ticks % TICKS_PER_METADATA == 0) {
             remote.tell(/* everything= */ true);
         } else {
-            remote.tellDue(nowNanos);
+            remote.broadcastDue(nowNanos);
         }
         if (++ticks % TICKS_PER_CHECK == 0) {
             health.onTick(
