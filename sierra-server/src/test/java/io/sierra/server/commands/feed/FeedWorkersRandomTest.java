@@ -6,8 +6,8 @@ import com.fasterxml.jackson.databind.JsonNode;
 import io.sierra.server.commands.feed.FeedClient.Page;
 import io.sierra.server.testing.RealCluster;
 import io.sierra.server.testing.RespReply;
-import io.sierra.testing.IntegrationTest;
 import io.sierra.testing.RandomTestSeeds;
+import io.sierra.testing.SystemTest;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -22,7 +22,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** Runs slow, crashing and redeployed workers that poll random nodes of five. */
 @Timeout(value = 300, threadMode = ThreadMode.SEPARATE_THREAD)
-@IntegrationTest
+@SystemTest
 final class FeedWorkersRandomTest {
     private static final int NODES = 5;
     private static final int EVENTS = 90;
